@@ -25,7 +25,7 @@ return await HostProgram.RunAsync(args, help, async arguments =>
 
     await using var app = builder.Build();
     app.UseRouting();
-    app.UseOperationsKey(OperationsKeyFile.Read(options.KeyFile));
+    app.UseOperationsKey(OperationsKeyFile.Follow(options.KeyFile));
     app.Services.GetRequiredService<ArbiterEndpoints>().Map(app);
     app.MapOperations();
     await app.RunAsync();

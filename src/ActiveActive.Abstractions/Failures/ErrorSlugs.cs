@@ -9,6 +9,9 @@ public static class ErrorSlugs
     /// <summary>401: no key, or a wrong one.</summary>
     public const string Unauthorized = "unauthorized";
 
+    /// <summary>403: the caller is known, and lacks the scope or the role; not applied.</summary>
+    public const string Forbidden = "forbidden";
+
     /// <summary>403: a rule of the traffic policy forbids such writes for now; not applied.</summary>
     public const string WritesForbidden = "writes-forbidden";
 

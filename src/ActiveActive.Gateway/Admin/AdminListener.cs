@@ -1,3 +1,4 @@
+using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Admin.Conflicts;
 using ActiveActive.Gateway.Admin.Doctor;
@@ -17,12 +18,13 @@ using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
 using ActiveActive.Gateway.Testing;
 using ActiveActive.Operations;
+using ActiveActive.Security;
 using ActiveActive.Traffic;
 using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin;
 
-/// <summary>The listener for operators: closed without the key but for health and metrics.</summary>
+/// <summary>The listener for operators: closed without a role but for health and metrics.</summary>
 internal static class AdminListener
 {
     /// <summary>Requests in work and waiting: operators and gateways are few.</summary>
@@ -31,7 +33,7 @@ internal static class AdminListener
     public static WebApplication Build(IServiceProvider owner, GatewaySettings settings, GatewayFiles files)
     {
         var builder = WebHosting.CreateBorrower(owner);
-        builder.ListenOn(settings.Admin, settings.Gateway.MaxConnections);
+        builder.ListenOn(settings.Admin, settings.Gateway.MaxConnections, settings.Tls.Own, ServiceRoles.Gateway);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = PolicyDocument.MaxBytes);
         builder.Services.Borrow<GatewaySettings>(owner).Borrow<KnownSites>(owner).Borrow<AuditLog>(owner).Borrow<AuditTrail>(owner).Borrow<PolicyKeeper>(owner)
             .Borrow<PolicyExchange>(owner).Borrow<TrafficReader>(owner).Borrow<IMultiClusterClient>(owner).Borrow<GatewayReporter>(owner)
@@ -42,17 +44,20 @@ internal static class AdminListener
         builder.Services.AddOperations("gateway", settings.Gateway.Name)
             .AddCheck("sites", new SitesHealthCheck(owner.GetRequiredService<ITrafficControl>()))
             .AddCheck("leaving", owner.GetRequiredService<Leaving>());
+        var signOn = owner.GetRequiredService<SignOn>();
+        signOn.AddTo(builder.Services);
 
         var app = builder.Build();
         // The callers of drills work on state of their own, behind the key, also where the public listener does not show it.
         app.UseWhen(context => context.Request.Path.StartsWithSegments("/test"), test => test.UseContractHeaders(
-            settings.Sites.Home, new SessionToken.SessionKey(files.Key.Text), cookie: ""));
+            settings.Sites.Home, new SessionToken.SessionKey(files.Key), cookie: ""));
         app.UseMiddleware<ProblemMiddleware>();
         app.UseSecurityHeaders();
         app.UseHeadAsGet();
         app.UseStrictPaths();
         app.UseRouting();
-        app.UseOperationsKey(files.Key);
+        signOn.Use(app);
+        app.UseOperatorAccess(owner.GetRequiredService<AdminAccess>());
         app.UseLoadShedding();
         app.MapOperations();
         app.MapConsole();

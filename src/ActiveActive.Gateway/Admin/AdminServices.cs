@@ -1,3 +1,4 @@
+using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Admin.Conflicts;
 using ActiveActive.Gateway.Admin.Doctor;
@@ -18,6 +19,7 @@ internal static class AdminServices
     public static void AddAdminServices(this IServiceCollection services, GatewaySettings settings, GatewayFiles files)
     {
         services.AddSingleton(settings).AddSingleton(files);
+        services.AddSingleton<SignOn>().AddSingleton(s => new AdminAccess(settings.Operators, files.Key, s.GetRequiredService<SignOn>()));
         services.AddSingleton(_ => new AuditLog(files.AuditFile));
         services.AddSingleton(s => new AuditTrail(
             s.GetRequiredService<AuditLog>(), settings.Gateway.Name, s.GetRequiredService<TimeProvider>(),

@@ -1,4 +1,5 @@
 using ActiveActive.Gateway.Hosting;
+using ActiveActive.Security;
 using ActiveActive.Traffic;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -29,6 +30,9 @@ internal static class ClusterHosting
                     o => (o.ServiceId, o.ClusterId) = (gateway.ServiceId, cluster.ClusterId));
                 if (cluster.Membership is { } members)
                     client.UseAdoNetClustering(o => (o.Invariant, o.ConnectionString) = (members.Invariant, members.ConnectionString));
+                if (cluster.Tls is { } tls)
+                    client.Configure<Orleans.Configuration.ClientConnectionOptions>(
+                        o => o.ConfigureConnection(connection => connection.UseClientTls(OrleansTls.With(tls, ServiceRoles.Silo))));
                 connect?.Invoke(site, client);
                 if (areTraced) client.AddActivityPropagation();
             });

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Membership;
 using ActiveActive.Operations;
+using ActiveActive.Security;
 
 namespace ActiveActive.Gateway.Clusters;
 
@@ -11,6 +12,10 @@ public sealed class ClusterOptions
     /// <summary>Orleans cluster of that site. By default <c>{ServiceId}-{site}</c>, as its silos have it.</summary>
     [Description("Orleans cluster of that site; by default {ServiceId}-{site}, as its silos have it")]
     public string ClusterId { get; set; } = "";
+
+    /// <summary>Whether its silos are called without TLS although there is a certificate: while sites change over one at a time.</summary>
+    [Description("call this site's silos without TLS although Tls is set: while sites change over one at a time")]
+    public bool PlainText { get; set; }
 
     /// <summary>Where the cluster lists its silos.</summary>
     public MembershipOptions Membership { get; set; } = new();
@@ -23,6 +28,9 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
 {
     private const int MaxNameLength = 150;
 
+    /// <summary>What its silos are shown; null for plain text.</summary>
+    public WatchedFiles<TlsCredentials>? Tls { get; private init; }
+
     /// <summary>What a name may be, for messages.</summary>
     public const string NameRule = "1 to 150 characters without control characters.";
 
@@ -34,10 +42,11 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
     /// </summary>
     /// <param name="configuration">The root.</param>
     /// <param name="gateway">Section <c>Gateway</c>.</param>
+    /// <param name="tls">Section <c>Tls</c>.</param>
     /// <param name="areListed">Whether silos are found in the clusters' membership databases.</param>
     /// <param name="problems">Receives what is wrong; the result is then good for nothing.</param>
     public static Dictionary<SiteId, ClusterSettings> ReadAll(
-        IConfiguration configuration, GatewayOptions gateway, bool areListed, ConfigurationProblems problems)
+        IConfiguration configuration, GatewayOptions gateway, TlsSettings tls, bool areListed, ConfigurationProblems problems)
     {
         problems.Require(SiteId.TryParse(gateway.Site, out var home), "Gateway:Site", gateway.Site, $"id of the own site, {SiteRule}");
         problems.Require(IsName(gateway.ServiceId), "Gateway:ServiceId", gateway.ServiceId, NameRule);
@@ -52,7 +61,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
             names.Add(isSite ? site.Value : section.Key);
             if (problems.Require(
                 isSite, $"Clusters:{section.Key}", section.Key, $"the part behind 'Clusters:' is a site id: {SiteRule}"))
-                clusters[site] = Read(site, options, gateway.ServiceId, areListed, problems);
+                clusters[site] = Read(site, options, gateway.ServiceId, areListed, problems).Secure($"Clusters:{site}", options, tls);
         }
 
         problems.Require(
@@ -87,6 +96,15 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
                     ? "Data Source=membership.db" : "Host=localhost;Database=orleans;Username=orleans;Password=…"));
             return new ClusterSettings(clusterId, null);
         }
+    }
+
+    private ClusterSettings Secure(string key, ClusterOptions options, TlsSettings tls)
+    {
+        if (Membership is { } members)
+            MembershipDatabase.Check(tls.Rule, $"{key}:Membership:ConnectionString", members.Invariant, members.ConnectionString);
+        // Where silos are is known only when they run. Each holds its own address to the rule.
+        if (options.PlainText) tls.Rule.Check($"{key}:PlainText", "true", ["silos"], isTls: false, "remove it once the silos have TLS");
+        return this with { Tls = options.PlainText ? null : tls.Own };
     }
 
     private static void ValidateTimes(GatewayOptions gateway, ConfigurationProblems problems)

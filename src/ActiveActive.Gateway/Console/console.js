@@ -287,7 +287,7 @@ async function call(method, path, body) {
   let answer = null;
   try { answer = text ? JSON.parse(text) : null; } catch { /* what is not JSON is told by its status */ }
   if (response.ok) return answer;
-  const error = new Error(response.status === 401 ? 'This browser has no key, or an old one. Open this page once as …/?key=KEY.'
+  const error = new Error(response.status === 401 ? 'This browser is not signed in any more. Load the page again, or open it once as …/?key=KEY.'
     : answer?.detail ?? answer?.title ?? `${path} answered ${response.status}.`);
   error.status = response.status;
   throw error;

@@ -1,4 +1,5 @@
 using ActiveActive.Gateway.Admin;
+using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
@@ -15,22 +16,23 @@ namespace ActiveActive.Gateway.Dashboard;
 internal static class DashboardListener
 {
     /// <returns>The listener; null when it is switched off.</returns>
-    public static WebApplication? Build(IServiceProvider owner, GatewaySettings settings, GatewayFiles files)
+    public static WebApplication? Build(IServiceProvider owner, GatewaySettings settings)
     {
         if (settings.Dashboard is null) return null;
         var builder = WebHosting.CreateBorrower(owner);
-        builder.ListenOn(settings.Dashboard, settings.Gateway.MaxConnections);
+        builder.ListenOn(settings.Dashboard, settings.Gateway.MaxConnections, settings.Tls.Own);
         var clusters = owner.GetRequiredService<IMultiClusterClient>();
         // Got anew for each request: before the first connection there is no client to hold on to.
         builder.Services.AddTransient<IClusterClient>(_ => clusters.GetCluster(settings.Sites.Home));
         builder.Services.AddTransient<IGrainFactory>(_ => clusters.GetCluster(settings.Sites.Home));
         new DashboardServices(builder.Services, builder.Configuration).AddDashboard();
+        owner.GetRequiredService<SignOn>().AddTo(builder.Services);
 
         var app = builder.Build();
         app.UseMiddleware<ProblemMiddleware>();
         app.UseHeadAsGet();
         app.UseRouting();
-        app.UseOperationsKey(files.Key);
+        app.UseOperatorAccess(owner.GetRequiredService<AdminAccess>());
         app.MapLazily("", dashboard => dashboard.MapOrleansDashboard("/").TellSilos());
         return app;
     }

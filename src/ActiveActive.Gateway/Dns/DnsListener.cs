@@ -17,7 +17,7 @@ internal static class DnsListener
     {
         if (settings.Dns is not { } dns) return null;
         var builder = WebHosting.CreateBorrower(owner);
-        builder.ListenOn(dns.Listener, settings.Gateway.MaxConnections);
+        builder.ListenOn(dns.Listener, settings.Gateway.MaxConnections, settings.Tls.Own);
         var app = builder.Build();
         var (answers, traffic) = (new DnsAnswers(dns), owner.GetRequiredService<ITrafficControl>());
         app.UseRouting();

@@ -2,6 +2,7 @@ using ActiveActive;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Operations;
+using ActiveActive.Security;
 using ActiveActive.Traffic;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
@@ -35,14 +36,17 @@ public static class ActiveActiveClient
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
         // Not read here: tests of an application change its settings later.
-        services.AddMultiClusterClient(options => Configure(options, services, configuration, connect));
+        IReadOnlyList<ConfigurationProblem> warnings = [];
+        services.AddMultiClusterClient(options => warnings = Configure(options, services, configuration, connect));
+        StartWarnings.Add(services, () => warnings);
         services.AddHostedService<FirstSite>();
         services.AddSingleton<IClusterClient>(provider => provider.GetRequiredService<MultiClusterClient>());
         services.AddSingleton<IGrainFactory>(provider => provider.GetRequiredService<IMultiClusterClient>());
         return services;
     }
 
-    private static void Configure(
+    /// <returns>The warnings.</returns>
+    private static IReadOnlyList<ConfigurationProblem> Configure(
         MultiClusterClientOptions options, IServiceCollection services, IConfiguration configuration,
         Action<SiteId, IClientBuilder>? connect)
     {
@@ -52,9 +56,11 @@ public static class ActiveActiveClient
         else if (services.Any(service => service.ServiceType == typeof(IGrainReferenceRuntime)))
             problems.AddWrongKey("UseOrleansClient", "AddActiveActiveClient takes its place: remove the call.");
         var gateway = OptionsSection.Bind<GatewayOptions>(configuration, "Gateway", problems);
-        var clusters = ClusterSettings.ReadAll(configuration, gateway, areListed: connect is null, problems);
+        var tls = TlsSettings.Read(configuration, ServiceRoles.Client, problems);
+        var clusters = ClusterSettings.ReadAll(configuration, gateway, tls, areListed: connect is null, problems);
         problems.ThrowIfAny();
         options.AddClusters(gateway, clusters, connect, OperationsTelemetry.AreTraced(configuration));
+        return problems.Warnings;
     }
 
     /// <summary>

@@ -16,8 +16,11 @@ internal sealed record GatewayFiles(
     public static GatewayFiles Open(GatewaySettings settings)
     {
         var gateway = settings.Gateway;
-        var key = Use("Gateway:AdminKeyFile", gateway.AdminKeyFile, OperationsKeyFile.ReadOrCreate);
-        var control = settings.Control is null ? null : Use("World:ControlKeyFile", settings.World.ControlKeyFile, OperationsKeyFile.Read);
+        var key = Use("Gateway:AdminKeyFile", gateway.AdminKeyFile, OperationsKeyFile.FollowOrCreate);
+        PlainTextRule.RefusePlaceholder(
+            "Gateway:AdminKeyFile", gateway.AdminKeyFile, key, settings is { Admin.IsLoopback: true, Dashboard: null or { IsLoopback: true } });
+        var control = settings.Control is null
+            ? null : Use("World:ControlKeyFile", settings.World.ControlKeyFile, OperationsKeyFile.Follow);
         var folder = Use("Gateway:DataFolder", gateway.DataFolder, path => Directory.CreateDirectory(path).FullName);
         var hold = Use("Gateway:DataFolder", Path.Combine(folder, "gateway.lock"),
             path => new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
@@ -37,5 +40,19 @@ internal sealed record GatewayFiles(
         {
             throw new ConfigurationException(key, path, $"{error.Message} Name one this process may use.");
         }
+    }
+}
+
+/// <summary>The key of one operator or caller.</summary>
+internal static class NamedKey
+{
+    /// <returns>Null, and a problem, when the file cannot be used.</returns>
+    public static OperationsKey? Open(string setting, string file, ConfigurationProblems problems)
+    {
+        if (!problems.Require(File.Exists(file), setting, file, "there is no such file; make one with 'openssl rand -hex 32 > FILE'."))
+            return null;
+        var key = TlsSettings.Open(setting, file, problems, () => OperationsKeyFile.FollowRevocable(file));
+        if (key is not null) PlainTextRule.RefusePlaceholder(setting, file, key, isLoopback: false);
+        return key;
     }
 }

@@ -27,7 +27,8 @@ internal sealed class GatewayListeners(
     {
         var (settings, files) = (owner.GetRequiredService<GatewaySettings>(), owner.GetRequiredService<GatewayFiles>());
         return new GatewayListeners(
-            settings, owner.GetRequiredService<AdminAddress>(), AdminListener.Build(owner, settings, files), DashboardListener.Build(owner, settings, files), DnsListener.Build(owner, settings));
+            settings, owner.GetRequiredService<AdminAddress>(), AdminListener.Build(owner, settings, files),
+            DashboardListener.Build(owner, settings), DnsListener.Build(owner, settings));
     }
 
     /// <summary>Opens them.</summary>

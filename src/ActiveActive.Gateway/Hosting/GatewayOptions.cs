@@ -21,6 +21,18 @@ public sealed class GatewayOptions
     [Description("listener of the HTTP contract")]
     public string PublicUrl { get; set; } = "http://127.0.0.1:8080";
 
+    /// <summary>PEM certificate of an <c>https</c> <see cref="PublicUrl"/>; empty for that of section <c>Tls</c>.</summary>
+    [Description("PEM file of the certificate that callers are shown; by default Tls:CertificateFile")]
+    public string PublicCertificateFile { get; set; } = "";
+
+    /// <summary>Its private key; empty when it is in the same file.</summary>
+    [Description("PEM file of its private key, unless that is in the same file")]
+    public string PublicPrivateKeyFile { get; set; } = "";
+
+    /// <summary>Whether the public listener serves <c>/metrics</c>, too. The admin listener always does.</summary>
+    [Description("serve /metrics on the public listener too, as earlier releases did")]
+    public bool PublicMetrics { get; set; }
+
     /// <summary>Listener of the admin endpoints and the console.</summary>
     [Description("listener of the admin endpoints and the console; keep it on loopback or a private network")]
     public string AdminUrl { get; set; } = "http://127.0.0.1:8090";
@@ -37,7 +49,7 @@ public sealed class GatewayOptions
     [Description("folder for the traffic policy and the audit log")]
     public string DataFolder { get; set; } = "";
 
-    /// <summary>Admin listeners of the other gateways by any name: traffic policy is exchanged with them, under the same key.</summary>
+    /// <summary>Admin listeners of the other gateways by any name: traffic policy is exchanged with them.</summary>
     [Description("admin listeners of the other gateways, one key each, e.g. Gateway:Peers:gateway-b=http://10.0.0.2:8090")]
     public Dictionary<string, string> Peers { get; set; } = [];
 

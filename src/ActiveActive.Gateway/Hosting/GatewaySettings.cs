@@ -1,12 +1,11 @@
 using System.ComponentModel;
-using System.Diagnostics.CodeAnalysis;
-using System.Net;
+using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Dns;
 using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
+using ActiveActive.Security;
 
 namespace ActiveActive.Gateway.Hosting;
 
@@ -18,6 +17,8 @@ internal sealed record GatewaySettings
     [
         .. OptionsSection.Describe<GatewayOptions>("Gateway"),
         .. OptionsSection.Describe<ClusterOptions>("Clusters:{site}"),
+        .. TlsSettings.Help,
+        .. OperatorSettings.Help,
         .. OptionsSection.Describe<DnsOptions>("Dns"),
         .. OptionsSection.Describe<DrillOptions>("Drills"),
         .. OptionsSection.Describe<WorldOptions>("World"),
@@ -60,6 +61,15 @@ internal sealed record GatewaySettings
     /// <summary>How drills are made.</summary>
     public DrillSettings Drills { get; init; } = new(null, null, []);
 
+    /// <summary>Its certificates.</summary>
+    public GatewayTls Tls { get; init; } = new(null, null);
+
+    /// <summary>What is to be said of the settings at each start.</summary>
+    public IReadOnlyList<ConfigurationProblem> Warnings { get; init; } = [];
+
+    /// <summary>Who the operators are.</summary>
+    public OperatorSettings Operators { get; init; } = new(new OperatorOptions(), [], null, null);
+
     /// <summary>Who the callers are.</summary>
     public required CallerSettings Callers { get; init; }
 
@@ -75,13 +85,16 @@ internal sealed record GatewaySettings
         var testing = OptionsSection.Bind<TestingOptions>(configuration, "Testing", problems);
         var dns = OptionsSection.Bind<DnsOptions>(configuration, "Dns", problems);
         var drills = OptionsSection.Bind<DrillOptions>(configuration, "Drills", problems);
-        var clusters = ClusterSettings.ReadAll(configuration, gateway, areListed, problems);
+        var tls = TlsSettings.Read(configuration, ServiceRoles.Gateway, problems);
+        var clusters = ClusterSettings.ReadAll(configuration, gateway, tls, areListed, problems);
         var callers = CallerSettings.Read(gateway, problems);
         var parsed = GatewaySettingsValidator.Validate(gateway, world, testing, clusters, callers, problems);
         var names = DnsSettings.Read(dns, parsed?.Sites, problems);
         var made = DrillSettings.Read(drills, parsed?.Sites, problems);
+        var certificates = GatewayTls.Read(gateway, dns, world, tls, problems);
+        var operators = OperatorSettings.Read(configuration, problems);
         problems.ThrowIfAny();
-        return parsed! with { Dns = names, Drills = made };
+        return parsed! with { Dns = names, Drills = made, Tls = certificates, Operators = operators, Warnings = problems.Warnings };
     }
 }
 
@@ -107,38 +120,6 @@ public sealed class TestingOptions
     /// <summary>Whether the <c>/test</c> endpoints are part of the public listener.</summary>
     [Description("serve the /test endpoints")]
     public bool Enabled { get; set; }
-}
-
-/// <summary>One address to listen on.</summary>
-/// <param name="Address">IP address; null for <c>localhost</c>, which is loopback of both families.</param>
-/// <param name="Port">Port; 0 takes a free one.</param>
-internal sealed record Listener(IPAddress? Address, int Port)
-{
-    /// <summary>What is legal, for error messages.</summary>
-    public const string Expected = "http://HOST:PORT with an IP address or 'localhost' and no path, e.g. http://127.0.0.1:8080.";
-
-    /// <summary>Reads an address; false when it is not legal.</summary>
-    public static bool TryParse(string text, [NotNullWhen(true)] out Listener? listener)
-    {
-        listener = null;
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme != Uri.UriSchemeHttp || url.PathAndQuery != "/"
-            || url.UserInfo.Length > 0)
-            return false;
-        if (IPAddress.TryParse(url.Host.Trim('[', ']'), out var address)) listener = new Listener(address, url.Port);
-        // Kestrel takes no free port for two addresses at once.
-        else if (url.Host == "localhost") listener = url.Port == 0 ? new Listener(IPAddress.Loopback, 0) : new Listener(null, url.Port);
-        return listener is not null;
-    }
-
-    /// <summary>Whether both would take the same port.</summary>
-    public bool Collides(Listener other) => Port != 0 && Port == other.Port;
-
-    /// <summary>Listens.</summary>
-    public void ListenOn(KestrelServerOptions kestrel)
-    {
-        if (Address is null) kestrel.ListenLocalhost(Port);
-        else kestrel.Listen(Address, Port);
-    }
 }
 
 /// <summary>Validates all sections together.</summary>

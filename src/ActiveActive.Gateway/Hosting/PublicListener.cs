@@ -19,7 +19,10 @@ internal static class PublicListener
     public static void AddGateway(this WebApplicationBuilder builder, GatewaySettings settings, GatewayFiles files, Action<SiteId, IClientBuilder>? connect)
     {
         var gateway = settings.Gateway;
-        builder.ListenOn(settings.Public, gateway.MaxConnections);
+        builder.ListenOn(settings.Public, gateway.MaxConnections, settings.Tls.Public);
+        StartWarnings.Add(builder.Services, () => settings.Warnings);
+        CertificateWatch.Add(builder.Services, "service", settings.Tls.Own);
+        if (settings.Tls.Public != settings.Tls.Own) CertificateWatch.Add(builder.Services, "public", settings.Tls.Public);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = gateway.LeaveTime + gateway.ShutdownTimeout);
         builder.Services.AddSingleton(
             services => new Leaving(
@@ -42,13 +45,13 @@ internal static class PublicListener
         var (settings, files) = (app.Services.GetRequiredService<GatewaySettings>(), app.Services.GetRequiredService<GatewayFiles>());
         app.UseCallers(settings.Callers);
         app.UseLeaving(app.Services.GetRequiredService<Leaving>());
-        app.UseContractHeaders(settings.Sites.Home, new SessionToken.SessionKey(files.Key.Text), settings.Gateway.SessionCookie);
+        app.UseContractHeaders(settings.Sites.Home, new SessionToken.SessionKey(files.Key), settings.Gateway.SessionCookie);
         app.UseMiddleware<ProblemMiddleware>();
         app.UseHeadAsGet();
         app.UseStrictPaths();
         app.UseRouting();
         app.UseLoadShedding();
-        app.MapOperations();
+        app.MapOperations(settings.Gateway.PublicMetrics);
         app.MapSiteReadiness(settings.Sites.Home);
         if (settings.Testing.Enabled) app.MapTesting();
     }

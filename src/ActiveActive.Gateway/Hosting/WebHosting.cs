@@ -1,4 +1,6 @@
 using ActiveActive.Gateway.Requests;
+using ActiveActive.Operations;
+using ActiveActive.Security;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace ActiveActive.Gateway.Hosting;
@@ -15,7 +17,8 @@ internal static class WebHosting
     /// <remarks>What exceeds a bound while the request's head is read is answered by the server itself, without a body: 400, 408, 414 or
     /// 431.</remarks>
     public static void ListenOn(
-        this WebApplicationBuilder builder, Listener listener, int maxConnections) => builder.WebHost.ConfigureKestrel(kestrel =>
+        this WebApplicationBuilder builder, Listener listener, int maxConnections, WatchedFiles<TlsCredentials>? certificate,
+        ServiceRoles clients = ServiceRoles.None) => builder.WebHost.ConfigureKestrel(kestrel =>
     {
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxRequestBodySize = JsonBody.MaxBytes;
@@ -25,7 +28,10 @@ internal static class WebHosting
         kestrel.Limits.MaxConcurrentConnections = maxConnections;
         kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
         kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Protocols = HttpProtocols.Http1);
-        listener.ListenOn(kestrel);
+        listener.ListenOn(kestrel, listen =>
+        {
+            if (listener.IsTls) TlsSettings.Secure(listen, certificate!, clients);
+        });
     });
 
     /// <summary>A builder of a listener that borrows logging from the one that owns it and ends when that one does.</summary>

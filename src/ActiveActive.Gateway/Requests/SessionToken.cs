@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using ActiveActive.Operations;
 using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Requests;
@@ -134,18 +135,42 @@ internal sealed record SessionToken
     }
 
     /// <summary>Signs tokens: the same in every gateway, because they share the key it is made from.</summary>
-    /// <param name="secret">The admin key.</param>
-    internal sealed class SessionKey(string secret)
+    /// <param name="admin">The admin key. While it is rotated, signatures of both its keys hold.</param>
+    internal sealed class SessionKey(OperationsKey admin)
     {
         /// <summary>Characters of keys that are made; people choose shorter ones.</summary>
         private const int CannotBeGuessed = 43;
 
         private const int Rounds = 600_000;
 
-        private readonly byte[] _key = MakeKey(secret, "activeactive session token v1"u8);
+        private volatile Derived _derived = Derive(admin.Accepted);
 
-        /// <summary>Gateways of earlier versions sign with it, whatever the key: their sessions go on during an update.</summary>
-        private readonly byte[] _earlier = HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), "activeactive session token v1"u8);
+        /// <summary>Signs with a key that never changes.</summary>
+        public SessionKey(string secret) : this(OperationsKey.Parse(secret))
+        {
+        }
+
+        private static ReadOnlySpan<byte> Purpose => "activeactive session token v1"u8;
+
+        private byte[][] Keys
+        {
+            get
+            {
+                var known = _derived;
+                if (known.From == admin.Accepted) return known.Keys;
+                // Deriving may be slow on purpose: one request does it for all.
+                lock (known)
+                    if (_derived == known) _derived = Derive(admin.Accepted);
+                return _derived.Keys;
+            }
+        }
+
+        /// <summary>Gateways of earlier versions sign with the plain hash of any key: their sessions go on during an update.</summary>
+        private static Derived Derive(OperationsKey.Secret[] secrets) => new(secrets,
+        [
+            .. secrets.Select(secret => MakeKey(secret.Text, Purpose)),
+            HMACSHA256.HashData(Encoding.UTF8.GetBytes(secrets[0].Text), Purpose),
+        ]);
 
         /// <summary>Anybody has signed tokens, and could try guesses of a chosen key on them: each has to cost something.</summary>
         private static byte[] MakeKey(string secret, ReadOnlySpan<byte> purpose) => secret.Length >= CannotBeGuessed
@@ -153,18 +178,19 @@ internal sealed record SessionToken
             : Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(secret), purpose, Rounds, HashAlgorithmName.SHA256, HMACSHA256.HashSizeInBytes);
 
         /// <summary>The signature of a text.</summary>
-        public string Sign(string text) => Sign(text, _key);
+        public string Sign(string text) => Sign(text, Keys[0]);
 
         /// <summary>Whether a signature is that of a text.</summary>
         public bool HasSigned(string text, ReadOnlySpan<char> signature)
         {
             var presented = Encoding.UTF8.GetBytes(signature.ToString());
-            return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(Sign(text, _key)), presented)
-                || CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(Sign(text, _earlier)), presented);
+            return Keys.Any(key => CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(Sign(text, key)), presented));
         }
 
         private static string Sign(string text, byte[] key) =>
             Base64Url.EncodeToString(HMACSHA256.HashData(key, Encoding.ASCII.GetBytes(text)).AsSpan(0, SignatureBytes));
+
+        private sealed record Derived(OperationsKey.Secret[] From, byte[][] Keys);
     }
 }
 

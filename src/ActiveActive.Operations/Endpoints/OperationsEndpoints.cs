@@ -18,13 +18,16 @@ public static class OperationsEndpoints
     /// </summary>
     /// <param name="endpoints">Where to map them.</param>
     /// <returns>All three, e.g. to bind them to one listener.</returns>
-    public static IEndpointConventionBuilder MapOperations(this IEndpointRouteBuilder endpoints)
+    public static IEndpointConventionBuilder MapOperations(this IEndpointRouteBuilder endpoints) => endpoints.MapOperations(metrics: true);
+
+    /// <summary>The same, with or without <c>/metrics</c>.</summary>
+    internal static IEndpointConventionBuilder MapOperations(this IEndpointRouteBuilder endpoints, bool metrics)
     {
         var group = endpoints.MapGroup(string.Empty);
         group.MapMethods(
             "/healthz", [HttpMethods.Get, HttpMethods.Head], () => Results.Json(HealthReply.Alive, HealthReplyJson.Default.HealthReply));
         group.MapHealthChecks("/readyz", new HealthCheckOptions { ResponseWriter = WriteReadiness });
-        group.MapPrometheusScrapingEndpoint("/metrics");
+        if (metrics) group.MapPrometheusScrapingEndpoint("/metrics");
         return group.AllowWithoutKey();
     }
 

@@ -8,7 +8,7 @@ namespace ActiveActive.Operations;
 /// The secret that guards admin, dashboard and fault endpoints. Every process that is given the same key accepts the same bearer token and
 /// the same browser cookie.
 /// </summary>
-/// <remarks>16 to 256 visible ASCII characters. Immutable; safe for concurrent use. Comparisons take the same time whatever is presented,
+/// <remarks>16 to 256 visible ASCII characters. Safe for concurrent use. Comparisons take the same time whatever is presented,
 /// because digests of equal length are compared and not the texts.</remarks>
 public sealed class OperationsKey
 {
@@ -24,42 +24,37 @@ public sealed class OperationsKey
     private const int GeneratedBytes = 32;
     private static readonly byte[] CookieContext = "activeactive operations cookie v1"u8.ToArray();
 
-    private readonly byte[] _digest;
-    private readonly byte[] _cookieDigest;
+    private readonly Func<Secret[]> _secrets;
 
-    private OperationsKey(string text)
-    {
-        var bytes = Encoding.ASCII.GetBytes(text);
-        Text = text;
-        CookieValue = Base64Url.EncodeToString(HMACSHA256.HashData(bytes, CookieContext));
-        _digest = SHA256.HashData(bytes);
-        _cookieDigest = SHA256.HashData(Encoding.ASCII.GetBytes(CookieValue));
-    }
+    /// <param name="secrets">What is accepted now; the first is presented.</param>
+    internal OperationsKey(Func<Secret[]> secrets) => _secrets = secrets;
 
     /// <summary>The key itself, for a caller that has to present it. Never logged.</summary>
-    public string Text { get; }
+    public string Text => Accepted[0].Text;
 
     /// <summary>What the cookie carries: derived from the key, from which the key cannot be told.</summary>
-    public string CookieValue { get; }
+    public string CookieValue => Accepted[0].Cookie;
+
+    /// <summary>The key in use, and during a rotation one more. The same array until they change.</summary>
+    internal Secret[] Accepted => _secrets();
 
     /// <summary>Reads a key.</summary>
     /// <exception cref="FormatException">The text is not a legal key. The message does not repeat it.</exception>
     public static OperationsKey Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        if (text.Length is < MinLength or > MaxLength || text.Any(c => c is <= ' ' or >= '\x7f'))
-            throw new FormatException($"a key is {MinLength} to {MaxLength} visible ASCII characters without spaces.");
-        return new OperationsKey(text);
+        Secret[] only = [new(text)];
+        return new OperationsKey(() => only);
     }
 
     /// <summary>Makes a new key from 256 bits of cryptographic randomness.</summary>
-    public static OperationsKey Generate() => new(Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(GeneratedBytes)));
+    public static OperationsKey Generate() => Parse(Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(GeneratedBytes)));
 
     /// <summary>True when what a caller presents is the key.</summary>
-    public bool Matches(string? presented) => Same(presented, _digest);
+    public bool Matches(string? presented) => Accepted.Any(secret => Same(presented, secret.Digest));
 
     /// <summary>True when what a browser presents is the cookie this key gives out.</summary>
-    public bool MatchesCookie(string? presented) => Same(presented, _cookieDigest);
+    public bool MatchesCookie(string? presented) => Accepted.Any(secret => Same(presented, secret.CookieDigest));
 
     /// <summary>Does not show the key.</summary>
     public override string ToString() => "(operations key)";
@@ -67,4 +62,26 @@ public sealed class OperationsKey
     private static bool Same(string? presented, byte[] digest) =>
         presented is { Length: <= MaxLength } &&
         CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(presented)), digest);
+
+    /// <summary>One key, and what is derived from it.</summary>
+    internal sealed class Secret
+    {
+        /// <exception cref="FormatException">The text is not a legal key.</exception>
+        public Secret(string text)
+        {
+            if (text.Length is < MinLength or > MaxLength || text.Any(c => c is <= ' ' or >= '\x7f'))
+                throw new FormatException($"a key is {MinLength} to {MaxLength} visible ASCII characters without spaces.");
+            var bytes = Encoding.ASCII.GetBytes(text);
+            (Text, Cookie) = (text, Base64Url.EncodeToString(HMACSHA256.HashData(bytes, CookieContext)));
+            (Digest, CookieDigest) = (SHA256.HashData(bytes), SHA256.HashData(Encoding.ASCII.GetBytes(Cookie)));
+        }
+
+        public string Text { get; }
+
+        public string Cookie { get; }
+
+        public byte[] Digest { get; }
+
+        public byte[] CookieDigest { get; }
+    }
 }

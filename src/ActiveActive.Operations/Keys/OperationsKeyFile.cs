@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActiveActive.Security;
 
 namespace ActiveActive.Operations;
 
@@ -21,10 +22,41 @@ public static partial class OperationsKeyFile
     /// <inheritdoc cref="ReadOrCreate" path="/exception"/>
     public static OperationsKey Read(string path)
     {
-        var text = File.ReadAllText(path).Trim();
+        var secrets = Parse(File.ReadAllText(path), path);
+        return new OperationsKey(() => secrets);
+    }
+
+    /// <summary>A key that is whatever the file holds, also after a rotation.</summary>
+    /// <inheritdoc cref="ReadOrCreate" path="/exception"/>
+    internal static OperationsKey Follow(string path)
+    {
+        var file = new WatchedFiles<OperationsKey.Secret[]>(() => [File.ReadAllText(path)], texts => Parse(texts[0], path));
+        return new OperationsKey(() => file.Current);
+    }
+
+    /// <summary>
+    /// The key of somebody else, which is never presented from here. A file that is gone, or holds no key any more, revokes it.
+    /// </summary>
+    /// <inheritdoc cref="ReadOrCreate" path="/exception"/>
+    internal static OperationsKey FollowRevocable(string path)
+    {
+        var file = new WatchedFiles<OperationsKey.Secret[]>(
+            () => [File.ReadAllText(path)], texts => texts[0].Trim().Length == 0 ? [] : Parse(texts[0], path));
+        return new OperationsKey(() => file.Current is var secrets && file.Problem is null ? secrets : []);
+    }
+
+    /// <summary>As <see cref="Follow"/>; makes the file when it does not exist.</summary>
+    internal static OperationsKey FollowOrCreate(string path)
+    {
+        ReadOrCreate(path);
+        return Follow(path);
+    }
+
+    private static OperationsKey.Secret[] Parse(string text, string path)
+    {
         try
         {
-            return OperationsKey.Parse(text);
+            return [.. KeyRing.Parse(text).All.Select(key => new OperationsKey.Secret(key))];
         }
         catch (FormatException error)
         {

@@ -1,34 +1,84 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Extensions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// Lets a request through when its endpoint is open, or when it presents the key. Everything else is refused, unknown paths included: a new
-/// endpoint is closed until somebody opens it.
+/// Lets a request through when its endpoint is open, or when its sender has the role. Everything else is refused, unknown paths included:
+/// a new endpoint is closed until somebody opens it.
 /// </summary>
-internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperationsKey? key)
+internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAccess access, Refusals refusals)
 {
     private const string BearerPrefix = "Bearer ";
     private const string KeyParameter = "key";
 
+    /// <summary>What a request presents as <c>Authorization: Bearer</c>; null for nothing.</summary>
+    public static string? BearerOf(HttpRequest request) =>
+        request.Headers.Authorization is [{ } header] && header.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)
+            ? header[BearerPrefix.Length..].Trim() : null;
+
     public Task InvokeAsync(HttpContext context)
     {
         if (context.GetEndpoint()?.Metadata.GetMetadata<OpenEndpointMetadata>() is not null) return next(context);
-        if (key is null) return Refuse(context, "this process was given no key: set its key file and restart it.");
+        if (access.Keys.Count == 0) return Refuse(context, "this process was given no key: set its key file and restart it.");
 
         var request = context.Request;
-        if (request.Headers.Authorization is [{ } header] && header.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase))
-            return key.Matches(header[BearerPrefix.Length..].Trim())
-                ? next(context) : Refuse(context, "the key in Authorization is wrong.");
-        if (IsRead(request) && request.Query[KeyParameter] is [{ } parameter])
-            return key.Matches(parameter) ? GiveCookie(context) : Refuse(context, "the key in the address is wrong.");
-        if (!key.MatchesCookie(request.Cookies[OperationsKey.CookieName]))
-            return Refuse(context, "present the key as 'Authorization: Bearer KEY', or open the address once with '?key=KEY'.");
-        if (!IsRead(request) && !IsSameOrigin(request))
+        if (BearerOf(request) is { } bearer) return ByBearerAsync(context, bearer);
+        if (!IsRead(request) || request.Query[KeyParameter] is not [{ } parameter]) return WithoutBearerAsync(context);
+        // The cookie of the key that was shown: a key that is being retired must not buy the cookie of its successor.
+        return access.Keys.Any(known => known.Key.Matches(parameter))
+            ? GiveCookie(context, OperationsKey.Parse(parameter).CookieValue) : RefuseWrong(context, "the key in the address is wrong.");
+    }
+
+    private async Task ByBearerAsync(HttpContext context, string bearer)
+    {
+        var who = access.Keys.FirstOrDefault(known => known.Key.Matches(bearer))?.Identity(byCookie: false)
+            ?? await access.IdentifyAsync(context);
+        await (who is null ? RefuseWrong(context, "the key in Authorization is wrong.") : Admit(context, who));
+    }
+
+    private async Task WithoutBearerAsync(HttpContext context)
+    {
+        var cookie = context.Request.Cookies[OperationsKey.CookieName];
+        var who = access.Keys.FirstOrDefault(known => known.Key.MatchesCookie(cookie))?.Identity(byCookie: true)
+            ?? await access.IdentifyAsync(context);
+        if (who is not null)
+        {
+            await Admit(context, who);
+            return;
+        }
+
+        // Keys can be guessed through cookies, too. A console that was left open repeats one stale cookie, which counts once.
+        if (cookie is not null && refusals.IsNew(cookie)) refusals.Note(context, Refusals.WrongCredential, "the cookie is of no key in force.");
+        if (!await access.TrySignInAsync(context))
+            await Refuse(context, "present the key as 'Authorization: Bearer KEY', or open the address once with '?key=KEY'.");
+    }
+
+    private Task Admit(HttpContext context, OperatorIdentity who)
+    {
+        if (who.ByCookie && !IsRead(context.Request) && !IsSameOrigin(context.Request))
             return Refuse(context, "a change made with the cookie has to come from a page of this address.");
+        if (access.Needed(context) is var needed && who.Role < needed)
+        {
+            var detail = $"this needs the role '{Word(needed)}', and {who.Name} has '{Word(who.Role)}'.";
+            refusals.Note(context, Refusals.MissingRole, detail);
+            return ProblemMap.Of(ErrorSlugs.Forbidden, detail).WriteAsync(context);
+        }
+
+        context.Features.Set(who);
         return next(context);
+
+        static string Word(OperatorRole role) => role.ToString().ToLowerInvariant();
+    }
+
+    private Task RefuseWrong(HttpContext context, string detail)
+    {
+        refusals.Note(context, Refusals.WrongCredential, detail);
+        return Refuse(context, detail);
     }
 
     private static bool IsRead(HttpRequest request) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
@@ -49,12 +99,12 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperationsKe
     /// <summary>The key leaves the address bar, and with it the history and the Referer header.</summary>
     /// <remarks>A proxy may serve this process below a path of its own, which nobody tells it: so nothing here names a path from the
     /// root.</remarks>
-    private Task GiveCookie(HttpContext context)
+    private static Task GiveCookie(HttpContext context, string cookie)
     {
         var request = context.Request;
         var path = request.Path.ToUriComponent();
         var folder = path.LastIndexOf('/');
-        context.Response.Cookies.Append(OperationsKey.CookieName, key!.CookieValue, new CookieOptions
+        context.Response.Cookies.Append(OperationsKey.CookieName, cookie, new CookieOptions
         {
             HttpOnly = true,
             SameSite = SameSiteMode.Strict,
@@ -98,7 +148,16 @@ public static class OperationsKeyExtensions
     /// <param name="app">The pipeline.</param>
     /// <param name="key">The key; null closes everything that is not open.</param>
     public static IApplicationBuilder UseOperationsKey(this IApplicationBuilder app, OperationsKey? key) =>
-        app.Use(next => new OperationsKeyMiddleware(next, key).InvokeAsync);
+        app.UseOperatorAccess(new OperatorAccess(key is null ? [] : [new OperatorKey(key)]));
+
+    /// <summary>The same with several keys and roles.</summary>
+    internal static IApplicationBuilder UseOperatorAccess(this IApplicationBuilder app, OperatorAccess access)
+    {
+        var refusals = new Refusals(
+            app.ApplicationServices.GetService<ILogger<Refusals>>() ?? NullLogger<Refusals>.Instance,
+            app.ApplicationServices.GetService<TimeProvider>() ?? TimeProvider.System);
+        return app.Use(next => new OperationsKeyMiddleware(next, access, refusals).InvokeAsync);
+    }
 
     /// <summary>Serves the endpoint without a key.</summary>
     public static TBuilder AllowWithoutKey<TBuilder>(this TBuilder builder) where TBuilder : IEndpointConventionBuilder

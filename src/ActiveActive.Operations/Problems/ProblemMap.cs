@@ -15,6 +15,7 @@ internal static class ProblemMap
     {
         [ErrorSlugs.InvalidRequest] = (400, "The request is not valid", CallOutcome.NotApplied),
         [ErrorSlugs.Unauthorized] = (401, "A key is needed", CallOutcome.NotApplied),
+        [ErrorSlugs.Forbidden] = (403, "The caller may not do this", CallOutcome.NotApplied),
         [ErrorSlugs.WritesForbidden] = (403, "Such writes are forbidden for now", CallOutcome.NotApplied),
         [ErrorSlugs.NotFound] = (404, "There is no such resource", CallOutcome.NotApplied),
         [ErrorSlugs.MethodNotAllowed] = (405, "The resource does not take this method", CallOutcome.NotApplied),
@@ -99,6 +100,8 @@ internal static class ProblemMap
     {
         problem = status switch
         {
+            401 => Of(ErrorSlugs.Unauthorized, "Present a valid token as 'Authorization: Bearer TOKEN'."),
+            403 => Of(ErrorSlugs.Forbidden, null),
             404 => Of(ErrorSlugs.NotFound, "This address is not part of the contract; see /openapi/v1.json."),
             405 => Of(ErrorSlugs.MethodNotAllowed, "The header Allow lists the methods this address takes."),
             415 => Of(ErrorSlugs.InvalidRequest, "The body has to be sent as application/json in UTF-8.", "Content-Type"),

@@ -15,7 +15,9 @@ internal static class ArbiterHosting
         // The container ends what it makes: hence by factories.
         if (options.Kind == ArbiterOptions.Embedded)
         {
-            var embedded = Fill(new EmbeddedArbiterOptions { Endpoints = Endpoints(options), Key = ReadKey(options.KeyFile) }, options);
+            var key = Read("Arbiter:KeyFile", options.KeyFile, OperationsKeyFile.Follow);
+            var embedded = Fill(
+                new EmbeddedArbiterOptions { Endpoints = Endpoints(options), Key = key.Text, CurrentKey = () => key.Text }, options);
             return services.AddSingleton<IArbiter>(s => new EmbeddedArbiter(embedded, s.GetRequiredService<TimeProvider>()));
         }
 
@@ -39,11 +41,9 @@ internal static class ArbiterHosting
         return http;
     }
 
-    private static string ReadKey(string file) => Read("Arbiter:KeyFile", file, path => OperationsKeyFile.Read(path).Text);
-
     private static string ReadPassword(string file) => Read("Arbiter:PasswordFile", file, path => File.ReadAllText(path).Trim());
 
-    private static string Read(string key, string file, Func<string, string> read)
+    private static T Read<T>(string key, string file, Func<string, T> read)
     {
         try
         {

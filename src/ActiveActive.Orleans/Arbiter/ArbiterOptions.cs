@@ -27,7 +27,7 @@ public sealed class ArbiterOptions
     [Description("client addresses of all members, those of other places too")]
     public IList<string> Endpoints { get; init; } = [];
 
-    /// <summary>Of <see cref="Embedded"/>: file with the key of the members. Read at start-up.</summary>
+    /// <summary>Of <see cref="Embedded"/>: file with the key of the members.</summary>
     [Description("embedded: file with the key that the members ask for")]
     public string KeyFile { get; set; } = "";
 

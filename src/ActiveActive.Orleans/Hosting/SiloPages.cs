@@ -25,11 +25,15 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
         if (settings.OperationsUrl.Host == "localhost") kestrel.ListenLocalhost(settings.OperationsUrl.Port, SetUp);
         else kestrel.Listen(settings.OperationsAddress, settings.OperationsUrl.Port, SetUp);
 
-        static void SetUp(ListenOptions listen) => listen.Use(next => connection =>
+        void SetUp(ListenOptions listen)
         {
-            connection.Items[Mark] = Mark;
-            return next(connection);
-        });
+            listen.Use(next => connection =>
+            {
+                connection.Items[Mark] = Mark;
+                return next(connection);
+            });
+            if (settings.OperationsUrl.Scheme == Uri.UriSchemeHttps) TlsSettings.Secure(listen, settings.Security.Own!);
+        }
     }
 
     /// <inheritdoc/>

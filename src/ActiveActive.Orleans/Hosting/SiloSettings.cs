@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using ActiveActive.Operations;
+using ActiveActive.Security;
 using ActiveActive.Silo.InMemory;
 using ActiveActive.SiteLink;
 
@@ -33,6 +34,9 @@ public sealed record SiloSettings(
 
     /// <summary>What the site has outside its silos, when that is in this process; null when it is reached as the settings say.</summary>
     internal InMemorySite? Memory { get; init; }
+
+    /// <summary>Its certificates.</summary>
+    internal SiloSecurity Security { get; init; } = new(null, null, []);
 
     /// <summary>Whether the application runs elsewhere, too.</summary>
     internal bool HasOtherSites => Peers.Count > 0 || (Replication.Enabled && Replication.Hubs.Count > 1);
@@ -85,6 +89,7 @@ public sealed record SiloSettings(
         new OptionHelp("SiteLink:PrivateKeyFile", "", "PEM file of its private key"),
         new OptionHelp("SiteLink:AuthorityFile", "", "PEM file of the authority both sites trust"),
         new OptionHelp("SiteLink:Peers:{site}:{n}", "", "https://host:port of the other site's silos, or of a load balancer before them"),
+        .. TlsSettings.Help,
         .. OptionsSection.Describe<FaultOptions>("Faults"),
     ]);
 
@@ -106,6 +111,7 @@ public sealed record SiloSettings(
         var replication = OptionsSection.Bind<ReplicationSection>(configuration, "Replication", problems);
         var streams = OptionsSection.Bind<StreamsSection>(configuration, "Streams", problems);
         var faults = OptionsSection.Bind<FaultOptions>(configuration, "Faults", problems);
+        var tls = TlsSettings.Read(configuration, ServiceRoles.Silo, problems);
 
         // The link validates its own values; here only what a binder passes over in silence.
         var link = OptionsSection.Bind<SiteLinkOptions>(configuration, "SiteLink", problems);
@@ -132,12 +138,15 @@ public sealed record SiloSettings(
             "Faults:Enabled is true, and faults are only injected for a caller with a key: name a file, it is "
             + "made when it does not exist.");
         problems.ThrowIfAny();
-        return new SiloSettings(silo, membership, store, arbiter, strong, replication, faults, site, address!, url!)
+        var settings = new SiloSettings(silo, membership, store, arbiter, strong, replication, faults, site, address!, url!)
         {
             Streams = streams,
             Peers = memory?.Others ?? [.. link.Peers.Keys.Select(SiteId.Parse)],
             Memory = memory,
         };
+        var security = SiloSecurity.Read(settings, tls, problems);
+        problems.ThrowIfAny();
+        return settings with { Security = security };
     }
 
     private static (SiteId Site, IPAddress? Address, Uri? Url) ValidateSilo(SiloOptions silo, ConfigurationProblems problems)
@@ -157,7 +166,7 @@ public sealed record SiloSettings(
         problems.Require(silo.SiloPort != silo.GatewayPort || silo.SiloPort is null, "Silo:GatewayPort", silo.GatewayPort,
             "the same as Silo:SiloPort; give each its own port.");
         if (problems.Require(TryParseListener(silo.OperationsUrl, out var url), "Silo:OperationsUrl", silo.OperationsUrl,
-                "http://HOST:PORT with an IP address or 'localhost' and no path, e.g. http://127.0.0.1:8081."))
+                "http://HOST:PORT or https://HOST:PORT with an IP address or 'localhost' and no path, e.g. http://127.0.0.1:8081."))
             problems.Require(url!.Port != silo.SiloPort && url.Port != silo.GatewayPort, "Silo:OperationsUrl", silo.OperationsUrl,
                 "has the port of Silo:SiloPort or Silo:GatewayPort; give each its own port.");
         ValidateDuration("Silo:ResponseTimeout", silo.ResponseTimeout, TimeSpan.FromMilliseconds(500), TimeSpan.FromMinutes(5), problems);
@@ -177,7 +186,7 @@ public sealed record SiloSettings(
         problems.Require(port is > 0 and <= ushort.MaxValue, key, port, $"a port from 1 to {ushort.MaxValue}.");
 
     private static bool TryParseListener(string text, out Uri? url) =>
-        Uri.TryCreate(text, UriKind.Absolute, out url) && url.Scheme == Uri.UriSchemeHttp && url.PathAndQuery == "/"
+        Uri.TryCreate(text, UriKind.Absolute, out url) && url.Scheme is "http" or "https" && url.PathAndQuery == "/"
         && url.UserInfo.Length == 0 &&
         (url.Host == "localhost" || IPAddress.TryParse(url.Host.Trim('[', ']'), out _));
 }

@@ -17,6 +17,10 @@ internal static class SiloSetup
     public static OperationsKey? AddSilo(this WebApplicationBuilder builder, SiloSettings settings, TimeProvider time)
     {
         var (services, key) = (builder.Services, ReadKey(settings.Silo));
+        if (key is not null)
+            PlainTextRule.RefusePlaceholder(
+                "Silo:OperationsKeyFile", settings.Silo.OperationsKeyFile, key, IPAddress.IsLoopback(settings.OperationsAddress));
+        settings.Security.AddTo(services);
         builder.WebHost.ConfigureKestrel(kestrel => SiloPages.Listen(kestrel, settings));
         services.Configure<HostOptions>(o => o.ShutdownTimeout = settings.Silo.ShutdownTimeout);
         services.AddSingleton(time);
@@ -51,7 +55,7 @@ internal static class SiloSetup
         if (options.OperationsKeyFile.Length == 0) return null;
         try
         {
-            return OperationsKeyFile.ReadOrCreate(options.OperationsKeyFile);
+            return OperationsKeyFile.FollowOrCreate(options.OperationsKeyFile);
         }
         catch (Exception error) when (error is FormatException or IOException or UnauthorizedAccessException)
         {

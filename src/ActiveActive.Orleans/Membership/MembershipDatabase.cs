@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ActiveActive.Operations;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 
@@ -31,6 +32,17 @@ internal sealed record MembershipDatabase(string Invariant, string ConnectionStr
             Sqlite => new(invariant, ReadSqlite(connectionString, timeoutSeconds)),
             _ => throw new ArgumentException($"the invariant is '{PostgreSql}' or '{Sqlite}'."),
         };
+
+    /// <summary>Holds a valid connection string to the rule. TLS without a check of the certificate keeps nobody out of the middle.</summary>
+    public static void Check(PlainTextRule rule, string key, string invariant, string connectionString)
+    {
+        if (invariant != PostgreSql || connectionString.Length == 0) return;
+        var read = new NpgsqlConnectionStringBuilder(connectionString);
+        rule.Check(
+            key, connectionString, read.Host!.Split(',', StringSplitOptions.TrimEntries),
+            read.SslMode is SslMode.VerifyCA or SslMode.VerifyFull,
+            "add SSL Mode=VerifyFull, and Root Certificate=FILE for an authority of your own");
+    }
 
     private static string ReadPostgreSql(string connectionString, string program, int maxPoolSize, int timeoutSeconds)
     {

@@ -188,7 +188,7 @@ internal static class HubSectionValidator
                 protocol,
                 "is without TLS, and there is an AuthorityFile: remove the one, or write SaslSsl or Ssl.");
         }
-        else if (logsIn && hub.AuthorityFile.Length == 0 && !servers.All(IsOnThisMachine))
+        else if (logsIn && hub.AuthorityFile.Length == 0 && !servers.All(PlainTextRule.IsLoopback))
         {
             problems.Warn($"{key}:UserName", hub.UserName,
                 $"its password crosses the network in clear text. Set {key}:SecurityProtocol=SaslSsl, or {key}:AuthorityFile if the "
@@ -200,10 +200,4 @@ internal static class HubSectionValidator
     private static bool HasLegalPort(string server) =>
         server.LastIndexOf(':') is var colon
         && (colon < 0 || server.EndsWith(']') || (ushort.TryParse(server.AsSpan(colon + 1), out var port) && port > 0));
-
-    private static bool IsOnThisMachine(string server)
-    {
-        var host = server.LastIndexOf(':') is > 0 and var colon && !server.EndsWith(']') ? server[..colon] : server;
-        return host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
-    }
 }

@@ -47,7 +47,8 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         var bytes = new byte[1 + 8 + texts + 5 * 2 + 5 * 8 + 3 * 4 + delta.Delta.Length + TagBytes];
         var at = bytes.AsSpan();
         at[0] = Format;
-        BinaryPrimitives.WriteUInt64LittleEndian(at[1..], keys.CurrentId);
+        var key = keys.Signing;
+        BinaryPrimitives.WriteUInt64LittleEndian(at[1..], key.Id);
         at = at[9..];
         Put(ref at, delta.Origin.Value);
         Put(ref at, delta.Incarnation);
@@ -63,7 +64,7 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         Put(ref at, delta.Since);
         Put(ref at, delta.Delta.Length);
         delta.Delta.Span.CopyTo(at);
-        keys.Sign(Utf8.GetBytes(hub), bytes.AsSpan(0, bytes.Length - TagBytes), bytes.AsSpan(bytes.Length - TagBytes));
+        key.Sign(Utf8.GetBytes(hub), bytes.AsSpan(0, bytes.Length - TagBytes), bytes.AsSpan(bytes.Length - TagBytes));
         return bytes;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using ActiveActive.Security;
 
 namespace ActiveActive.Replication;
 
@@ -12,7 +13,7 @@ public sealed class EnvelopeKeys
     /// <summary>Shortest key, in bytes.</summary>
     public const int MinBytes = 32;
 
-    private readonly SigningKey[] _keys;
+    private readonly Func<SigningKey[]> _keys;
 
     /// <summary>Takes keys.</summary>
     /// <param name="current">Signs and verifies; at least <see cref="MinBytes"/> of random data.</param>
@@ -21,13 +22,19 @@ public sealed class EnvelopeKeys
     public EnvelopeKeys(byte[] current, byte[]? other = null)
     {
         ArgumentNullException.ThrowIfNull(current);
-        _keys = other is null ? [Named(current)] : [Named(current), Named(other)];
+        SigningKey[] keys = other is null ? [Named(current)] : [Named(current), Named(other)];
+        _keys = () => keys;
     }
 
-    /// <summary>Identifies the signing key without telling it.</summary>
-    public ulong CurrentId => _keys[0].Id;
+    private EnvelopeKeys(WatchedFiles<SigningKey[]> files) => _keys = () => files.Current;
 
-    /// <summary>Reads keys from files of base64 text.</summary>
+    /// <summary>Identifies the signing key without telling it.</summary>
+    public ulong CurrentId => Signing.Id;
+
+    /// <summary>The key that signs now. An event takes its id and its tag from one reading.</summary>
+    internal SigningKey Signing => _keys()[0];
+
+    /// <summary>Reads keys from files of base64 text, and follows the files when they change.</summary>
     /// <param name="file">The current key's file.</param>
     /// <param name="otherFile">Another key's file; null or empty when there is none.</param>
     /// <exception cref="IOException">A file cannot be read.</exception>
@@ -36,7 +43,10 @@ public sealed class EnvelopeKeys
     {
         try
         {
-            return new EnvelopeKeys(ReadOne(file), string.IsNullOrEmpty(otherFile) ? null : ReadOne(otherFile));
+            string[] files = string.IsNullOrEmpty(otherFile) ? [file] : [file, otherFile];
+            return new EnvelopeKeys(new WatchedFiles<SigningKey[]>(
+                () => [.. files.Select(File.ReadAllText)],
+                texts => [.. texts.SelectMany((text, i) => KeyRing.Parse(text).All.Select(key => Named(Decode(key, files[i]))))]));
         }
         catch (ArgumentException error)
         {
@@ -45,12 +55,12 @@ public sealed class EnvelopeKeys
     }
 
     /// <summary>Signs; the tag is 32 bytes.</summary>
-    internal void Sign(ReadOnlySpan<byte> context, ReadOnlySpan<byte> content, Span<byte> tag) => _keys[0].Sign(context, content, tag);
+    internal void Sign(ReadOnlySpan<byte> context, ReadOnlySpan<byte> content, Span<byte> tag) => Signing.Sign(context, content, tag);
 
     /// <summary>Whether a key of this id made the tag; null when there is no such key.</summary>
     internal bool? Verify(ulong id, ReadOnlySpan<byte> context, ReadOnlySpan<byte> content, ReadOnlySpan<byte> tag)
     {
-        foreach (var key in _keys)
+        foreach (var key in _keys())
         {
             if (key.Id != id) continue;
             Span<byte> expected = stackalloc byte[HMACSHA256.HashSizeInBytes];
@@ -68,9 +78,8 @@ public sealed class EnvelopeKeys
         return new SigningKey(System.Buffers.Binary.BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(key)), key);
     }
 
-    private static byte[] ReadOne(string file)
+    private static byte[] Decode(string text, string file)
     {
-        var text = File.ReadAllText(file).Trim();
         var key = new byte[text.Length];
         return Convert.TryFromBase64String(text, key, out var length)
             ? key[..length]
@@ -82,7 +91,7 @@ public sealed class EnvelopeKeys
     /// A key with the hashes that are prepared for it: preparing one costs about as much as hashing a short event. As many as threads that
     /// sign at once.
     /// </summary>
-    private sealed class SigningKey(ulong id, byte[] key)
+    internal sealed class SigningKey(ulong id, byte[] key)
     {
         private readonly ConcurrentBag<IncrementalHash> _hashes = [];
 

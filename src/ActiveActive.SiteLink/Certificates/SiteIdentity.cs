@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using ActiveActive.Security;
 
 namespace ActiveActive.SiteLink;
 
@@ -13,9 +14,6 @@ public static class SiteIdentity
 {
     /// <summary>What the URI begins with; the rest is the site id.</summary>
     public const string UriPrefix = "urn:activeactive:site:";
-
-    private const string SubjectAlternativeNameOid = "2.5.29.17";
-    private static readonly Asn1Tag UriTag = new(TagClass.ContextSpecific, 6);
 
     /// <summary>The URI that names <paramref name="site"/> in a certificate.</summary>
     public static Uri UriOf(SiteId site) => new(UriPrefix + site.Value);
@@ -30,16 +28,12 @@ public static class SiteIdentity
         problem = null;
         try
         {
-            foreach (var extension in certificate.Extensions)
+            foreach (var uri in CertificateNames.UrisOf(certificate))
             {
-                if (extension.Oid?.Value != SubjectAlternativeNameOid) continue;
-                foreach (var uri in ReadUris(extension.RawData))
-                {
-                    if (!uri.StartsWith(UriPrefix, StringComparison.Ordinal)) continue;
-                    if (!site.IsNone) return Fail(out site, out problem, "names more than one site");
-                    if (!SiteId.TryParse(uri[UriPrefix.Length..], out site))
-                        return Fail(out site, out problem, "names a site id that is not legal");
-                }
+                if (!uri.StartsWith(UriPrefix, StringComparison.Ordinal)) continue;
+                if (!site.IsNone) return Fail(out site, out problem, "names more than one site");
+                if (!SiteId.TryParse(uri[UriPrefix.Length..], out site))
+                    return Fail(out site, out problem, "names a site id that is not legal");
             }
         }
         catch (AsnContentException)
@@ -55,15 +49,5 @@ public static class SiteIdentity
         site = default;
         problem = what;
         return false;
-    }
-
-    private static IEnumerable<string> ReadUris(byte[] extension)
-    {
-        var names = new AsnReader(extension, AsnEncodingRules.DER).ReadSequence();
-        while (names.HasData)
-        {
-            if (names.PeekTag().HasSameClassAndValue(UriTag)) yield return names.ReadCharacterString(UniversalTagNumber.IA5String, UriTag);
-            else names.ReadEncodedValue();
-        }
     }
 }

@@ -12,13 +12,16 @@ public static class StoreConnectionString
     /// <summary>Reads a connection string.</summary>
     /// <param name="text">StackExchange.Redis syntax, e.g. <c>host:6379,ssl=true</c>, with <c>serviceName=</c> for the addresses of
     /// Sentinels; or a URL, <c>redis://user:password@host:6379/0</c> or <c>rediss://…</c>, with further options behind a comma. In a URL
-    /// <c>%2F</c> stands for a slash, and so on.</param>
+    /// <c>%2F</c> stands for a slash, and so on. Further options name files, which are read again for each new connection:
+    /// <c>passwordFile</c>, and for TLS <c>authorityFile</c>, <c>certificateFile</c> and <c>privateKeyFile</c>.</param>
     /// <param name="password">A password kept elsewhere, of any characters; null when <paramref name="text"/> has it, or there is
     /// none.</param>
     /// <exception cref="FormatException">It cannot be read; the message is the end of a sentence about it.</exception>
     public static ConfigurationOptions Parse(string text, string? password = null)
     {
         ArgumentNullException.ThrowIfNull(text);
+        var files = new StoreFiles(text);
+        text = files.Rest;
         var configuration = text.Contains("://", StringComparison.Ordinal)
             && text.TrimStart().StartsWith("redis", StringComparison.OrdinalIgnoreCase)
             ? ParseUrl(text.Trim())
@@ -28,6 +31,7 @@ public static class StoreConnectionString
         // Threads of the client's own would hand each command, and each answer, over to those of the pool and back: on a busy machine that
         // took as long as the store itself.
         configuration.SocketManager = SocketManager.ThreadPool;
+        files.ApplyTo(configuration);
         if (password is null) return configuration;
         if (!string.IsNullOrEmpty(configuration.Password))
             throw new FormatException("has a password, and another one is given beside it: remove one of them");

@@ -19,7 +19,7 @@ internal static class FrontPage
             <ul>
             <li><a href="openapi/v1.json">Every call there is</a>, as an OpenAPI document</li>
             <li><a href="shop/products">The products</a></li>
-            <li><a href="healthz">Whether this gateway runs</a>, <a href="readyz">whether a site answers</a>, and <a href="metrics">its metrics</a></li>
+            <li><a href="healthz">Whether this gateway runs</a>, and <a href="readyz">whether a site answers</a></li>
             </ul>
             <p>The operators' console has an address of its own: <code>Gateway:AdminUrl</code> in the gateway's configuration.</p>
             </body>

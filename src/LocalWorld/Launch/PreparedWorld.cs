@@ -65,7 +65,7 @@ internal sealed class PreparedWorld : IDisposable
     {
         try
         {
-            return OperationsKeyFile.ReadOrCreate(folder.KeyFile);
+            return OperationsKeyFile.FollowOrCreate(folder.KeyFile);
         }
         catch (Exception error) when (error is FormatException or IOException or UnauthorizedAccessException)
         {

@@ -61,7 +61,7 @@ internal sealed class OwnershipAccess
                     Fill(new EmbeddedArbiterOptions { Endpoints = endpoints, Key = World.Key() }, timeout), TimeProvider.System);
         }
         catch (Exception error)
-            when (error is ArgumentException or IOException or UnauthorizedAccessException
+            when (error is ArgumentException or FormatException or IOException or UnauthorizedAccessException
                 or System.Security.Cryptography.CryptographicException)
         {
             throw new UsageException($"the arbiter cannot be reached so: {error.Message}");

@@ -113,7 +113,7 @@ public sealed class FailureTests(ShopGateway gateway)
         Assert.Equal(200, (await Answer.SendAsync(small.Public, "GET", "/readyz")).Status);
         Assert.Equal(1, Measured.Read(small.Host.Public.Services, "aspnetcore.rate_limiting.requests")["calls,endpoint_limiter"]);
         Assert.Matches("""(?m)^aspnetcore_rate_limiting_requests_total\{.*policy="calls".*result="endpoint_limiter".*\} [0-9]""",
-            await small.Public.GetStringAsync("/metrics", TestContext.Current.CancellationToken));
+            await small.Admin.GetStringAsync("/metrics", TestContext.Current.CancellationToken));
         write.Release();
         Assert.Equal(200, (await held).Status);
         Assert.Equal(200, (await Until(() => Answer.SendAsync(small.Public, "GET", "/shop/carts/c"), a => a.Status == 200)).Status);

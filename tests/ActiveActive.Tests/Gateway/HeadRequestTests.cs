@@ -10,7 +10,7 @@ public sealed class HeadRequestTests(ShopGateway gateway)
     [InlineData("/openapi/v1.json", 200, "gateway")]
     [InlineData("/healthz", 200, "gateway")]
     [InlineData("/readyz", 200, "gateway")]
-    [InlineData("/metrics", 200, "gateway")]
+    [InlineData("/metrics", 404, "gateway")]
     [InlineData("/", 200, "gateway")]
     [InlineData("/nowhere", 404, "gateway")]
     public async Task Head_WhereGetIsServed_AnswersTheSameWithoutABody(string path, int status, string reason)

@@ -15,7 +15,7 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
 {
     private readonly ArbiterMembers _members;
     private readonly TimeProvider _time;
-    private readonly string _authorization;
+    private readonly Func<string> _authorization;
 
     /// <summary>Connects to nothing yet; the first call does.</summary>
     /// <exception cref="ArgumentException">The options cannot work.</exception>
@@ -23,7 +23,8 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
     {
         _members = new ArbiterMembers(options, time);
         _time = time;
-        _authorization = $"Bearer {options.Key}";
+        var (key, current) = (options.Key, options.CurrentKey);
+        _authorization = () => $"Bearer {current?.Invoke() ?? key}";
     }
 
     /// <inheritdoc/>
@@ -46,7 +47,7 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
         ArbiterRequests.RequireNotEmpty(transaction);
         var body = EmbeddedArbiterProtocol.Encode(EmbeddedArbiterCommand.Of(transaction));
         var exchange = await _members.SendAsync(
-            EmbeddedArbiterProtocol.CommitPath, body, isRepeatable: false, _authorization, Judge, cancellationToken);
+            EmbeddedArbiterProtocol.CommitPath, body, isRepeatable: false, _authorization(), Judge, cancellationToken);
         if (exchange.Verdict == ArbiterVerdict.NotApplied) return ArbiterCommit.Unavailable(exchange.Reason);
         if (exchange.Verdict == ArbiterVerdict.Unclear) return ArbiterCommit.Unknown(exchange.Reason);
         var answer = EmbeddedArbiterProtocol.DecodeAnswer(exchange.Body.Span);
@@ -68,7 +69,7 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
 
     private async IAsyncEnumerable<ArbiterHint> ObserveAsync(byte[] body, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var line in _members.ReadLinesAsync(EmbeddedArbiterProtocol.ObservePath, body, _authorization, cancellationToken))
+        await foreach (var line in _members.ReadLinesAsync(EmbeddedArbiterProtocol.ObservePath, body, _authorization(), cancellationToken))
             yield return new(new(EmbeddedArbiterProtocol.DecodeAnswer(Encoding.UTF8.GetBytes(line)).Revision));
     }
 
@@ -76,7 +77,7 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
     {
         var body = EmbeddedArbiterProtocol.Encode(command);
         var exchange = await _members.SendAsync(
-            EmbeddedArbiterProtocol.ReadPath, body, isRepeatable: true, _authorization, Judge, cancellationToken);
+            EmbeddedArbiterProtocol.ReadPath, body, isRepeatable: true, _authorization(), Judge, cancellationToken);
         if (exchange.Verdict != ArbiterVerdict.Answered) return ArbiterRead.Unavailable(exchange.Reason);
         var answer = EmbeddedArbiterProtocol.DecodeAnswer(exchange.Body.Span);
         return ArbiterRead.Found(new(answer.Revision), [.. answer.Entries.Select(e => e.ToEntry())]);
@@ -98,6 +99,9 @@ public sealed class EmbeddedArbiterOptions : ArbiterHttpOptions
 {
     /// <summary>The key every request carries. At least 16 characters. Required.</summary>
     public string Key { get; set; } = string.Empty;
+
+    /// <summary>Takes the place of <see cref="Key"/> where that may be rotated.</summary>
+    internal Func<string>? CurrentKey { get; init; }
 
     /// <inheritdoc/>
     public override void Validate()

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography.X509Certificates;
+using ActiveActive.Security;
 
 namespace ActiveActive.Arbitration;
 
@@ -18,7 +18,6 @@ internal sealed class ArbiterMembers : IDisposable
     private readonly ArbiterHttpOptions _options;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
-    private readonly X509Certificate2Collection _authorities = [];
     private int _preferred;
 
     public ArbiterMembers(ArbiterHttpOptions options, TimeProvider time)
@@ -144,11 +143,7 @@ internal sealed class ArbiterMembers : IDisposable
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    public void Dispose()
-    {
-        _http.Dispose();
-        foreach (var authority in _authorities) authority.Dispose();
-    }
+    public void Dispose() => _http.Dispose();
 
     private async Task<(int Member, ArbiterExchange Exchange)> AttemptAsync(
         int member,
@@ -229,19 +224,8 @@ internal sealed class ArbiterMembers : IDisposable
             MaxConnectionsPerServer = _options.MaxConnectionsPerMember,
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
         };
-        if (_options.CertificateFile is { } certificate)
-            handler.SslOptions.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificate, _options.PrivateKeyFile)];
-        if (_options.AuthorityFile is { } authority)
-        {
-            _authorities.ImportFromPemFile(authority);
-            handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck, // a private authority publishes no revocation list
-            };
-            handler.SslOptions.CertificateChainPolicy.CustomTrustStore.AddRange(_authorities);
-        }
-
+        if (_options.CertificateFile is not null || _options.AuthorityFile is not null)
+            handler.DialWith(TlsCredentials.Follow(_options.CertificateFile, _options.PrivateKeyFile, _options.AuthorityFile));
         return handler;
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Microsoft.Net.Http.Headers;
+using ActiveActive.Operations;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActiveActive.Gateway.Admin.Audit;
 
@@ -9,9 +10,9 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
 {
     private readonly ILogger _logger = logger;
 
-    /// <summary>Who a request comes from, as far as one shared key tells.</summary>
+    /// <summary>Who a request comes from, by the credential that let it in.</summary>
     public static string ActorOf(HttpContext context) =>
-        $"{(context.Request.Headers.ContainsKey(HeaderNames.Authorization) ? "bearer" : "console")}@{context.Connection.RemoteIpAddress?.ToString() ?? "local"}";
+        $"{context.Features.GetRequiredFeature<OperatorIdentity>().Name}@{context.Connection.RemoteIpAddress?.ToString() ?? "local"}";
 
     /// <summary>
     /// Records that a change is about to be made; on return it is on the disk. Only then may it be made, and <see cref="AuditAct"/> is told

@@ -191,7 +191,7 @@ internal sealed partial class DrillDesk(
         try
         {
             await using var journal = new DrillJournal(board, run, time);
-            await using var load = new DrillLoad(clusters, Gateways(), files.Key, run.Id, time);
+            await using var load = new DrillLoad(clusters, Gateways(), new PeerHandler(files.Key, settings.Tls.Own), run.Id, time);
             var report = await new DrillExecution(
                 plan, made, journal, load, hands, faults, traffic, [.. settings.Sites.All.Select(s => s.Value)], time).RunAsync(leaving);
             if (report is not null) await FinishAsync(report, journal, leaving);

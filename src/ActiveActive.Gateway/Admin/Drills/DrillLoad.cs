@@ -1,9 +1,7 @@
-using System.Net.Http.Headers;
 using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Clients;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Runs;
-using ActiveActive.Operations;
 using ActiveActive.Traffic;
 using Shop.Contracts;
 
@@ -40,17 +38,14 @@ internal sealed class DrillLoad : IAsyncDisposable
 
     /// <param name="clusters">Is asked in the end what each site holds: a traffic rule does not count there.</param>
     /// <param name="gateways">Admin listeners of the gateways.</param>
-    /// <param name="key">Their key.</param>
+    /// <param name="peers">Reaches them; disposed with this.</param>
     /// <param name="id">Names the state.</param>
     /// <param name="time">The clock.</param>
-    public DrillLoad(IMultiClusterClient clusters, IReadOnlyList<DrillGateway> gateways, OperationsKey key, string id, TimeProvider time)
+    public DrillLoad(IMultiClusterClient clusters, IReadOnlyList<DrillGateway> gateways, PeerHandler peers, string id, TimeProvider time)
     {
         (_clusters, _gateways, _id, _time, _began) = (clusters, gateways, id, time, time.GetTimestamp());
         (_strong, _replicated) = (new HistoryRecorder(time), new ReplicatedRecorder(time));
-        _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false })
-        {
-            DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", key.Text) },
-        };
+        _http = new HttpClient(peers);
     }
 
     /// <summary>Begins the work.</summary>

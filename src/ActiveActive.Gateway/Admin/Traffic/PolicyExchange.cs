@@ -1,8 +1,7 @@
-using ActiveActive.Traffic;
 using System.Collections.Concurrent;
-using System.Net.Http.Headers;
 using System.Threading.Channels;
 using ActiveActive.Gateway.Hosting;
+using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Traffic;
 
@@ -37,11 +36,10 @@ internal sealed partial class PolicyExchange : BackgroundService
         _reporter = reporter;
         _time = time;
         _logger = logger;
-        _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, ConnectTimeout = Patience })
+        _http = new HttpClient(new PeerHandler(files.Key, settings.Tls.Own, Patience))
         {
             Timeout = Patience,
             MaxResponseContentBufferSize = MaxAnswerBytes,
-            DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", files.Key.Text) },
         };
         foreach (var (name, url) in settings.Peers)
             _peers[name] = new PeerReport(name, url.GetLeftPart(UriPartial.Authority), Reachable: false, "not asked yet", null);

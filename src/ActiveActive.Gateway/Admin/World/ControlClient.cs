@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ActiveActive.Operations;
@@ -19,12 +18,11 @@ internal sealed class ControlClient : IDisposable
     /// <param name="url">The endpoint.</param>
     /// <param name="key">Its key.</param>
     public ControlClient(Uri url, OperationsKey key) =>
-        _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
+        _http = new HttpClient(new PeerHandler(key, certificate: null))
         {
             BaseAddress = url,
             Timeout = Timeout,
             MaxResponseContentBufferSize = MaxAnswerBytes,
-            DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", key.Text) },
         };
 
     /// <summary>What runs where.</summary>

@@ -1,0 +1,92 @@
+using System.ComponentModel;
+using ActiveActive.Gateway.Hosting;
+using ActiveActive.Operations;
+using ActiveActive.Security;
+
+namespace ActiveActive.Gateway.Admin.Access;
+
+/// <summary>Section <c>Operators</c>, with its files read: who gets in beside the holders of the admin key.</summary>
+/// <param name="Options">As it was given.</param>
+/// <param name="Keys">Keys with a name and a role.</param>
+/// <param name="Issuer">Whose tokens hold; null for nobody's.</param>
+/// <param name="ClientSecret">The console's secret at the issuer; null for none.</param>
+internal sealed record OperatorSettings(
+    OperatorOptions Options, IReadOnlyList<OperatorKey> Keys, TokenIssuer? Issuer, WatchedFiles<string>? ClientSecret)
+{
+    /// <summary>Lines of <c>--help</c>.</summary>
+    public static IEnumerable<OptionHelp> Help =>
+        [.. OptionsSection.Describe<OperatorKeyOptions>("Operators:Keys:{name}"), .. OptionsSection.Describe<OperatorOptions>("Operators")];
+
+    /// <summary>Whether browsers sign in at the issuer.</summary>
+    public bool HasSignOn => Issuer is not null && Options.ClientId.Length > 0;
+
+    public static OperatorSettings Read(IConfiguration configuration, ConfigurationProblems problems)
+    {
+        var options = OptionsSection.Bind<OperatorOptions>(configuration, "Operators", problems);
+        var keys = new List<OperatorKey>();
+        foreach (var (name, named) in options.Keys)
+        {
+            problems.Require(named.Role != OperatorRole.None, $"Operators:Keys:{name}:Role", null, "one of look, operate, break.");
+            if (NamedKey.Open($"Operators:Keys:{name}:File", named.File, problems) is { } key) keys.Add(new OperatorKey(key, named.Role, name));
+        }
+
+        problems.Require(
+            options.ConsoleUrl.Length == 0
+            || (Uri.TryCreate(options.ConsoleUrl, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"),
+            "Operators:ConsoleUrl", options.ConsoleUrl, "the address that browsers open, e.g. https://ops.example/site-a/.");
+        var audience = options.Audience.Length > 0 ? options.Audience : options.ClientId;
+        var secret = options.ClientSecretFile.Length == 0 ? null : TlsSettings.Open(
+            "Operators:ClientSecretFile", options.ClientSecretFile, problems,
+            () => new WatchedFiles<string>(() => [File.ReadAllText(options.ClientSecretFile)], texts => texts[0].Trim()));
+        return new OperatorSettings(options, keys, TokenIssuer.Read("Operators", options.Issuer, audience, options.AuthorityFile, problems), secret);
+    }
+}
+
+/// <summary>Section <c>Operators</c>.</summary>
+internal sealed class OperatorOptions
+{
+    public Dictionary<string, OperatorKeyOptions> Keys { get; set; } = [];
+
+    [Description("address of the OpenID Connect issuer of operators' tokens")]
+    public string Issuer { get; set; } = "";
+
+    [Description("PEM file of the authority of the issuer's certificate; by default the machine's")]
+    public string AuthorityFile { get; set; } = "";
+
+    [Description("audience that operators' tokens have to name; by default Operators:ClientId")]
+    public string Audience { get; set; } = "";
+
+    [Description("the console's client id at the issuer; switches single sign-on on")]
+    public string ClientId { get; set; } = "";
+
+    [Description("file with the console's client secret, if it has one")]
+    public string ClientSecretFile { get; set; } = "";
+
+    [Description("address of the console as browsers see it, where a proxy is in front")]
+    public string ConsoleUrl { get; set; } = "";
+
+    [Description("claim that names an operator in the audit log")]
+    public string NameClaim { get; set; } = "sub";
+
+    [Description("claim with an operator's roles or groups")]
+    public string RoleClaim { get; set; } = "roles";
+
+    [Description("its value that gives the role look")]
+    public string Look { get; set; } = "look";
+
+    [Description("its value that gives the role operate")]
+    public string Operate { get; set; } = "operate";
+
+    [Description("its value that gives the role break")]
+    public string Break { get; set; } = "break";
+}
+
+/// <summary>Section <c>Operators:Keys:{name}</c>.</summary>
+internal sealed class OperatorKeyOptions
+{
+    [Description("file with the key of an operator or a script; emptying it revokes the key")]
+    public string File { get; set; } = "";
+
+    [Description("look, operate or break")]
+    public OperatorRole Role { get; set; }
+}

@@ -1,0 +1,70 @@
+using ActiveActive.Operations;
+using ActiveActive.Security;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authentication.JwtBearer;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace ActiveActive.Gateway.Hosting;
+
+/// <summary>An OpenID Connect issuer whose tokens are believed: that of callers, or that of operators.</summary>
+/// <param name="Url">Its address, below which it describes itself and its keys.</param>
+/// <param name="Audience">For whom tokens have to be issued.</param>
+/// <param name="Authority">Of its certificate; null for those of the machine.</param>
+internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<TlsCredentials>? Authority)
+{
+    /// <summary>How long the issuer may take to answer; requests wait for its keys the first time.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <returns>Null when none is set, or it cannot work.</returns>
+    public static TokenIssuer? Read(string section, string url, string audience, string authorityFile, ConfigurationProblems problems)
+    {
+        if (url.Length == 0)
+        {
+            problems.Require(audience.Length == 0, $"{section}:Issuer", url, "no token can be checked without its issuer: name its address.");
+            return null;
+        }
+
+        // No exception to the rule on plain text here: whoever could change the issuer's keys on their way could be anybody.
+        problems.Require(
+            Uri.TryCreate(url, UriKind.Absolute, out var parsed)
+            && (parsed.Scheme == Uri.UriSchemeHttps || (parsed.Scheme == Uri.UriSchemeHttp && PlainTextRule.IsLoopback(parsed.Host))),
+            $"{section}:Issuer", url, "the https address of an OpenID Connect issuer; http only on loopback.");
+        problems.Require(
+            audience.Length > 0, $"{section}:Audience", audience, "name it, or the issuer's tokens for any other application would hold here.");
+        return new TokenIssuer(url, audience, authorityFile.Length == 0 ? null : TlsSettings.Open(
+            $"{section}:AuthorityFile", authorityFile, problems, () => TlsCredentials.Follow(null, null, authorityFile)));
+    }
+
+    /// <summary>Whether its keys must come over TLS.</summary>
+    public bool IsTls => new Uri(Url).Scheme == Uri.UriSchemeHttps;
+
+    /// <summary>Authentication without the data protection that the usual way brings, which would write keys into the home folder.</summary>
+    public static AuthenticationBuilder AddAuthentication(IServiceCollection services)
+    {
+        services.AddAuthenticationCore().AddWebEncoders();
+        services.TryAddSingleton<IAuthenticationConfigurationProvider, FrameworkSettings>();
+        return new AuthenticationBuilder(services);
+    }
+
+    /// <summary>Has the framework's handler check signature, issuer, audience and lifetime.</summary>
+    public void Apply(JwtBearerOptions options)
+    {
+        (options.Authority, options.Audience, options.RequireHttpsMetadata) = (Url, Audience, IsTls);
+        (options.BackchannelHttpHandler, options.BackchannelTimeout) = (Connections(), Patience);
+        (options.MapInboundClaims, options.SaveToken) = (false, false);
+    }
+
+    /// <summary>Reaches the issuer.</summary>
+    public SocketsHttpHandler Connections()
+    {
+        var handler = new SocketsHttpHandler { UseProxy = IsTls && Authority is null };
+        if (Authority is not null) handler.DialWith(Authority);
+        return handler;
+    }
+
+    /// <summary>Where the framework looks for settings of schemes; an application may have some of its own.</summary>
+    private sealed class FrameworkSettings(IConfiguration configuration) : IAuthenticationConfigurationProvider
+    {
+        public IConfiguration AuthenticationConfiguration => configuration.GetSection("Authentication");
+    }
+}

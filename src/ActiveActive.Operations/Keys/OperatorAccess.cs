@@ -1,0 +1,48 @@
+using Microsoft.AspNetCore.Http;
+
+namespace ActiveActive.Operations;
+
+/// <summary>Who may do what at one listener. As it stands here, a key opens everything; a gateway adds roles and single sign-on.</summary>
+/// <param name="keys">The keys that are accepted.</param>
+internal class OperatorAccess(IReadOnlyList<OperatorKey> keys)
+{
+    public IReadOnlyList<OperatorKey> Keys => keys;
+
+    /// <summary>The role that a request needs.</summary>
+    public virtual OperatorRole Needed(HttpContext context) => OperatorRole.Break;
+
+    /// <summary>Who sent a request that has none of the keys; null when nothing proves it.</summary>
+    public virtual Task<OperatorIdentity?> IdentifyAsync(HttpContext context) => Task.FromResult<OperatorIdentity?>(null);
+
+    /// <summary>Sends a browser off to sign in; false where there is no such way.</summary>
+    public virtual Task<bool> TrySignInAsync(HttpContext context) => Task.FromResult(false);
+}
+
+/// <summary>What an operator may do. Each role includes those before it.</summary>
+internal enum OperatorRole
+{
+    None,
+
+    /// <summary>Reads.</summary>
+    Look,
+
+    /// <summary>Moves callers and state in ways that lose nothing.</summary>
+    Operate,
+
+    /// <summary>Injects faults, and does what may lose data.</summary>
+    Break,
+}
+
+/// <param name="Key">The key.</param>
+/// <param name="Role">What it opens.</param>
+/// <param name="Name">Whose it is; null for the admin key, which is shared.</param>
+internal sealed record OperatorKey(OperationsKey Key, OperatorRole Role = OperatorRole.Break, string? Name = null)
+{
+    public OperatorIdentity Identity(bool byCookie) => new(Name is not null ? $"key:{Name}" : byCookie ? "console" : "bearer", Role, byCookie);
+}
+
+/// <summary>Who sent a request; a feature of each one that was let in.</summary>
+/// <param name="Name">As the audit log has it.</param>
+/// <param name="Role">What they may do.</param>
+/// <param name="ByCookie">Whether a browser sends the proof by itself, also for another site's page.</param>
+internal sealed record OperatorIdentity(string Name, OperatorRole Role, bool ByCookie = false);

@@ -1,0 +1,56 @@
+using System.Net;
+
+namespace ActiveActive.Operations;
+
+/// <summary>Plain text only on loopback: every address in a host's settings is held to this when it starts.</summary>
+/// <param name="isEnforced">False for settings without a section <c>Tls</c>, as earlier releases had them: they are only warned.</param>
+/// <param name="allowed">The value of <c>Tls:AllowPlainText</c>.</param>
+/// <param name="problems">Receives refusals and warnings.</param>
+internal sealed class PlainTextRule(bool isEnforced, string allowed, ConfigurationProblems problems)
+{
+    private const string Placeholder = "change-me";
+
+    private readonly string[] _allowed = allowed.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>Whether a host, with or without a port, is this machine's loopback or a Unix socket.</summary>
+    public static bool IsLoopback(string host) =>
+        IPEndPoint.TryParse(host, out var address) ? IPAddress.IsLoopback(address.Address)
+        : host.StartsWith('/') || host.Split(':')[0].Equals("localhost", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Refuses the key of the example file, which everybody knows, at a listener that others can reach.</summary>
+    /// <exception cref="ConfigurationException">It is that key.</exception>
+    public static void RefusePlaceholder(string setting, string file, OperationsKey key, bool isLoopback)
+    {
+        if (!isLoopback && key.Accepted.Any(secret => secret.Text.StartsWith(Placeholder, StringComparison.OrdinalIgnoreCase)))
+            throw new ConfigurationException(
+                setting, file, $"holds the example's key ({Placeholder}…), which everybody knows: draw one with 'openssl rand -hex 32'.");
+    }
+
+    /// <summary>Holds a setting to the rule.</summary>
+    /// <param name="key">The setting.</param>
+    /// <param name="value">Its value; a connection string is not shown.</param>
+    /// <param name="hosts">The hosts that it names.</param>
+    /// <param name="isTls">Whether they are spoken to with TLS, and their certificates checked.</param>
+    /// <param name="remedy">How to make it so.</param>
+    public void Check(string key, string value, IEnumerable<string> hosts, bool isTls, string remedy)
+    {
+        if (hosts.All(IsLoopback)) return;
+        if (value.Contains($"password={Placeholder}", StringComparison.OrdinalIgnoreCase))
+            problems.AddSecret(key, value, $"has the example's password ({Placeholder}…), which everybody knows: change it.");
+        if (isTls) return;
+        var (shown, what) = (value.Length == 0 ? null : Secrets.Show(key, value), "plain text beyond loopback");
+        if (IsAllowed(key)) problems.Warn(key, shown, $"{what}, as Tls:AllowPlainText permits. To end that, {remedy}.");
+        else if (isEnforced) problems.Add(key, shown, $"{what}: {remedy}, or add {key} to Tls:AllowPlainText.");
+        else problems.Warn(key, shown, $"{what}, which anybody on the network can read and change: {remedy} (docs/security.md).");
+    }
+
+    /// <summary>Holds a URL to the rule; one that cannot be read is somebody else's problem.</summary>
+    public void Check(string key, string url)
+    {
+        if (Uri.TryCreate(url, UriKind.Absolute, out var parsed))
+            Check(key, url, [parsed.Host], parsed.Scheme == Uri.UriSchemeHttps, "use https://");
+    }
+
+    private bool IsAllowed(string key) => _allowed.Any(entry =>
+        entry.Equals("true", StringComparison.OrdinalIgnoreCase) || $"{key}:".StartsWith($"{entry}:", StringComparison.OrdinalIgnoreCase));
+}

@@ -1,0 +1,30 @@
+using System.Net.Security;
+using Orleans.Connections.Security;
+
+namespace ActiveActive.Security;
+
+/// <summary>Mutual TLS on Orleans' connections, for silo and gateway: this file is compiled into both.</summary>
+internal static class OrleansTls
+{
+    /// <summary>Options for either end of a connection. Each handshake takes the certificates then in force.</summary>
+    /// <param name="credentials">This end's.</param>
+    /// <param name="peers">What the other end has to be.</param>
+    public static TlsOptions With(WatchedFiles<TlsCredentials> credentials, ServiceRoles peers) => new()
+    {
+        // Orleans wants one up front. It is replaced below by a context, which brings the intermediates along.
+        LocalCertificate = credentials.Current.Own!.TargetCertificate,
+        RemoteCertificateMode = RemoteCertificateMode.RequireCertificate,
+        ClientCertificateMode = RemoteCertificateMode.RequireCertificate,
+        RemoteCertificateValidation = (shown, _, errors) => TlsCredentials.Admits(shown, errors, peers),
+        OnAuthenticateAsServer = (_, handshake) =>
+        {
+            handshake.ServerCertificate = null;
+            credentials.Current.Apply((SslServerAuthenticationOptions)handshake.SslServerAuthenticationOptions);
+        },
+        OnAuthenticateAsClient = (_, handshake) =>
+        {
+            (handshake.ClientCertificates, handshake.TargetHost) = (null, "silo");
+            credentials.Current.Apply((SslClientAuthenticationOptions)handshake.SslClientAuthenticationOptions);
+        },
+    };
+}

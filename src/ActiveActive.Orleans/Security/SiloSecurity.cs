@@ -1,0 +1,88 @@
+using System.Net;
+using ActiveActive.EventHubs.Options;
+using ActiveActive.Membership;
+using ActiveActive.Operations;
+using ActiveActive.Security;
+using ActiveActive.Store;
+using Confluent.Kafka;
+using Orleans.Configuration;
+
+namespace ActiveActive.Silo;
+
+/// <summary>A silo's certificates, and the check of every address that it listens on or dials.</summary>
+/// <param name="Own">For Orleans' ports and the operations listener; null for plain text.</param>
+/// <param name="Arbiter">For the arbiter; null when there are none.</param>
+/// <param name="Warnings">What is to be said of the settings at each start.</param>
+internal sealed record SiloSecurity(
+    WatchedFiles<TlsCredentials>? Own, WatchedFiles<TlsCredentials>? Arbiter, IReadOnlyList<ConfigurationProblem> Warnings)
+{
+    /// <summary>Holds settings that are valid otherwise to the rule on plain text.</summary>
+    public static SiloSecurity Read(SiloSettings settings, TlsSettings tls, ConfigurationProblems problems)
+    {
+        var (silo, rule, arbiter) = (settings.Silo, tls.Rule, settings.Arbiter);
+        rule.Check("Silo:Address", silo.Address, [silo.Address, $"{settings.ListenAddress}"], tls.Own is not null, TlsSettings.SetFiles);
+        rule.Check("Silo:OperationsUrl", silo.OperationsUrl);
+        problems.Require(
+            settings.OperationsUrl.Scheme == Uri.UriSchemeHttp || tls.Own is not null, "Silo:OperationsUrl", silo.OperationsUrl,
+            $"needs a certificate: {TlsSettings.SetFiles}.");
+        if (settings.Memory is not null) return new SiloSecurity(tls.Own, null, problems.Warnings);
+
+        MembershipDatabase.Check(rule, "Membership:ConnectionString", settings.Membership.Invariant, settings.Membership.ConnectionString);
+        var store = StoreConnectionString.Parse(settings.Store.ConnectionString);
+        rule.Check(
+            "Store:ConnectionString", settings.Store.ConnectionString,
+            store.EndPoints.Select(endpoint => endpoint is DnsEndPoint named ? named.Host : $"{endpoint}"), store.Ssl,
+            "add ssl=true, or authorityFile=FILE for an authority of your own");
+        foreach (var (index, endpoint) in arbiter.Endpoints.Index()) rule.Check($"Arbiter:Endpoints:{index}", endpoint);
+        if (settings.Replication.Enabled)
+            foreach (var (site, hub) in settings.Replication.Hubs) Check(rule, $"Replication:Hubs:{site}", hub);
+        return new SiloSecurity(tls.Own, Open(arbiter, problems), problems.Warnings);
+    }
+
+    /// <summary>Closes Orleans' ports to all but silos, and the clients' port to all but silos, gateways and applications.</summary>
+    public void AddTo(IServiceCollection services)
+    {
+        StartWarnings.Add(services, () => Warnings);
+        CertificateWatch.Add(services, "service", Own);
+        CertificateWatch.Add(services, "arbiter", Arbiter);
+        if (Own is not { } own) return;
+        services.Configure<SiloConnectionOptions>(connections =>
+        {
+            connections.ConfigureSiloOutboundConnection(connection => connection.UseClientTls(OrleansTls.With(own, ServiceRoles.Silo)));
+            connections.ConfigureSiloInboundConnection(connection => connection.UseServerTls(OrleansTls.With(own, ServiceRoles.Silo)));
+            connections.ConfigureGatewayInboundConnection(connection => connection.UseServerTls(OrleansTls.With(own, ServiceRoles.Any)));
+        });
+    }
+
+    private static WatchedFiles<TlsCredentials>? Open(ArbiterOptions arbiter, ConfigurationProblems problems)
+    {
+        var (key, file) = arbiter.CertificateFile.Length > 0
+            ? ("Arbiter:CertificateFile", arbiter.CertificateFile) : ("Arbiter:AuthorityFile", arbiter.AuthorityFile);
+        return file.Length == 0 || arbiter.Kind.Length == 0 ? null : TlsSettings.Open(
+            key, file, problems, () => TlsCredentials.Follow(arbiter.CertificateFile, arbiter.PrivateKeyFile, arbiter.AuthorityFile));
+    }
+
+    private static void Check(PlainTextRule rule, string key, HubSection hub)
+    {
+        var isSaidPlain = hub.SecurityProtocol is SecurityProtocol.Plaintext or SecurityProtocol.SaslPlaintext;
+        if (HubNamespace.TryParse(hub.Namespace, out var place))
+        {
+            rule.Check($"{key}:Namespace", hub.Namespace, [place], !isSaidPlain, $"remove {key}:SecurityProtocol");
+        }
+        else if (hub.ConnectionString.Length > 0)
+        {
+            var named = EventHubsConnectionString.Parse(hub.ConnectionString);
+            rule.Check(
+                $"{key}:ConnectionString", hub.ConnectionString, [named.Host], !named.IsEmulator && (hub.IsAmqp || !isSaidPlain),
+                $"use a real namespace, without {key}:SecurityProtocol");
+        }
+        else
+        {
+            rule.Check(
+                $"{key}:BootstrapServers", hub.BootstrapServers,
+                hub.BootstrapServers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
+                !isSaidPlain && hub is not { SecurityProtocol: null, AuthorityFile: "", CertificateFile: "" },
+                $"set {key}:AuthorityFile, or {key}:SecurityProtocol to Ssl or SaslSsl");
+        }
+    }
+}

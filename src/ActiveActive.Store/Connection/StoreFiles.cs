@@ -1,0 +1,71 @@
+using System.Net.Security;
+using System.Text.RegularExpressions;
+using ActiveActive.Security;
+using StackExchange.Redis;
+using StackExchange.Redis.Configuration;
+
+namespace ActiveActive.Store;
+
+/// <summary>
+/// The options of a connection string that name files, which the client library does not have. Each new connection uses what the files
+/// hold then.
+/// </summary>
+internal sealed partial class StoreFiles
+{
+    private readonly Dictionary<string, string> _files = new(StringComparer.OrdinalIgnoreCase);
+
+    public StoreFiles(string connectionString) => Rest = Option().Replace(connectionString, option =>
+    {
+        if (option.Groups["file"].Value.Trim() is { Length: > 0 } file) _files[option.Groups["name"].Value] = file;
+        return "";
+    });
+
+    /// <summary>The connection string without them.</summary>
+    public string Rest { get; }
+
+    /// <exception cref="FormatException">A file cannot be used. It is not named: it may be a password in the wrong place.</exception>
+    public void ApplyTo(ConfigurationOptions configuration)
+    {
+        var (certificate, authority) = (_files.GetValueOrDefault("certificateFile"), _files.GetValueOrDefault("authorityFile"));
+        if (certificate is not null || authority is not null)
+        {
+            var credentials = Open(
+                "an authorityFile, certificateFile or privateKeyFile that cannot be read as PEM",
+                () => TlsCredentials.Follow(certificate, _files.GetValueOrDefault("privateKeyFile"), authority));
+            configuration.Ssl = true;
+            configuration.SslClientAuthenticationOptions =
+                host => credentials.Current.Apply(new SslClientAuthenticationOptions { TargetHost = host });
+        }
+
+        if (!_files.TryGetValue("passwordFile", out var file)) return;
+        if (!string.IsNullOrEmpty(configuration.Password)) throw new FormatException("has a password and a passwordFile: remove one");
+        configuration.Defaults = new FilePassword(configuration.Defaults, Open(
+            "a passwordFile that is empty or cannot be read",
+            () => new WatchedFiles<string>(
+                () => [File.ReadAllText(file)],
+                texts => KeyRing.Parse(texts[0]).Current is { Length: > 0 } password ? password : throw new FormatException("is empty"))));
+    }
+
+    private static T Open<T>(string otherwise, Func<T> open)
+    {
+        try
+        {
+            return open();
+        }
+        catch (Exception error) when (WatchedFiles.IsUnusable(error))
+        {
+            throw new FormatException($"names {otherwise}");
+        }
+    }
+
+    [GeneratedRegex(@",\s*(?<name>(authority|certificate|privateKey|password)File)\s*=(?<file>[^,]*)", RegexOptions.IgnoreCase)]
+    private static partial Regex Option();
+
+    /// <summary>The library's way to a password that changes. What it would infer of TLS from the host stays.</summary>
+    private sealed class FilePassword(DefaultOptionsProvider inferred, WatchedFiles<string> password) : DefaultOptionsProvider
+    {
+        public override string Password => password.Current;
+
+        public override bool GetDefaultSsl(EndPointCollection endPoints) => inferred.GetDefaultSsl(endPoints);
+    }
+}
