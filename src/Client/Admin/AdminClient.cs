@@ -277,7 +277,10 @@ public sealed class AdminClient : IDisposable
             {
                 last = new AdminException(
                     ErrorSlugs.SiteUnavailable, CallOutcome.NotApplied,
-                    $"the admin listener {admin} cannot be reached: {e.Message}. Is the world running?", e);
+                    e.HttpRequestError == HttpRequestError.SecureConnectionError
+                        ? $"TLS with the admin listener {admin} failed: {e.GetBaseException().Message.TrimEnd('.')}. "
+                            + "Name the authority of its certificate with --authority FILE, and use a host name that the certificate has."
+                        : $"the admin listener {admin} cannot be reached: {e.Message}. Is the world running?", e);
             }
             catch (HttpRequestException e)
             {

@@ -1,8 +1,11 @@
 using System.CommandLine;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using ActiveActive.Client.Admin;
 using ActiveActive.Client.Shop;
 using ActiveActive.Client.Terminal;
 using ActiveActive.Client.World;
+using ActiveActive.Security;
 
 namespace ActiveActive.Client.Commands;
 
@@ -30,8 +33,17 @@ internal sealed class CommonOptions
     private readonly Option<string?> _keyFile = new(
         "--key-file")
     {
-        Description = "file with the admin key (default admin.key in the world's folder; env ACTIVEACTIVE_KEY_FILE)",
+        Description = "file with an operator's key or token (default: the world's admin.key; env ACTIVEACTIVE_KEY_FILE)",
         HelpName = "FILE", Recursive = true
+    };
+    private readonly Option<string?> _authority = new("--authority")
+    {
+        Description = "PEM file of an authority to trust for https, beside the machine's (env ACTIVEACTIVE_AUTHORITY)", HelpName = "FILE",
+        Recursive = true,
+    };
+    private readonly Option<string?> _tokenFile = new("--token-file")
+    {
+        Description = "file with the token or key to show to the shop (env ACTIVEACTIVE_TOKEN_FILE)", HelpName = "FILE", Recursive = true,
     };
     private readonly Option<bool> _json = new("--json") { Description = "answer with JSON instead of text", Recursive = true };
     private readonly Option<double> _timeout = new(
@@ -60,6 +72,8 @@ internal sealed class CommonOptions
         root.Options.Add(_gateway);
         root.Options.Add(_admin);
         root.Options.Add(_keyFile);
+        root.Options.Add(_tokenFile);
+        root.Options.Add(_authority);
         root.Options.Add(_timeout);
         root.Options.Add(_json);
     }
@@ -83,13 +97,54 @@ internal sealed class CommonOptions
             Timeout = timeout,
             AttemptTimeout = timeout < TimeSpan.FromSeconds(5) ? timeout : TimeSpan.FromSeconds(5),
             Session = session,
-        });
+            Token = Token(parsed),
+        }, Connections(parsed));
     }
 
     public AdminClient Admin(ParseResult parsed, string? target = null)
     {
         var world = World(parsed);
-        return new AdminClient(world.Admins(target), world.Key(), Timeout(parsed));
+        return new AdminClient(world.Admins(target), world.Key(), Timeout(parsed), Connections(parsed));
+    }
+
+    /// <summary>What to show to the shop; null for nothing. It follows its file, so a long load outlives a token or a rotation.</summary>
+    public Func<string>? Token(ParseResult parsed)
+    {
+        if (Text(parsed, _tokenFile, "ACTIVEACTIVE_TOKEN_FILE") is not { } file) return null;
+        var token = Open(
+            "--token-file", () => new WatchedFiles<string>(() => [File.ReadAllText(file)], texts => WorldLocator.Credential(texts[0])));
+        return () => token.Current;
+    }
+
+    /// <summary>Connections that trust <c>--authority</c>, too, and end with the process; null when none is named.</summary>
+    public HttpMessageHandler? Connections(ParseResult parsed)
+    {
+        if (Text(parsed, _authority, "ACTIVEACTIVE_AUTHORITY") is not { } file) return null;
+        var trusted = Open("--authority", () => TlsCredentials.Follow(null, null, file)).Current;
+        var handler = ShopCaller.NewHandler();
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, sent, errors) =>
+        {
+            // The shop may have a public certificate while the admin listener has one of the deployment's own authority.
+            if (errors != SslPolicyErrors.RemoteCertificateChainErrors) return errors == SslPolicyErrors.None;
+            using var chain = new X509Chain { ChainPolicy = trusted.Trust()! };
+            chain.ChainPolicy.ExtraStore.AddRange(sent!.ChainPolicy.ExtraStore);
+            foreach (var purpose in sent.ChainPolicy.ApplicationPolicy) chain.ChainPolicy.ApplicationPolicy.Add(purpose);
+            return chain.Build((X509Certificate2)shown!);
+        };
+        return handler;
+    }
+
+    private static T Open<T>(string option, Func<T> open)
+    {
+        try
+        {
+            return open();
+        }
+        catch (Exception error) when (WatchedFiles.IsUnusable(error))
+        {
+            // Without the name, which may be the secret itself.
+            throw new UsageException(error is FormatException ? $"{option}: {error.Message}" : $"{option} names no file that can be read.");
+        }
     }
 
     private string? Text(ParseResult parsed, Option<string?> option, string variable) =>

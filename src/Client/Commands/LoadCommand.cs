@@ -68,17 +68,18 @@ internal static class LoadCommand
             var timeout = common.Timeout(parsed);
             var client = new ShopHttpClientOptions
             {
-                Gateways = gateways, Timeout = timeout,
+                Gateways = gateways, Timeout = timeout, Token = common.Token(parsed),
                 AttemptTimeout = timeout < TimeSpan.FromSeconds(5) ? timeout : TimeSpan.FromSeconds(5)
             };
-            return RunAsync(common.Screen(parsed), options, client, stop);
+            return RunAsync(common.Screen(parsed), options, client, common.Connections(parsed), stop);
         });
         return command;
     }
 
-    private static async Task<int> RunAsync(Screen screen, LoadOptions options, ShopHttpClientOptions client, CancellationToken stop)
+    private static async Task<int> RunAsync(
+        Screen screen, LoadOptions options, ShopHttpClientOptions client, HttpMessageHandler? connections, CancellationToken stop)
     {
-        await using var load = new LoadRun(options, client);
+        await using var load = new LoadRun(options, client, handler: connections);
         screen.Line($"run {options.RunId}: {options.Rate} operations/s by {options.Shoppers} shoppers for "
             + $"{options.Duration.TotalSeconds} s, seed {options.Seed}");
         await load.PrepareAsync(stop).ConfigureAwait(false);

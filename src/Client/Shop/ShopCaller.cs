@@ -132,6 +132,7 @@ internal sealed class ShopCaller : IDisposable
         var request = new HttpRequestMessage(call.Method, new Uri(gateway.Url.AbsoluteUri + call.Path, AsWritten));
         if (bodyType is not null) request.Content = JsonContent.Create(body!, bodyType);
         if (!key.IsNone) Add(request, IdempotencyKey, key.Value);
+        if (_options.Token is { } token) Add(request, "Authorization", $"Bearer {token()}");
         if (prefer is not null) Add(request, "Prefer-Site", prefer);
         if (wishes.MaxStaleness is { } staleness)
             request.Headers.TryAddWithoutValidation(

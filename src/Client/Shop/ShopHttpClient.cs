@@ -182,6 +182,9 @@ public sealed class ShopHttpClientOptions
 
     /// <summary>Token of an earlier session; null begins a new one.</summary>
     public string? Session { get; init; }
+
+    /// <summary>Gives the bearer token or key for each request; null sends none.</summary>
+    public Func<string>? Token { get; init; }
 }
 
 /// <summary>Some products of the catalogue.</summary>

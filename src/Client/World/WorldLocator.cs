@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActiveActive.Client.Shop;
+using ActiveActive.Security;
 using ActiveActive.World;
 
 namespace ActiveActive.Client.World;
@@ -70,20 +71,26 @@ public sealed class WorldLocator(WorldSettings settings)
         {
             var key = File.ReadAllText(file).Trim();
             return key.Length > 0
-                ? key : throw new UsageException(
+                ? Credential(key) : throw new UsageException(
                     $"the key file '{file}' is empty: name the file that holds the admin key with --key-file FILE.");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
             throw new UsageException(
                 $"the key file '{file}' cannot be read ({e.Message}): name the file that holds the admin key with --key-file FILE.");
         }
     }
 
+    /// <summary>The key or token in use, from the text of its file.</summary>
+    /// <exception cref="FormatException">There is none that a header could carry.</exception>
+    internal static string Credential(string text) => KeyRing.Parse(text).Current is { Length: > 0 } key && key.All(c => c is > ' ' and <= '~')
+        ? key : throw new FormatException("it should hold one key or token of visible ASCII characters.");
+
     /// <summary>The published world; null when there is none.</summary>
     public WorldDocument? TryReadWorld() => File.Exists(WorldFile) ? ReadWorld("--admin URL") : null;
 
-    private string Folder => settings.Folder ?? DefaultFolder;
+    /// <summary>Data folder of the local world.</summary>
+    internal string Folder => settings.Folder ?? DefaultFolder;
 
     private string WorldFile => Path.Combine(Folder, "world.json");
 

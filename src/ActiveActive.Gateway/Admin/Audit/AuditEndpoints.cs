@@ -2,13 +2,21 @@ using System.Globalization;
 
 namespace ActiveActive.Gateway.Admin.Audit;
 
-/// <summary><c>GET /admin/audit</c>.</summary>
+/// <summary><c>GET /admin/audit</c>, and the check of its chain.</summary>
 internal static class AuditEndpoints
 {
     private const int DefaultCount = 100;
 
-    public static void MapAudit(this IEndpointRouteBuilder admin) => admin.MapGet("/audit", (string? last, AuditLog log) =>
-        Results.Json(new AuditPage(log.Last(ReadCount(last))), AuditJson.Default.AuditPage));
+    public static void MapAudit(this IEndpointRouteBuilder admin)
+    {
+        admin.MapGet("/audit", (string? last, AuditLog log) =>
+            Results.Json(new AuditPage(log.Last(ReadCount(last))), AuditJson.Default.AuditPage));
+        admin.MapGet("/audit/verify", (string? head, AuditLog log) => Results.Json(log.Verify(ReadHead(head)), AuditJson.Default.AuditVerdict));
+    }
+
+    private static string? ReadHead(string? text) => text is null || (text.Length == AuditChain.Beginning.Length && text.All(char.IsAsciiHexDigit))
+        ? text?.ToLowerInvariant()
+        : throw new InvalidRequestException("head", "head is the 64 hexadecimal digits that an earlier check gave.");
 
     private static int ReadCount(string? text)
     {

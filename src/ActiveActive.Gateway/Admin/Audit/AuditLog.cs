@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -8,8 +9,9 @@ namespace ActiveActive.Gateway.Admin.Audit;
 /// The append-only record of changes: one JSON document a line, flushed to the disk before the call returns. The newest
 /// <see cref="Remembered"/> changes are kept in memory for reading, each as its last line tells it.
 /// </summary>
-/// <remarks>Bounded: at its bound the file becomes <c>{name}.1</c>, replacing an earlier one. A line that a crash or a full disk cut short
-/// is passed over. After a failure the log stays open, and the next line tries again. Safe for concurrent use.</remarks>
+/// <remarks>A full file becomes <c>{name}.1</c>, <c>{name}.2</c> and so on. None is ever removed, so no number of changes pushes another
+/// one out. A line that a crash or a full disk cut short is passed over. After a failure the log stays open, and the next line tries
+/// again. Safe for concurrent use.</remarks>
 internal sealed class AuditLog : IDisposable
 {
     /// <summary>Entries that can be read back.</summary>
@@ -23,7 +25,11 @@ internal sealed class AuditLog : IDisposable
     private readonly string _path;
     private readonly long _bound;
     private FileStream _file;
+    private AuditChain _chain = new();
     private bool _cut;
+
+    /// <summary>Whether a write has failed, and only the disk knows how much of it is there.</summary>
+    private bool _isUnsure;
 
     /// <summary>Opens the log and reads its end.</summary>
     /// <param name="path">The file.</param>
@@ -31,29 +37,29 @@ internal sealed class AuditLog : IDisposable
     public AuditLog(string path, long bound = MaxFileBytes)
     {
         (_path, _bound) = (path, bound);
-        if (File.Exists(path))
-            foreach (var line in File.ReadLines(path, Encoding.UTF8))
-                if (TryRead(line) is { } entry) Remember(entry);
         _file = Open();
-        _cut = _file.Length > 0 && !EndsWithLine();
+        ReadEnd();
     }
 
     /// <summary>Writes a line; on return it is on the disk.</summary>
+    /// <returns>The head of the chain after it.</returns>
     /// <exception cref="AuditUnavailableException">It is not, or not known to be.</exception>
-    public void Append(AuditEntry entry)
+    public string Append(AuditEntry entry)
     {
-        var line = JsonSerializer.SerializeToUtf8Bytes(entry, AuditJson.Default.AuditEntry);
+        var json = JsonSerializer.Serialize(entry, AuditJson.Default.AuditEntry);
         lock (_lock)
         {
             try
             {
+                if (_isUnsure) Reopen();
+                var line = _chain.Link(json);
                 if (_file.Length + line.Length >= _bound) PutAside();
-                // Until the line is whole on the disk it counts as cut short: what follows it begins a line of its own.
-                byte[] bytes = _cut ? [(byte)'\n', .. line, (byte)'\n'] : [.. line, (byte)'\n'];
-                _cut = true;
-                _file.Write(bytes);
+                _isUnsure = true;
+                // What follows a torn line begins a line of its own.
+                _file.Write(Encoding.UTF8.GetBytes(_cut ? $"\n{line}\n" : $"{line}\n"));
                 _file.Flush(flushToDisk: true);
-                _cut = false;
+                (_cut, _isUnsure) = (false, false);
+                _chain.Add(line);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
@@ -61,7 +67,23 @@ internal sealed class AuditLog : IDisposable
             }
 
             Remember(entry);
+            return _chain.Head;
         }
+    }
+
+    /// <summary>Checks the chain through all files. Writers wait only while the open one is read.</summary>
+    /// <param name="known">A head from an earlier check; null for none.</param>
+    public AuditVerdict Verify(string? known)
+    {
+        IEnumerable<(string, int, string)> lines;
+        string end;
+        lock (_lock)
+        {
+            if (_isUnsure) Reopen();
+            (lines, end) = (Aside().SelectMany(number => Lines($"{_path}.{number}")).Concat([.. Lines(_path)]), _chain.Head);
+        }
+
+        return AuditChain.Verify(lines, end, known);
     }
 
     /// <summary>The last entries, newest first.</summary>
@@ -90,11 +112,48 @@ internal sealed class AuditLog : IDisposable
     /// </summary>
     private void PutAside()
     {
-        File.Move(_path, $"{_path}.1", overwrite: true);
+        if (File.Exists(_path)) File.Move(_path, $"{_path}.{Aside().LastOrDefault() + 1}");
         var full = _file;
         _file = Open();
         _cut = false;
         full.Dispose();
+    }
+
+    /// <summary>Numbers of the files that were put aside, oldest first.</summary>
+    private int[] Aside() =>
+    [
+        .. Directory.GetFiles(Path.GetDirectoryName(Path.GetFullPath(_path))!, $"{Path.GetFileName(_path)}.*")
+            .Select(file => int.TryParse(Path.GetExtension(file).AsSpan(1), CultureInfo.InvariantCulture, out var number) ? number : 0)
+            .Where(number => number > 0).Order(),
+    ];
+
+    private static IEnumerable<(string File, int Number, string Text)> Lines(string file)
+    {
+        if (!File.Exists(file)) yield break;
+        using var reader = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        for (var number = 1; reader.ReadLine() is { } line; number++) yield return (Path.GetFileName(file), number, line);
+    }
+
+    /// <summary>Finds the head and the newest entries in the last two files, which is all that earlier releases left.</summary>
+    private void ReadEnd()
+    {
+        _chain = new AuditChain();
+        _newest.Clear();
+        foreach (var (_, _, line) in Aside().TakeLast(1).Select(number => $"{_path}.{number}").Append(_path).SelectMany(Lines))
+        {
+            _chain.Add(line);
+            if (TryRead(line) is { } entry) Remember(entry);
+        }
+
+        _cut = _file.Length > 0 && !EndsWithLine();
+    }
+
+    private void Reopen()
+    {
+        _file.Dispose();
+        _file = Open();
+        ReadEnd();
+        _isUnsure = false;
     }
 
     private bool EndsWithLine()
@@ -148,7 +207,8 @@ public sealed record AuditEntry
     /// <summary>The gateway that carried it out.</summary>
     public required string Gateway { get; init; }
 
-    /// <summary>Who: <c>bearer@address</c>, <c>console@address</c>, <c>peer:name</c> for what was taken over from another gateway, or
+    /// <summary>Who: <c>key:name@address</c>, <c>user:subject@address</c>; with the admin key <c>bearer@address</c> or
+    /// <c>console@address</c>; <c>peer:name</c> for what was taken over from another gateway, or
     /// <c>operator:name</c> for what was done at the arbiter.</summary>
     public required string Actor { get; init; }
 
@@ -173,6 +233,7 @@ public sealed record AuditEntry
     Converters = [typeof(AuditOutcomeConverter)])]
 [JsonSerializable(typeof(AuditEntry))]
 [JsonSerializable(typeof(AuditPage))]
+[JsonSerializable(typeof(AuditVerdict))]
 internal sealed partial class AuditJson : JsonSerializerContext;
 
 /// <summary>Outcomes as words in lower case.</summary>

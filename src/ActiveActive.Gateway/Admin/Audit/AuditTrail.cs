@@ -70,7 +70,8 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
         LogChange(entry.Action, entry.Target, entry.Actor, entry.Outcome, entry.Detail);
         try
         {
-            log.Append(entry with { At = time.GetUtcNow() });
+            var head = log.Append(entry with { At = time.GetUtcNow() });
+            LogHead(head);
         }
         catch (AuditUnavailableException error)
         {
@@ -86,6 +87,10 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
 
     [LoggerMessage(2, LogLevel.Error, "{Action} {Target} by {Actor} was begun and is {Outcome}, which could not be recorded")]
     private partial void LogNotRecorded(Exception error, string action, string target, string actor, AuditOutcome outcome);
+
+    // Logs that are shipped elsewhere thus keep heads out of the reach of whoever can write the audit files.
+    [LoggerMessage(3, LogLevel.Information, "The audit log's head is {Head}")]
+    private partial void LogHead(string head);
 }
 
 /// <summary>The audit log cannot be written, so the change was not made. Safe to retry.</summary>

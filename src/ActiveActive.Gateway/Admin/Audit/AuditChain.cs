@@ -1,0 +1,65 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace ActiveActive.Gateway.Admin.Audit;
+
+/// <summary>
+/// The hash chain of the audit log, a line at a time. Each line begins with the head before it, and the head after it is the SHA-256 of
+/// that head and the line. So one head vouches for everything up to it, also for torn lines and those of earlier releases. Pure.
+/// </summary>
+internal sealed class AuditChain
+{
+    /// <summary>The head of an empty log.</summary>
+    public static readonly string Beginning = new('0', Digits);
+
+    private const int Digits = 2 * SHA256.HashSizeInBytes;
+    private const string Prefix = "{\"previous\":\"";
+
+    /// <summary>The hash of all lines so far, in hexadecimal.</summary>
+    public string Head { get; private set; } = Beginning;
+
+    /// <summary>The head that a line says it follows; null when it does not say.</summary>
+    public static string? PreviousOf(string line) =>
+        line.Length >= Prefix.Length + Digits && line.StartsWith(Prefix, StringComparison.Ordinal) ? line.Substring(Prefix.Length, Digits) : null;
+
+    /// <summary>Checks a whole log.</summary>
+    /// <param name="lines">Its lines, oldest first.</param>
+    /// <param name="end">The head that its writer has in memory.</param>
+    /// <param name="known">A head from an earlier check; null for none. Whoever can write the files can compute a new chain, but none
+    /// with this head in it.</param>
+    public static AuditVerdict Verify(IEnumerable<(string File, int Number, string Text)> lines, string end, string? known)
+    {
+        var (chain, count, isKnownSeen) = (new AuditChain(), 0L, known is null || known == Beginning);
+        foreach (var (file, number, text) in lines)
+        {
+            if (PreviousOf(text) is { } previous && previous != chain.Head)
+            {
+                if (count > 0) return Broken($"line {number} of {file} does not follow the one before: lines were changed, added or removed.");
+                if (known is null || known == Beginning)
+                    return Broken($"what came before {file} is gone. If it was archived, name a head from the check before that.");
+                isKnownSeen = previous == known;
+            }
+
+            chain.Add(text);
+            (count, isKnownSeen) = (count + 1, isKnownSeen || chain.Head == known);
+        }
+
+        return chain.Head != end ? Broken("the log does not end with what this gateway wrote last.")
+            : !isKnownSeen ? Broken("the head of the earlier check is not in the log: it was rewritten or cut, or the head is of another log.")
+            : new AuditVerdict(count, chain.Head, null);
+
+        AuditVerdict Broken(string problem) => new(count, null, problem);
+    }
+
+    /// <summary>The line that continues the chain with a JSON object.</summary>
+    public string Link(string json) => $"{Prefix}{Head}\",{json[1..]}";
+
+    /// <summary>Takes a line. What it says of the head before it is believed, so that a writer need not read the whole log.</summary>
+    public void Add(string line) => Head = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes((PreviousOf(line) ?? Head) + line)));
+}
+
+/// <summary>Body of <c>GET /admin/audit/verify</c>.</summary>
+/// <param name="Lines">Lines that were found in order.</param>
+/// <param name="Head">Vouches for them; null when the chain is broken.</param>
+/// <param name="Problem">Where it is broken; null when it is whole.</param>
+internal sealed record AuditVerdict(long Lines, string? Head, string? Problem);

@@ -1,0 +1,87 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using ActiveActive.Client.Admin;
+using ActiveActive.Client.Terminal;
+using ActiveActive.Client.World;
+using Spectre.Console;
+
+namespace ActiveActive.Client.Commands;
+
+/// <summary><c>audit</c>: who changed what. Each gateway has a log of its own, so all are asked.</summary>
+internal static class AuditCommands
+{
+    public static Command Create(CommonOptions common) =>
+        new("audit", "Show who changed what, and check that nobody has changed that record.") { List(common), Verify(common) };
+
+    private static Command List(CommonOptions common)
+    {
+        var last = new Option<int>("--last") { Description = "changes to show of each gateway", HelpName = "N", DefaultValueFactory = _ => 20 };
+        last.Between(1, 1000);
+        var command = new Command("list", "Show the newest changes. Exit code 1 when a gateway does not answer.") { last };
+        command.SetAction(async (parsed, stop) =>
+        {
+            var logs = await AskAllAsync(common, parsed, $"admin/audit?last={parsed.GetValue(last)}", stop).ConfigureAwait(false);
+            common.Screen(parsed).Show(logs, console => Show(console, logs));
+            return logs.All(log => log.Problem is null) ? ClientProgram.Ok : ClientProgram.Failed;
+        });
+        return command;
+    }
+
+    private static Command Verify(CommonOptions common)
+    {
+        var head = new Option<string?>("--head")
+        { Description = "head from an earlier check of the one gateway that --admin names; it has to be in the log", HelpName = "HASH" };
+        var command = new Command("verify", "Check the hash chain of each log. Exit code 1 when one is broken, or not checked.") { head };
+        command.SetAction(async (parsed, stop) =>
+        {
+            var known = parsed.GetValue(head);
+            if (known is not null && common.World(parsed).Admins().Count > 1)
+                throw new UsageException("a head belongs to one gateway's log: name that gateway with --admin URL.");
+            var path = known is null ? "admin/audit/verify" : $"admin/audit/verify?head={Uri.EscapeDataString(known.Trim())}";
+            var logs = await AskAllAsync(common, parsed, path, stop).ConfigureAwait(false);
+            var screen = common.Screen(parsed);
+            if (screen.IsJson) screen.Document(logs);
+            foreach (var (admin, answer, problem) in logs)
+                screen.Line(answer is not { } verdict ? $"{admin} is not checked: {problem}"
+                    : problem is not null ? $"{admin} is BROKEN: {problem}"
+                    : $"{admin} is whole: {verdict.GetProperty("lines")} lines, head {verdict.GetProperty("head")}");
+            return logs.All(log => log.Problem is null) ? ClientProgram.Ok : ClientProgram.Failed;
+        });
+        return command;
+    }
+
+    private static void Show(IAnsiConsole console, GatewayLog[] logs)
+    {
+        string[] columns = ["gateway", "actor", "action", "target", "outcome"];
+        var table = Tables.New(["at", .. columns]);
+        var entries = logs.Select(log => log.Answer).OfType<JsonElement>().SelectMany(page => page.GetProperty("items").EnumerateArray());
+        foreach (var entry in entries.OrderBy(At))
+            table.AddRow(columns.Select(column => Tables.Text(entry.GetProperty(column)))
+                .Prepend(Tables.Text(At(entry).ToString("u", CultureInfo.InvariantCulture))));
+        console.Write(table);
+        foreach (var log in logs.Where(log => log.Problem is not null)) console.WriteLine(log.Problem!);
+
+        static DateTimeOffset At(JsonElement entry) => entry.GetProperty("at").GetDateTimeOffset();
+    }
+
+    private static Task<GatewayLog[]> AskAllAsync(CommonOptions common, ParseResult parsed, string path, CancellationToken stop)
+    {
+        var world = common.World(parsed);
+        return Task.WhenAll(world.Admins().Select(async url =>
+        {
+            using var admin = new AdminClient([url], world.Key(), common.Timeout(parsed), common.Connections(parsed));
+            try
+            {
+                var answer = await admin.SendJsonAsync(HttpMethod.Get, path, null, stop).ConfigureAwait(false);
+                return new GatewayLog(url, answer, answer.TryGetProperty("problem", out var problem) ? problem.GetString() : null);
+            }
+            catch (AdminException error)
+            {
+                return new GatewayLog(url, null, error.Message);
+            }
+        }));
+    }
+
+    private sealed record GatewayLog(Uri Admin, JsonElement? Answer, string? Problem);
+}

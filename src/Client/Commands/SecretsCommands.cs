@@ -1,0 +1,61 @@
+using System.CommandLine;
+using ActiveActive.Client.Secrets;
+using ActiveActive.Client.Terminal;
+using ActiveActive.Client.World;
+
+namespace ActiveActive.Client.Commands;
+
+/// <summary><c>secrets rotate</c>: replaces keys in the files that running processes follow.</summary>
+internal static class SecretsCommands
+{
+    public static Command Create(CommonOptions common)
+    {
+        var folders = new Argument<string[]>("FOLDER")
+        { Description = "folders with all copies of the keys (default: the local world's)", Arity = ArgumentArity.ZeroOrMore };
+        var step = new Option<RotationStep?>("--step")
+        { Description = "take one step only, where the files have to be copied to other hosts after each", HelpName = "add|use|drop" };
+        var overlap = new Option<double>("--overlap")
+        {
+            Description = "seconds between two steps: processes read keys within one, and calls under way need the rest",
+            HelpName = "SECONDS", DefaultValueFactory = _ => 15,
+        };
+        overlap.Between(2, 86_400, " seconds");
+        var rotate = new Command("rotate", "Replace keys and the stores' passwords while everything runs. May be repeated after an interruption.")
+        { folders, step, overlap };
+        rotate.SetAction(async (parsed, stop) =>
+        {
+            using var files = new KeyFiles();
+            try
+            {
+                files.Open(parsed.GetValue(folders) is { Length: > 0 } named ? named : [common.World(parsed).Folder]);
+                await RotateAsync(files, parsed.GetValue(step), TimeSpan.FromSeconds(parsed.GetValue(overlap)), common.Screen(parsed), stop)
+                    .ConfigureAwait(false);
+                return ClientProgram.Ok;
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                throw new UsageException($"{error.Message} Name the folders with the keys, as a user who may write them.");
+            }
+        });
+        return new Command("secrets", "Keys of a running installation.") { rotate };
+    }
+
+    private static async Task RotateAsync(KeyFiles files, RotationStep? only, TimeSpan overlap, Screen screen, CancellationToken stop)
+    {
+        RotationStep[] steps = only is { } one ? [one] : Enum.GetValues<RotationStep>();
+        // Events that it signed may wait in a hub for as long as a site is away, so only a person can say when it may go.
+        string[] kept = only is null ? [.. files.Names.Where(name => name == KeyFiles.Replication)] : [];
+        foreach (var step in steps)
+        {
+            if (step != steps[0]) await Task.Delay(overlap, TimeProvider.System, stop).ConfigureAwait(false);
+            var names = step == RotationStep.Drop ? [.. files.Names.Except(kept)] : files.Names;
+            files.Take(step, names);
+            var told = step switch { RotationStep.Add => "new keys are accepted", RotationStep.Use => "new keys are used", _ => "old keys are refused" };
+            screen.Line($"{told}: {string.Join(", ", names)}");
+        }
+
+        if (kept.Length > 0)
+            screen.Line($"the old {KeyFiles.Replication} still verifies events on their way. When 'client verify' passes, repeat with --step drop.");
+        if (screen.IsJson) screen.Document(new { keys = files.Names, step = steps[^1].ToString().ToLowerInvariant(), stillAccepted = kept });
+    }
+}

@@ -1,0 +1,75 @@
+using System.IO.Enumeration;
+using System.Security.Cryptography;
+using System.Text;
+using ActiveActive.Client.World;
+using ActiveActive.Security;
+
+namespace ActiveActive.Client.Secrets;
+
+/// <summary>The key files below some folders, open for writing. Files of the same name are copies of one key.</summary>
+internal sealed class KeyFiles : IDisposable
+{
+    /// <summary>Signs replication events.</summary>
+    public const string Replication = "replication.key";
+
+    private static readonly string[] Patterns = ["admin.key", "look.key", "operate.key", "staff.key", Replication, "store-*.password"];
+
+    private readonly List<FileStream> _files = [];
+
+    /// <summary>The keys that were found.</summary>
+    public string[] Names => [.. _files.Select(NameOf).Distinct().Order(StringComparer.Ordinal)];
+
+    /// <summary>Opens all of them before any is changed, so that a missing permission changes nothing.</summary>
+    /// <exception cref="UsageException">There are none.</exception>
+    public void Open(IReadOnlyList<string> folders)
+    {
+        var found = folders.SelectMany(folder => Directory.EnumerateFiles(Path.GetFullPath(folder), "*", SearchOption.AllDirectories))
+            .Where(file => Patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, Path.GetFileName(file))));
+        foreach (var file in found.Distinct().Order(StringComparer.Ordinal))
+            _files.Add(new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, bufferSize: 0));
+        if (_files.Count == 0)
+            throw new UsageException($"there are no keys in {string.Join(", ", folders)}: name a local world, or what deploy/make-secrets wrote.");
+    }
+
+    /// <summary>Takes a step for some keys, for all of them or for none.</summary>
+    /// <exception cref="UsageException">It would lock somebody out.</exception>
+    public void Take(RotationStep step, IEnumerable<string> names)
+    {
+        var wanted = names.ToDictionary(name => name, name => Encoding.UTF8.GetBytes(Decide(name, step).Text), StringComparer.Ordinal);
+        foreach (var file in _files.Where(file => wanted.ContainsKey(NameOf(file))))
+        {
+            // In place, with one write and never empty: the file keeps its owner, and a container that mounts just this file sees it.
+            file.Position = 0;
+            file.Write(wanted[NameOf(file)]);
+            file.SetLength(file.Position);
+            file.Flush(flushToDisk: true);
+        }
+    }
+
+    public void Dispose() => _files.ForEach(file => file.Dispose());
+
+    private KeyRing Decide(string name, RotationStep step)
+    {
+        try
+        {
+            // 64 hexadecimal digits are base64, too, as the replication key has to be.
+            var copies = _files.Where(file => NameOf(file) == name).Select(Read).ToArray();
+            return copies.All(copy => copy.Current.Length == 0)
+                ? copies[0] // revoked, and stays so
+                : KeyRotation.After(copies, step, RandomNumberGenerator.GetHexString(64, lowercase: true));
+        }
+        catch (FormatException error)
+        {
+            throw new UsageException($"{name} {error.Message} This step changed nothing.");
+        }
+    }
+
+    private static KeyRing Read(FileStream file)
+    {
+        file.Position = 0;
+        using var reader = new StreamReader(file, leaveOpen: true);
+        return KeyRing.Parse(reader.ReadToEnd());
+    }
+
+    private static string NameOf(FileStream file) => Path.GetFileName(file.Name);
+}

@@ -1,0 +1,41 @@
+using ActiveActive.Security;
+
+namespace ActiveActive.Client.Secrets;
+
+/// <summary>The steps of a rotation. Between two of them every process must have read its file.</summary>
+internal enum RotationStep
+{
+    /// <summary>A new key is accepted, too.</summary>
+    Add,
+
+    /// <summary>The new key is used, and the old one still accepted.</summary>
+    Use,
+
+    /// <summary>The old key is refused.</summary>
+    Drop,
+}
+
+/// <summary>
+/// Decides what the copies of one key hold after a step. Whatever one copy uses, all others accept, also when a step is interrupted
+/// between two copies and repeated. Pure.
+/// </summary>
+internal static class KeyRotation
+{
+    /// <param name="copies">What the files hold now; at least one.</param>
+    /// <param name="step">The step.</param>
+    /// <param name="fresh">A new key, should one be needed.</param>
+    /// <returns>What all of them are to hold.</returns>
+    /// <exception cref="FormatException">The step would lock somebody out.</exception>
+    public static KeyRing After(IReadOnlyList<KeyRing> copies, RotationStep step, string fresh)
+    {
+        var begun = copies.FirstOrDefault(copy => copy.IsOtherNext);
+        var wanted = step switch
+        {
+            RotationStep.Add => begun ?? new KeyRing(copies[0].Current, fresh, IsOtherNext: true),
+            RotationStep.Use => begun is null ? copies[0] : new KeyRing(begun.Other!, begun.Current),
+            _ => begun is null ? new KeyRing(copies[0].Current) : throw new FormatException("has a new key that is not in use yet: take the step 'use' first."),
+        };
+        return copies.All(copy => copy.All.Contains(wanted.Current) && wanted.All.Contains(copy.Current))
+            ? wanted : throw new FormatException("is not the same in all its files: name the folders of one installation, and begin with the step 'add'.");
+    }
+}
