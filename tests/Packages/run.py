@@ -241,6 +241,8 @@ def with_sources(folder: Path, network: Network) -> None:
 
 
 def main() -> None:
+    # A shell has what it starts in the background ignore Ctrl-C, and the programs that are ended by it here would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     wanted = sys.argv[1:] or ["packages", "sources"]
     for name in wanted:
         way = {"packages": with_packages, "sources": with_sources}[name]
