@@ -13,6 +13,7 @@ UpCommand.Configure(root);
 root.Subcommands.Add(DemoCommand.Create());
 root.Subcommands.Add(ChaosCommand.Create());
 root.Subcommands.Add(BackupDrillCommand.Create());
+root.Subcommands.Add(IssuerCommand.Create());
 root.Subcommands.Add(PlanCommand.Create());
 root.Subcommands.Add(StoreCommand.Create());
 root.Subcommands.Add(WardenCommand.Create());

@@ -21,6 +21,7 @@ using ActiveActive.Operations;
 using ActiveActive.Security;
 using ActiveActive.Traffic;
 using ActiveActive.World;
+using OpenTelemetry.Metrics;
 
 namespace ActiveActive.Gateway.Admin;
 
@@ -41,7 +42,7 @@ internal static class AdminListener
             .Borrow<ReplicationSites>(owner).Borrow<OwnershipSites>(owner).Borrow<ConflictSites>(owner)
             .Borrow<DoctorReader>(owner).Borrow<FailoverDriver>(owner).Borrow<DrillDesk>(owner).Borrow<DrillLibrary>(owner).Borrow<CallMeter>(owner);
         builder.Services.AddLoadShedding("admin", MaxConcurrent, MaxConcurrent);
-        builder.Services.AddOperations("gateway", settings.Gateway.Name)
+        builder.Services.AddOperations("gateway", settings.Gateway.Name, metrics => metrics.AddAspNetCoreInstrumentation())
             .AddCheck("sites", new SitesHealthCheck(owner.GetRequiredService<ITrafficControl>()))
             .AddCheck("leaving", owner.GetRequiredService<Leaving>());
         var signOn = owner.GetRequiredService<SignOn>();
@@ -77,10 +78,14 @@ internal static class AdminListener
         admin.MapConflicts();
         admin.MapDrills();
         admin.MapDoctor();
+        foreach (var routes in owner.GetServices<AdminRoutes>()) routes.Map(admin);
         app.MapTesting();
         return app;
     }
 }
+
+/// <summary>What the served application adds below <c>/admin</c>.</summary>
+internal sealed record AdminRoutes(Action<IEndpointRouteBuilder> Map);
 
 /// <summary>Headers that keep a browser from doing with the operators' pages what nobody meant it to.</summary>
 internal static class SecurityHeaders

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Drills;
+using ActiveActive.Gateway.Callers;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Dns;
 using ActiveActive.Gateway.Routing;
@@ -18,6 +19,7 @@ internal sealed record GatewaySettings
         .. OptionsSection.Describe<GatewayOptions>("Gateway"),
         .. OptionsSection.Describe<ClusterOptions>("Clusters:{site}"),
         .. TlsSettings.Help,
+        .. CallerSettings.Help,
         .. OperatorSettings.Help,
         .. OptionsSection.Describe<DnsOptions>("Dns"),
         .. OptionsSection.Describe<DrillOptions>("Drills"),
@@ -87,7 +89,7 @@ internal sealed record GatewaySettings
         var drills = OptionsSection.Bind<DrillOptions>(configuration, "Drills", problems);
         var tls = TlsSettings.Read(configuration, ServiceRoles.Gateway, problems);
         var clusters = ClusterSettings.ReadAll(configuration, gateway, tls, areListed, problems);
-        var callers = CallerSettings.Read(gateway, problems);
+        var callers = CallerSettings.Read(configuration, gateway, problems);
         var parsed = GatewaySettingsValidator.Validate(gateway, world, testing, clusters, callers, problems);
         var names = DnsSettings.Read(dns, parsed?.Sites, problems);
         var made = DrillSettings.Read(drills, parsed?.Sites, problems);

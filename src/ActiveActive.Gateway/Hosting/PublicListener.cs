@@ -1,4 +1,5 @@
 using ActiveActive.Gateway.Admin;
+using ActiveActive.Gateway.Callers;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Dns;
 using ActiveActive.Gateway.Load;
@@ -35,24 +36,26 @@ internal static class PublicListener
         builder.Services.AddMultiClusterClient(options => options.AddClusters(gateway, settings.Clusters, connect, areTraced));
         builder.Services.AddAdminServices(settings, files);
         builder.Services.AddLoadShedding("calls", gateway.MaxConcurrentRequests, gateway.MaxQueuedRequests);
-        builder.Services.AddTraces(builder.Configuration).AddOperations("gateway", gateway.Name, metrics => metrics.AddAspNetCoreInstrumentation())
-            .AddCheck<SitesHealthCheck>("sites").AddCheck<Leaving>("leaving");
+        builder.Services.AddTraces(builder.Configuration).AddOperations("gateway", gateway.Name, metrics =>
+        {
+            if (gateway.PublicMetrics) metrics.AddAspNetCoreInstrumentation();
+        }).AddCheck<SitesHealthCheck>("sites").AddCheck<Leaving>("leaving");
     }
 
     /// <summary>Puts in front of the application's endpoints what holds for every call, and maps the gateway's own.</summary>
     public static void UseGateway(this WebApplication app)
     {
         var (settings, files) = (app.Services.GetRequiredService<GatewaySettings>(), app.Services.GetRequiredService<GatewayFiles>());
-        app.UseCallers(settings.Callers);
         app.UseLeaving(app.Services.GetRequiredService<Leaving>());
         app.UseContractHeaders(settings.Sites.Home, new SessionToken.SessionKey(files.Key), settings.Gateway.SessionCookie);
         app.UseMiddleware<ProblemMiddleware>();
         app.UseHeadAsGet();
         app.UseStrictPaths();
         app.UseRouting();
+        app.UseCallers(settings.Callers);
         app.UseLoadShedding();
-        app.MapOperations(settings.Gateway.PublicMetrics);
-        app.MapSiteReadiness(settings.Sites.Home);
+        app.MapOperations(settings.Gateway.PublicMetrics).AllowAnonymous();
+        app.MapGroup(string.Empty).AllowAnonymous().MapSiteReadiness(settings.Sites.Home);
         if (settings.Testing.Enabled) app.MapTesting();
     }
 }

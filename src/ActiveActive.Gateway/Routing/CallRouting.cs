@@ -1,7 +1,9 @@
+using ActiveActive.Gateway.Callers;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Traffic;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.Features.Authentication;
 
 namespace ActiveActive.Gateway.Routing;
 
@@ -42,6 +44,7 @@ internal static class CallRouting
         var pin = context.GetEndpoint()?.Metadata.GetMetadata<AtHomeMetadata>() is null
             ? ReplicatedWrites.PinOf(write, call, note.Session, sites) : sites.Home;
 
+        if (context.Features.Get<IHttpAuthenticationFeature>()?.User?.Subject() is { } subject) CallerContext.Subject = subject;
         var begun = time.GetTimestamp();
         using var session = SessionScope.Begin(note.Session.Marks, call.WhenBehind);
         using var scope = RouteScope.Begin(new RouteWish

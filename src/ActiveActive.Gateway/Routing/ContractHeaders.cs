@@ -40,7 +40,8 @@ internal static class ContractHeaders
             headers[Session] = session;
             // Requests of a page run side by side: a read must not undo what a write beside it noted.
             if (cookie.Length > 0 && (presented is null || !(HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))))
-                context.Response.Cookies.Append(cookie, session, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Lax });
+                context.Response.Cookies.Append(
+                    cookie, session, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = context.Request.IsHttps });
             if (note.Behind is { } behind) headers[SessionBehind] = behind.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);
             // Every answer depends on the moment; a cache in between would give one caller another's session.
             if (headers.CacheControl.Count == 0) headers.CacheControl = "no-store";

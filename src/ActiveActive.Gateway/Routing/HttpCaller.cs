@@ -30,5 +30,5 @@ internal sealed class HttpCaller(HttpContext context) : ICaller
     public string? Claim(string type) => context.User.FindFirst(type)?.Value;
 
     /// <summary>Whoever leaves his token out must not choose his tenant.</summary>
-    private bool AreTokensRead => context.RequestServices.GetRequiredService<GatewaySettings>().Callers.Keys is not null;
+    private bool AreTokensRead => context.RequestServices.GetRequiredService<GatewaySettings>().Callers.AreTokensRead;
 }

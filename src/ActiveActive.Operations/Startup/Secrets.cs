@@ -36,12 +36,15 @@ public static partial class Secrets
     {
         var name = key[(key.LastIndexOf(':') + 1)..];
         if (name.EndsWith("ConnectionString", StringComparison.OrdinalIgnoreCase)) return true;
-        if (!SecretName().IsMatch(name)) return false;
+        if (!SecretName().IsMatch(name) && !NamedKeyFile().IsMatch(key)) return false;
         return !name.EndsWith("File", StringComparison.OrdinalIgnoreCase) || !Path.IsPathRooted(value) || value.EndsWith('=');
     }
 
     [GeneratedRegex("password|secret|token|credential|key(file)?$", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
     private static partial Regex SecretName();
+
+    [GeneratedRegex(":Keys:[^:]+:File$", RegexOptions.IgnoreCase)]
+    private static partial Regex NamedKeyFile();
 
     [GeneratedRegex("'(?<words>[^']+)'")]
     private static partial Regex Quotation();

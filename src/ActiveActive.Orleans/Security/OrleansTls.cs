@@ -18,13 +18,13 @@ internal static class OrleansTls
         RemoteCertificateValidation = (shown, _, errors) => TlsCredentials.Admits(shown, errors, peers),
         OnAuthenticateAsServer = (_, handshake) =>
         {
-            handshake.ServerCertificate = null;
-            credentials.Current.Apply((SslServerAuthenticationOptions)handshake.SslServerAuthenticationOptions);
+            var options = credentials.Current.Apply((SslServerAuthenticationOptions)handshake.SslServerAuthenticationOptions);
+            (options.ServerCertificate, options.ServerCertificateSelectionCallback) = (null, null);
         },
         OnAuthenticateAsClient = (_, handshake) =>
         {
-            (handshake.ClientCertificates, handshake.TargetHost) = (null, "silo");
-            credentials.Current.Apply((SslClientAuthenticationOptions)handshake.SslClientAuthenticationOptions);
+            var options = credentials.Current.Apply((SslClientAuthenticationOptions)handshake.SslClientAuthenticationOptions);
+            (options.ClientCertificates, options.LocalCertificateSelectionCallback, options.TargetHost) = (null, null, "silo");
         },
     };
 }

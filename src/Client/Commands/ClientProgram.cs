@@ -41,6 +41,7 @@ public static class ClientProgram
         root.Subcommands.Add(TrafficCommands.Create(common));
         root.Subcommands.Add(FailoverCommands.Create(common));
         root.Subcommands.Add(DrillCommands.Create(common));
+        root.Subcommands.Add(ReservationCommands.Create(common));
         root.Subcommands.Add(AuditCommands.Create(common));
         root.Subcommands.Add(SecretsCommands.Create(common));
         foreach (var command in OperatorCommands.Create(common)) root.Subcommands.Add(command);

@@ -105,7 +105,7 @@ internal sealed class ShopCommands
         var sku = Key("SKU", "key of the product");
         var id = new Option<string?>("--id")
         { Description = "id of the reservation: the same id again reserves once (default: a new one)", HelpName = "ID" };
-        var command = Make("reserve", "Reserve a quantity of a product.", [sku, Quantity(1)], (p, client, call, stop) => Run(
+        var command = Make("reserve", "Reserve a quantity of a product for a day.", [sku, Quantity(1)], (p, client, call, stop) => Run(
             p,
             client.ReserveAsync(Value(p, sku), p.GetValue(id) ?? NewId("reservation"), p.GetValue<long>("QUANTITY"), call, stop),
             (console, held) =>

@@ -1,3 +1,7 @@
+using System.Text;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.OpenApi;
+
 namespace ActiveActive.Gateway.OpenApi;
 
 /// <summary>The OpenAPI document of the public listener.</summary>
@@ -20,6 +24,14 @@ internal static class ContractDocument
         });
     }
 
-    /// <summary>Serves the document at <c>/openapi/v1.json</c>.</summary>
-    public static void MapContractDocument(this IEndpointRouteBuilder endpoints) => endpoints.MapOpenApi("/openapi/{documentName}.json");
+    /// <summary>Serves the document at <c>/openapi/v1.json</c>. It is made once: that is dear, and anybody may ask.</summary>
+    public static void MapContractDocument(this IEndpointRouteBuilder endpoints)
+    {
+        var text = new Lazy<Task<byte[]>>(async () =>
+        {
+            var document = await endpoints.ServiceProvider.GetRequiredKeyedService<IOpenApiDocumentProvider>(Name).GetOpenApiDocumentAsync();
+            return Encoding.UTF8.GetBytes(await document.SerializeAsJsonAsync(OpenApiSpecVersion.OpenApi3_1));
+        });
+        endpoints.MapGet($"/openapi/{Name}.json", async () => Results.Bytes(await text.Value, "application/json;charset=utf-8"));
+    }
 }

@@ -20,6 +20,7 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
         foreach (var parameter in operation.Parameters ?? []) Describe(parameter);
         AddHeaders(operation, isRead);
         if (operation.RequestBody is OpenApiRequestBody body) body.Required = true;
+        AddScopes(operation, context);
         AddProblems(operation, context, isRead);
         foreach (var (status, response) in operation.Responses ?? [])
             if (response is OpenApiResponse concrete) AddResponseHeaders(concrete, status, operation.OperationId);
@@ -74,18 +75,28 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
         });
     }
 
+    private static void AddScopes(OpenApiOperation operation, OpenApiOperationTransformerContext context)
+    {
+        const string Scheme = "bearer";
+        if (context.Description.ActionDescriptor.EndpointMetadata.OfType<ActiveActiveScopes.NeededScopes>().FirstOrDefault() is not { } needed)
+            return;
+        context.Document!.AddComponent<IOpenApiSecurityScheme>(Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = Scheme });
+        operation.Security = [.. needed.AnyOf.Select(scope => new OpenApiSecurityRequirement { [new(Scheme, context.Document)] = [scope] })];
+    }
+
     private static void AddProblems(OpenApiOperation operation, OpenApiOperationTransformerContext context, bool isRead)
     {
         IEnumerable<string> slugs = Everywhere;
         if (!isRead) slugs = slugs.Concat([ErrorSlugs.WritesForbidden, ErrorSlugs.Conflict, ErrorSlugs.OutcomeUnknown]);
         if (MayBeMissing(operation.OperationId)) slugs = slugs.Append(ErrorSlugs.NotFound);
+        if (operation.Security is { Count: > 0 }) slugs = slugs.Concat([ErrorSlugs.Unauthorized, ErrorSlugs.Forbidden]);
         operation.Responses ??= [];
-        foreach (var (slug, status, title) in ProblemMap.All.Where(k => slugs.Contains(k.Slug)))
+        foreach (var kinds in ProblemMap.All.Where(k => slugs.Contains(k.Slug)).GroupBy(k => k.Status))
         {
             var schema = new OpenApiSchemaReference(ContractDocumentTransformer.ProblemSchema, context.Document);
-            operation.Responses[$"{status}"] = new OpenApiResponse
+            operation.Responses[$"{kinds.Key}"] = new OpenApiResponse
             {
-                Description = $"{title} (`{slug}`)",
+                Description = string.Join("; ", kinds.Select(k => $"{k.Title} (`{k.Slug}`)")),
                 Content = new Dictionary<string, OpenApiMediaType> { [Problem.MediaType] = new() { Schema = schema } },
             };
         }

@@ -25,6 +25,9 @@ internal sealed class ContractSchemaTransformer : IOpenApiSchemaTransformer
                 case "quantity":
                     (concrete.Minimum, concrete.Maximum) = ("1", $"{ShopLimits.Quantity}");
                     break;
+                case "seconds":
+                    (concrete.Minimum, concrete.Maximum) = ("1", $"{ReservationLife.MostSeconds}");
+                    break;
                 case "delta":
                     (concrete.Minimum, concrete.Maximum) = ($"{-ShopLimits.Delta}", $"{ShopLimits.Delta}");
                     break;

@@ -16,15 +16,16 @@ internal static class CatalogueEndpoints
     /// <summary>Products of one answer that are read at the same time.</summary>
     private const int ParallelReads = 32;
 
-    public static void MapCatalogue(this RouteGroupBuilder shop)
+    public static void MapCatalogue(this RouteGroupBuilder shop, ShopAccess access)
     {
         var products = shop.MapGroup("/products").WithTags("Catalogue");
         products.MapGet("", List).WithName("ListProducts").WithSummary("Products in ordinal order of SKU, a page at a time")
             .Produces<ProductPage>();
         products.MapGet("/{sku}", Get).WithName("GetProduct").WithSummary("One product").Produces<Product>();
-        products.MapPut("/{sku}", Put).WithName("PutProduct").WithSummary("Creates the product or replaces its details")
+        var staff = access.Staff(products);
+        staff.MapPut("/{sku}", Put).WithName("PutProduct").WithSummary("Creates the product or replaces its details")
             .Accepts<ProductDetails>("application/json").Produces<Product>().Replicated();
-        products.MapDelete("/{sku}", Remove).WithName("RemoveProduct").WithSummary("Takes the product out of the catalogue, in both sites")
+        staff.MapDelete("/{sku}", Remove).WithName("RemoveProduct").WithSummary("Takes the product out of the catalogue, in both sites")
             .WithDescription(
                 "Its stock and views stay, and so does it in carts; an order of it is refused. A change that another site made without "
                 + "having seen the removal keeps the product.")

@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
@@ -16,19 +17,24 @@ internal static class ShopEndpoints
     {
         var shop = endpoints.MapGroup("/shop").RouteCalls();
         shop.Shed();
-        shop.MapCatalogue();
-        shop.MapCarts();
-        shop.MapStock();
-        shop.MapOrders();
+        var access = endpoints.ServiceProvider.GetRequiredService<ShopAccess>();
+        access.WarnIfOpen();
+        shop.MapCatalogue(access);
+        access.Customers(shop).MapCarts(access);
+        shop.MapStock(access);
+        access.Customers(shop).MapOrders();
     }
 }
 
 /// <summary>Carts.</summary>
 internal static class CartEndpoints
 {
-    public static void MapCarts(this RouteGroupBuilder shop)
+    public static void MapCarts(this RouteGroupBuilder shop, ShopAccess access)
     {
         var carts = shop.MapGroup("/carts/{cart}").WithTags("Carts");
+        carts.AddEndpointFilter((call, next) =>
+            access.MayUse(call.HttpContext.User, PathKeys.Read("cart", (string)call.HttpContext.GetRouteValue("cart")!))
+                ? next(call) : new ValueTask<object?>(ShopAccess.NotYourCart));
         carts.MapGet("", Get).WithName("GetCart").WithSummary("The cart; an unknown cart is an empty one").Produces<Cart>();
         carts.MapPost("/items", Add).WithName("AddToCart").WithSummary("Adds a quantity of one SKU and returns the cart")
             .WithDescription(
@@ -71,9 +77,10 @@ internal static class OrderEndpoints
         orders.MapGet("/{orderId}", Get).WithName("GetOrder").WithSummary("One order").Produces<Order>();
     }
 
-    private static async Task<IResult> Place(HttpRequest request, CallHeaders call, Checkout checkout)
+    private static async Task<IResult> Place(HttpRequest request, CallHeaders call, Checkout checkout, ShopAccess access)
     {
         var wanted = await JsonBody.ReadAsync(request, fields => new OrderRequest(fields.Key("orderId"), fields.Key("cart")));
+        if (!access.MayUse(request.HttpContext.User, wanted.Cart)) return ShopAccess.NotYourCart;
         var placed = await checkout.PlaceAsync(wanted, call);
         var location = $"/shop/orders/{PathKeys.Escape(wanted.OrderId)}";
         if (placed.Created) return Results.Created(location, placed.Order);
@@ -81,10 +88,11 @@ internal static class OrderEndpoints
         return Results.Ok(placed.Order);
     }
 
-    private static async Task<IResult> Get(string orderId, CallHeaders call, IMultiClusterClient grains)
+    private static async Task<IResult> Get(
+        string orderId, CallHeaders call, IMultiClusterClient grains, ClaimsPrincipal user, ShopAccess access)
     {
         var key = PathKeys.Read(nameof(orderId), orderId);
-        return await grains.GetGrain<IOrderGrain>(key).Get(call.Aborted) is { } order
+        return await grains.GetGrain<IOrderGrain>(key).Get(call.Aborted) is { } order && access.MayUse(user, order.Cart)
             ? Results.Ok(order)
             : ProblemMap.Of(ErrorSlugs.NotFound, $"There is no order '{key}'.").ToResult();
     }

@@ -1,3 +1,4 @@
+using ActiveActive.Gateway.Admin;
 using ActiveActive.Gateway.FrontPage;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.OpenApi;
@@ -12,7 +13,7 @@ internal static class ShopHost
     public static GatewayHost Build(string[] args, Action<SiteId, IClientBuilder>? connect = null) => GatewayHost.Build(args, new ServedApplication(
         services =>
         {
-            services.AddSingleton<Checkout>();
+            services.AddSingleton<Checkout>().AddSingleton<ShopAccess>().AddSingleton(new AdminRoutes(ReservationDesk.Map));
             services.AddContractDocument();
         },
         app =>

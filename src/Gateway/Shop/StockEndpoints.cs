@@ -9,17 +9,19 @@ namespace ActiveActive.Gateway.Shop;
 /// <summary>Stock and reservations.</summary>
 internal static class StockEndpoints
 {
-    public static void MapStock(this RouteGroupBuilder shop)
+    public static void MapStock(this RouteGroupBuilder shop, ShopAccess access)
     {
         var stock = shop.MapGroup("/stock/{sku}").WithTags("Stock");
         stock.MapGet("", Get).WithName("GetStock").WithSummary("The stock of one SKU").Produces<StockLevel>();
-        stock.MapPut("", Set).WithName("SetStock").WithSummary("Sets the quantity on hand")
+        var staff = access.Staff(stock);
+        staff.MapPut("", Set).WithName("SetStock").WithSummary("Sets the quantity on hand")
             .Accepts<StockQuantity>("application/json").Produces<StockLevel>();
-        stock.MapPost("/reservations", Reserve).WithName("Reserve")
+        staff.MapPost("/reservations", Reserve).WithName("Reserve")
             .WithSummary("Reserves a quantity; the same reservation again answers as the first time")
+            .WithDescription("It is given back by itself after `seconds`: a day unless they are named, and 30 days at most.")
             .IdempotentById().Accepts<ReservationRequest>("application/json").Produces<ReservationResult>(StatusCodes.Status201Created)
             .Produces<ReservationResult>();
-        stock.MapDelete("/reservations/{id}", Release).WithName("Release").WithSummary("Gives a reservation back and returns the stock")
+        staff.MapDelete("/reservations/{id}", Release).WithName("Release").WithSummary("Gives a reservation back and returns the stock")
             .IdempotentById().Produces<StockLevel>();
     }
 
@@ -39,8 +41,10 @@ internal static class StockEndpoints
     private static async Task<IResult> Reserve(string sku, HttpRequest request, CallHeaders call, IMultiClusterClient grains)
     {
         var key = PathKeys.Read(nameof(sku), sku);
-        var wanted = await JsonBody.ReadAsync(request,
-            fields => new ReservationRequest(fields.Key("reservationId"), fields.Integer("quantity", 1, ShopLimits.Quantity)));
+        var wanted = await JsonBody.ReadAsync(request, fields => new ReservationRequest(
+            fields.Key("reservationId"), fields.Integer("quantity", 1, ShopLimits.Quantity),
+            fields.Has("seconds") ? fields.Integer("seconds", 1, ReservationLife.MostSeconds) : ReservationLife.DefaultSeconds));
+        ReservationLife.Seconds = wanted.Seconds;
         var result = await grains.GetGrain<IStockGrain>(key).Reserve(wanted.ReservationId, wanted.Quantity, call.Aborted);
         return result.Created
             ? Results.Created($"/shop/stock/{PathKeys.Escape(key)}/reservations/{PathKeys.Escape(wanted.ReservationId)}", result)
@@ -70,4 +74,5 @@ internal sealed record StockQuantity(long OnHand);
 /// <summary>Body of <c>POST /shop/stock/{sku}/reservations</c>.</summary>
 /// <param name="ReservationId">Id of the reservation, chosen by the caller; makes it idempotent.</param>
 /// <param name="Quantity">How many.</param>
-internal sealed record ReservationRequest(string ReservationId, long Quantity);
+/// <param name="Seconds">After how long it is given back by itself.</param>
+internal sealed record ReservationRequest(string ReservationId, long Quantity, long Seconds = ReservationLife.DefaultSeconds);

@@ -72,7 +72,7 @@ internal sealed record OrderState
     {
         var (cart, observed) = (placement.Cart, placement.Observed.Cart);
         if (Cart is not null)
-            return Cart == cart ? this : throw new ConflictException($"the order was placed for cart '{Cart}', not '{cart}'.");
+            return Cart == cart ? this : throw new ConflictException($"the order was placed for another cart than '{cart}'.");
         if (observed.Items.Count == 0) throw new ConflictException($"cart '{cart}' is empty.");
         if (placement.Removed is { Count: > 0 } removed)
             throw new ConflictException(

@@ -6,16 +6,20 @@ namespace Shop.Grains;
 
 /// <summary>Stock of one product, owned by one site at a time.</summary>
 /// <remarks>Every decision is made within its write, so that what many callers want of one SKU at once becomes one write. The epoch is read
-/// there too: when a write is answered, ownership may be gone.</remarks>
+/// there too: when a write is answered, ownership may be gone. Expiry needs no timer: each call looks at the stock as it is
+/// now, and the next write stores that.</remarks>
 [GrainType("shop.stock")]
 internal sealed class StockGrain(
-    [StrongState("stock")] IStrongState<StockState> stock, IGrainContext context, ISiteIdentity site) : IGrainBase, IStockGrain
+    [StrongState("stock")] IStrongState<StockState> stock, IGrainContext context, ISiteIdentity site, TimeProvider time)
+    : IGrainBase, IStockGrain, IOpenReservationsGrain
 {
     public IGrainContext GrainContext => context;
 
     private long Epoch => stock.Token.Epoch;
 
-    public Task<StockLevel?> Get(CancellationToken cancellationToken) => Task.FromResult(stock.Value.ToLevel(site.Site, Epoch));
+    public Task<StockLevel?> Get(CancellationToken cancellationToken) => Task.FromResult(Now(stock.Value).ToLevel(site.Site, Epoch));
+
+    public Task<OpenReservation[]> List(CancellationToken cancellationToken) => Task.FromResult(Now(stock.Value).Open());
 
     public Task<StockLevel> Set(long onHand, OperationId operation, CancellationToken cancellationToken)
     {
@@ -24,7 +28,7 @@ internal sealed class StockGrain(
         return stock.ChangeAsync(
             state =>
             {
-                var next = state.Set(onHand);
+                var next = Now(state).Set(onHand);
                 return (next, next.ToLevel(site.Site, Epoch)!);
             },
             Operation.Of(operation, "set", onHand), cancellationToken);
@@ -35,10 +39,13 @@ internal sealed class StockGrain(
         KeyText.Check("sku", this.GetPrimaryKeyString());
         KeyText.Check("reservationId", reservationId);
         ShopRules.CheckQuantity("quantity", quantity, least: 1);
+        var life = ReservationLife.Seconds;
         return stock.ChangeAsync(
-            state =>
+            stored =>
             {
-                var next = state.Reserve(reservationId, quantity);
+                var state = Now(stored);
+                var next = life is { } seconds
+                    ? state.Reserve(reservationId, quantity, time.GetUtcNow().AddSeconds(seconds)) : state.Reserve(reservationId, quantity);
                 return (next, new ReservationResult(
                     reservationId, quantity, Created: !ReferenceEquals(next, state), next.ToLevel(site.Site, Epoch)!));
             },
@@ -52,8 +59,20 @@ internal sealed class StockGrain(
         return stock.ChangeAsync(
             state =>
             {
-                var (next, known) = state.Release(reservationId);
+                var (next, known) = Now(state).Release(reservationId);
                 return (next, new ReleaseResult(known, next.ToLevel(site.Site, Epoch)));
+            },
+            default, cancellationToken);
+    }
+
+    public Task<StockLevel> ReleaseListed(string handle, CancellationToken cancellationToken)
+    {
+        KeyText.Check("handle", handle);
+        return stock.ChangeAsync(
+            state =>
+            {
+                var next = Now(state).ReleaseListed(handle);
+                return (next, next.ToLevel(site.Site, Epoch)!);
             },
             default, cancellationToken);
     }
@@ -61,6 +80,8 @@ internal sealed class StockGrain(
     public Task Settle(string reservationId, CancellationToken cancellationToken)
     {
         KeyText.Check("reservationId", reservationId);
-        return stock.ChangeAsync(state => state.Settle(reservationId), cancellationToken: cancellationToken);
+        return stock.ChangeAsync(state => Now(state).Settle(reservationId), cancellationToken: cancellationToken);
     }
+
+    private StockState Now(StockState stored) => stored.At(time.GetUtcNow());
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -22,6 +23,9 @@ namespace Shop.Grains;
 [StateSchema(1)]
 internal sealed record StockState
 {
+    /// <summary>Bytes of JSON that <see cref="Ids"/> may take: what is left of a state when all else is full.</summary>
+    private const int RoomForIds = 4000;
+
     /// <summary>What newer code wrote beside this: kept as it is, so that taking that code back loses nothing.</summary>
     [JsonExtensionData]
     public IDictionary<string, JsonElement>? Newer { get; set; }
@@ -40,6 +44,12 @@ internal sealed record StockState
 
     /// <summary>Those that ended lately.</summary>
     public EndedReservations Ended { get; init; } = EndedReservations.None;
+
+    /// <summary>When open reservations expire, in seconds since 1970, by <see cref="ReservationDigest.Tag"/>; null when none does.</summary>
+    public ImmutableDictionary<string, long>? Expiries { get; init; }
+
+    /// <summary>The ids of as many of those as fit, for operators.</summary>
+    public ImmutableDictionary<string, string>? Ids { get; init; }
 
     /// <summary>The stock as callers see it; null until it is set.</summary>
     public StockLevel? ToLevel(SiteId owner, long epoch) =>
@@ -64,12 +74,63 @@ internal sealed record StockState
             return held == quantity
                 ? this : throw new ConflictException($"reservation '{id}' is held with quantity {held}, not {quantity}.");
         if (Ended.TryGet(digest, out var end))
-            return end == ReservationEnd.Settled ? this : throw new ConflictException($"reservation '{id}' was released; use a new id.");
+            return end == ReservationEnd.Settled
+                ? this : throw new ConflictException($"reservation '{id}' was released, or has expired; use a new id.");
         if (OnHand is not { } onHand) throw new NotFoundException("the stock was never set.");
         if (quantity > onHand - Reserved) throw new ConflictException($"{quantity} wanted, {onHand - Reserved} available.");
         if (Reservations.Count >= ShopLimits.OpenReservations)
             throw new ConflictException($"{ShopLimits.OpenReservations} reservations are open, which is the limit; release some.");
         return this with { Version = Version + 1, Reserved = Reserved + quantity, Reservations = Reservations.Add(digest.Key, quantity) };
+    }
+
+    /// <summary>Reserves until a moment. Repeating it does not prolong it.</summary>
+    /// <inheritdoc cref="Reserve(string, long)"/>
+    public StockState Reserve(string id, long quantity, DateTimeOffset until)
+    {
+        var next = Reserve(id, quantity);
+        if (ReferenceEquals(next, this)) return this;
+        var tag = ReservationDigest.Of(id).Tag;
+        var ids = (Ids ?? ImmutableDictionary<string, string>.Empty).SetItem(tag, id);
+        return next with
+        {
+            Expiries = (Expiries ?? ImmutableDictionary<string, long>.Empty).SetItem(tag, until.ToUnixTimeSeconds()),
+            Ids = JsonSerializer.SerializeToUtf8Bytes(ids).Length <= RoomForIds ? ids : Ids,
+        };
+    }
+
+    /// <summary>The stock at a moment: what has expired by then is given back.</summary>
+    public StockState At(DateTimeOffset now)
+    {
+        if (Expiries is null) return this;
+        var state = this;
+        foreach (var key in Reservations.Keys)
+            if (Expiries.TryGetValue(ReservationDigest.TagOf(key), out var until) && until < now.ToUnixTimeSeconds())
+                state = state.Release(ReservationDigest.FromKey(key));
+        // Here and not where a reservation ends, because earlier releases end them, too.
+        var ended = Expiries.Keys.Except(state.Reservations.Keys.Select(ReservationDigest.TagOf)).ToArray();
+        return ended.Length == 0 ? state
+            : ended.Length == Expiries.Count ? state with { Expiries = null, Ids = null }
+            : state with { Expiries = Expiries.RemoveRange(ended), Ids = Ids?.RemoveRange(ended) };
+    }
+
+    /// <summary>The open reservations, largest first.</summary>
+    public OpenReservation[] Open() =>
+    [
+        .. from open in Reservations
+           let digest = ReservationDigest.FromKey(open.Key)
+           orderby open.Value descending, digest.Short
+           select new OpenReservation(
+               digest.Handle, Ids?.GetValueOrDefault(digest.Tag), open.Value,
+               Expiries?.TryGetValue(digest.Tag, out var until) == true ? DateTimeOffset.FromUnixTimeSeconds(until) : null),
+    ];
+
+    /// <summary>Gives back an open reservation, named by its handle or else by its id.</summary>
+    /// <exception cref="NotFoundException">None such is open.</exception>
+    public StockState ReleaseListed(string handle)
+    {
+        var key = Reservations.Keys.FirstOrDefault(key => ReservationDigest.FromKey(key).Handle == handle) ?? ReservationDigest.Of(handle).Key;
+        return Reservations.ContainsKey(key)
+            ? Release(ReservationDigest.FromKey(key)) : throw new NotFoundException($"no reservation '{handle}' is open.");
     }
 
     /// <summary>Gives a reservation back, and bars its id.</summary>
@@ -81,14 +142,19 @@ internal sealed record StockState
         if (Ended.TryGet(digest, out var end))
             return end == ReservationEnd.Settled
                 ? throw new ConflictException($"reservation '{id}' belongs to a confirmed order.") : (this, end == ReservationEnd.Released);
+        return (Release(digest), Reservations.ContainsKey(digest.Key));
+    }
+
+    private StockState Release(ReservationDigest digest)
+    {
         var known = Reservations.TryGetValue(digest.Key, out var quantity);
-        return (this with
+        return this with
         {
             Version = known ? Version + 1 : Version,
             Reserved = Reserved - quantity,
             Reservations = Reservations.Remove(digest.Key),
             Ended = Ended.With(digest, known ? ReservationEnd.Released : ReservationEnd.Barred),
-        }, known);
+        };
     }
 
     /// <summary>
@@ -120,6 +186,16 @@ internal readonly struct ReservationDigest
 
     /// <summary>The first eight bytes.</summary>
     public ulong Short { get; }
+
+    /// <summary>The first 60 bits of <see cref="Key"/>: a thousand whole keys would not fit a second time.</summary>
+    public string Tag => TagOf(Key);
+
+    /// <summary>As operators type it.</summary>
+    public string Handle => Short.ToString("x16", CultureInfo.InvariantCulture);
+
+    public static string TagOf(string key) => key[..10];
+
+    public static ReservationDigest FromKey(string key) => new(key, BinaryPrimitives.ReadUInt64BigEndian(Base64Url.DecodeFromChars(key)));
 
     public static ReservationDigest Of(string id)
     {

@@ -1,0 +1,75 @@
+using System.Security.Claims;
+using ActiveActive.Gateway.Hosting;
+using ActiveActive.Operations;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authentication.JwtBearer;
+using Microsoft.AspNetCore.HttpOverrides;
+
+namespace ActiveActive.Gateway.Callers;
+
+/// <summary>Puts into the request who sent it. A credential that does not hold is none: each route decides whether it needs one.</summary>
+internal static class CallerIdentity
+{
+    /// <summary>Marks the identity from a token that only the rules of the traffic policy may go by.</summary>
+    public const string ForRulesOnly = "traffic-rules";
+
+    public static void AddCallers(this IServiceCollection services, CallerSettings callers)
+    {
+        services.AddSingleton(callers.Quota).AddSingleton<Quotas>();
+        if (callers.Proxies.Count > 0)
+            services.Configure<ForwardedHeadersOptions>(options =>
+            {
+                options.ForwardedHeaders = ForwardedHeaders.XForwardedFor;
+                options.KnownProxies.Clear();
+                options.KnownIPNetworks.Clear();
+                foreach (var proxy in callers.Proxies) options.KnownIPNetworks.Add(proxy);
+                options.ForwardLimit = null;
+            });
+        if (callers.Issuer is not null) services.AddAuthorization();
+        if (!callers.AreTokensRead) return;
+        services.Configure<AuthenticationOptions>(options => options.DefaultScheme = JwtBearerDefaults.AuthenticationScheme);
+        TokenIssuer.AddAuthentication(services).AddJwtBearer(options =>
+        {
+            if (callers.Issuer is { } issuer) issuer.Apply(options);
+            else (options.MapInboundClaims, options.TokenValidationParameters) = (false, callers.RuleTokens!);
+            options.Events.OnMessageReceived = received =>
+            {
+                // A key is no token, and must not wait for an issuer that is away.
+                if (KeyOf(received.Request, callers) is not null) received.NoResult();
+                return Task.CompletedTask;
+            };
+        });
+    }
+
+    /// <summary>Behind routing. An address spends its quota before any signature is checked for it.</summary>
+    public static void UseCallers(this WebApplication app, CallerSettings callers)
+    {
+        var quotas = app.Services.GetRequiredService<Quotas>();
+        if (callers.Proxies.Count > 0) app.UseForwardedHeaders();
+        if (callers.Quota.PerAddress > 0) app.Use(quotas.ByAddressAsync);
+        if (callers.AreTokensRead) app.UseAuthentication();
+        if (callers.Keys.Count > 0)
+            app.Use((context, next) =>
+            {
+                if (KeyOf(context.Request, callers) is { } key)
+                    context.User = new ClaimsPrincipal(new ClaimsIdentity([new("sub", $"key:{key.Name}"), new("scope", key.Scopes)], "key"));
+                return next(context);
+            });
+        if (callers.Quota.PerCaller > 0) app.Use(quotas.ByCallerAsync);
+        if (callers.Issuer is not null) app.UseAuthorization();
+    }
+
+    /// <summary>Whether the caller has proved anything, here or to the application's own authentication.</summary>
+    public static bool IsKnown(this ClaimsPrincipal user) => user.Identity is { IsAuthenticated: true, AuthenticationType: not ForRulesOnly };
+
+    /// <summary>Who the caller is; null for a stranger.</summary>
+    public static string? Subject(this ClaimsPrincipal user) =>
+        user.IsKnown() ? user.FindFirstValue("sub") ?? user.FindFirstValue(ClaimTypes.NameIdentifier) : null;
+
+    /// <summary>Issuers write scopes as <c>scope</c> or <c>scp</c>, as a list or separated by spaces.</summary>
+    public static bool HasScope(this ClaimsPrincipal user, string scope) => user.IsKnown() && user.HasClaim(claim =>
+        claim.Type is "scope" or "scp" or "http://schemas.microsoft.com/identity/claims/scope" && claim.Value.Split(' ').Contains(scope));
+
+    private static CallerKey? KeyOf(HttpRequest request, CallerSettings callers) =>
+        OperationsKeyMiddleware.BearerOf(request) is { } bearer ? callers.Keys.FirstOrDefault(known => known.Key.Matches(bearer)) : null;
+}

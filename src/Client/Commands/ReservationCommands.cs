@@ -1,0 +1,44 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using ActiveActive.Client.Terminal;
+using global::Shop.Contracts;
+using Spectre.Console;
+
+namespace ActiveActive.Client.Commands;
+
+/// <summary><c>reservations</c>: what holds a product's stock.</summary>
+internal static class ReservationCommands
+{
+    public static Command Create(CommonOptions common)
+    {
+        var sku = new Argument<string>("SKU") { Description = "key of the product" };
+        var handle = new Argument<string>("HANDLE") { Description = "handle or id of the reservation, as 'list' shows them" };
+        var list = new Command("list", "Show the open reservations of a product, largest first.") { sku };
+        list.SetAction((parsed, stop) => RunAsync<OpenReservation[]>(parsed, HttpMethod.Get, "", Show, stop));
+        var release = new Command("release", "Give one back. One without an expiry may belong to an order under way.") { sku, handle };
+        release.SetAction((parsed, stop) => RunAsync<StockLevel>(
+            parsed, HttpMethod.Delete, $"/{Uri.EscapeDataString(parsed.GetValue(handle)!)}",
+            (console, stock) => console.WriteLine($"released: {stock.Available} of {stock.OnHand} are available"), stop));
+        return new Command("reservations", "Find and release what holds a product's stock.") { list, release };
+
+        async Task RunAsync<T>(ParseResult parsed, HttpMethod method, string rest, Action<IAnsiConsole, T> show, CancellationToken stop)
+        {
+            using var admin = common.Admin(parsed);
+            var path = $"admin/shop/stock/{Uri.EscapeDataString(parsed.GetValue(sku)!)}/reservations{rest}";
+            var answer = await admin.SendJsonAsync(method, path, null, stop).ConfigureAwait(false);
+            common.Screen(parsed).Show(answer, console => show(console, answer.Deserialize<T>(JsonSerializerOptions.Web)!));
+        }
+    }
+
+    private static void Show(IAnsiConsole console, OpenReservation[] open)
+    {
+        var table = Tables.New("handle", "id", ">quantity", "expires");
+        foreach (var held in open)
+            table.AddRow(
+                Tables.Text(held.Handle), Tables.Text(held.ReservationId), Tables.Text(held.Quantity),
+                Tables.Text(held.ExpiresAt?.ToString("u", CultureInfo.InvariantCulture) ?? "never"));
+        if (open.Length == 0) console.WriteLine("no reservation is open");
+        else console.Write(table);
+    }
+}

@@ -1,0 +1,46 @@
+using System.Security.Claims;
+using ActiveActive.Gateway.Callers;
+using ActiveActive.Gateway.Hosting;
+using ActiveActive.Operations;
+
+namespace ActiveActive.Gateway.Shop;
+
+/// <summary>
+/// Who may do what in the shop. Any credential in section <c>Callers</c> closes prices, stock and reservations. An issuer closes carts and
+/// orders, too: only then can a customer say who they are. Reading the catalogue is open.
+/// </summary>
+internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopAccess> logger)
+{
+    private const string Buy = "shop.buy";
+    private const string Manage = "shop.manage";
+
+    /// <summary>The answer to somebody who names another customer's cart.</summary>
+    public static IResult NotYourCart { get; } =
+        ProblemMap.Of(ErrorSlugs.Forbidden, "A customer's cart is the one that has the subject of their token as its id.").ToResult();
+
+    /// <summary>Routes of a group that only staff may call.</summary>
+    public RouteGroupBuilder Staff(RouteGroupBuilder routes) =>
+        settings.Callers.HasCredentials ? routes.MapGroup("").RequireCallerScope(Manage) : routes;
+
+    /// <summary>Routes of a group for customers and staff.</summary>
+    public RouteGroupBuilder Customers(RouteGroupBuilder routes) =>
+        settings.Callers.Issuer is not null ? routes.MapGroup("").RequireCallerScope(Buy, Manage) : routes;
+
+    /// <summary>Whether a caller may use a cart, and see its orders.</summary>
+    public bool MayUse(ClaimsPrincipal user, string cart) => settings.Callers.Issuer is null || user.Subject() == cart || user.HasScope(Manage);
+
+    /// <summary>Says at each start what strangers can do.</summary>
+    public void WarnIfOpen()
+    {
+        if (settings.Public.IsLoopback) return;
+        if (!settings.Callers.HasCredentials) LogOpen();
+        else if (settings.Callers.Issuer is null) LogCartsOpen();
+    }
+
+    [LoggerMessage(1, LogLevel.Warning,
+        "Anybody who reaches the shop may set prices and stock: set Callers:Issuer or Callers:Keys (docs/security.md)")]
+    private partial void LogOpen();
+
+    [LoggerMessage(2, LogLevel.Warning, "Anybody who reaches the shop may use any cart, and order: set Callers:Issuer (docs/security.md)")]
+    private partial void LogCartsOpen();
+}
