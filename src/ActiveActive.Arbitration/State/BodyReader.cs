@@ -11,6 +11,9 @@ internal struct BodyReader(ReadOnlyMemory<byte> bytes)
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
     private ReadOnlyMemory<byte> _rest = bytes;
 
+    /// <summary>What was not read yet.</summary>
+    public readonly ReadOnlyMemory<byte> Rest => _rest;
+
     public byte Byte() => Take(1)[0];
 
     public int Short() => BinaryPrimitives.ReadUInt16LittleEndian(Take(2));
@@ -39,9 +42,13 @@ internal struct BodyReader(ReadOnlyMemory<byte> bytes)
     }
 
     /// <summary>A number of items, each of at least <paramref name="least"/> bytes.</summary>
-    public int Count(int least)
+    public int Count(int least) => Fitting(BinaryPrimitives.ReadInt32LittleEndian(Take(4)), least);
+
+    /// <summary>The same in 16 bits.</summary>
+    public int ShortCount(int least) => Fitting(Short(), least);
+
+    private readonly int Fitting(int count, int least)
     {
-        var count = BinaryPrimitives.ReadInt32LittleEndian(Take(4));
         if (count < 0 || (long)count * least > _rest.Length)
             throw new FormatException($"{count} items are announced and {_rest.Length} bytes are left.");
         return count;

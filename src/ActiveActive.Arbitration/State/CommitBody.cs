@@ -44,9 +44,9 @@ internal sealed record CommitBody(
         if (reader.Byte() != Format)
             throw new FormatException("a log entry has a format this version does not know; it was written by a newer one.");
         var cell = reader.Text();
-        var results = new StoredResult[reader.Short()];
+        var results = new StoredResult[reader.ShortCount(least: 6)];
         for (var i = 0; i < results.Length; i++) results[i] = new(OperationId.Parse(reader.Text()), reader.Bytes());
-        var forgotten = new OperationId[reader.Short()];
+        var forgotten = new OperationId[reader.ShortCount(least: 2)];
         for (var i = 0; i < forgotten.Length; i++) forgotten[i] = OperationId.Parse(reader.Text());
         var state = reader.Bytes();
         reader.RequireEnd();

@@ -160,13 +160,14 @@ public sealed class GroupLogStore
     }
 
     /// <summary>An entry as it stands in the hash: epoch in decimal, a colon, operation and body.</summary>
+    /// <exception cref="FormatException">The bytes are no entry.</exception>
     internal static LogEntry Decode(byte[] stored, long place)
     {
         var colon = stored.AsSpan().IndexOf((byte)':');
-        var epoch = long.Parse(Encoding.ASCII.GetString(stored, 0, colon), CultureInfo.InvariantCulture);
-        var rest = stored.AsMemory(colon + 1);
-        var length = BinaryPrimitives.ReadUInt16LittleEndian(rest.Span);
-        var operation = length == 0 ? default : OperationId.Parse(Encoding.UTF8.GetString(rest.Span.Slice(2, length)));
-        return new LogEntry(new Epoch(epoch), place, operation, rest[(2 + length)..]);
+        if (colon < 0 || !long.TryParse(stored.AsSpan(0, colon), CultureInfo.InvariantCulture, out var epoch))
+            throw new FormatException($"entry {place} of the log does not begin with its epoch.");
+        var reader = new BodyReader(stored.AsMemory(colon + 1));
+        var operation = reader.Text();
+        return new LogEntry(new Epoch(epoch), place, operation.Length == 0 ? default : OperationId.Parse(operation), reader.Rest);
     }
 }

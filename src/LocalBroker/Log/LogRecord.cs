@@ -19,6 +19,9 @@ internal sealed record LogRecord(
     private const int CompressionMask = 7;
     private const int Gzip = 1;
 
+    /// <summary>Far more than clients put into one batch. Without a limit a small batch could expand to gigabytes.</summary>
+    private const int MaxExpandedBytes = 64 << 20;
+
     /// <summary>Makes one batch of records. Their offsets are given by the log.</summary>
     public static byte[] Encode(IReadOnlyList<LogRecord> records)
     {
@@ -61,11 +64,13 @@ internal sealed record LogRecord(
 
     /// <summary>The records of whole batches, from an offset on.</summary>
     /// <exception cref="NotSupportedException">A Kafka client has compressed them in a way that .NET does not read.</exception>
+    /// <exception cref="InvalidDataException">They are damaged: the log takes a batch without looking at its records.</exception>
     public static List<LogRecord> Decode(ReadOnlySpan<byte> batches, long from)
     {
         var records = new List<LogRecord>();
         while (RecordBatch.TryRead(batches) is { } batch)
         {
+            if (batch.TotalBytes > batches.Length) throw Damaged("it is cut off");
             var count = batch.LastOffsetDelta + 1;
             var timestamp = BinaryPrimitives.ReadInt64BigEndian(batches[27..]);
             var body = Expand(batches[RecordBatch.HeaderBytes..batch.TotalBytes], batch.Attributes & CompressionMask);
@@ -77,9 +82,7 @@ internal sealed record LogRecord(
                 var at = timestamp + ReadNumber(body, ref place);
                 var offset = batch.BaseOffset + ReadNumber(body, ref place);
                 var (key, value) = (ReadBytes(body, ref place), ReadBytes(body, ref place) ?? []);
-                var headers = new KeyValuePair<string, byte[]>[ReadNumber(body, ref place)];
-                for (var h = 0; h < headers.Length; h++)
-                    headers[h] = new(Encoding.UTF8.GetString(ReadBytes(body, ref place)!), ReadBytes(body, ref place) ?? []);
+                var headers = ReadHeaders(body, ref place);
                 if (offset >= from) records.Add(new LogRecord(offset, at, key, value, headers));
             }
 
@@ -89,13 +92,34 @@ internal sealed record LogRecord(
         return records;
     }
 
+    private static KeyValuePair<string, byte[]>[] ReadHeaders(ReadOnlySpan<byte> from, ref int place)
+    {
+        var count = ReadNumber(from, ref place);
+        if (count < 0 || count > (from.Length - place) / 2) throw Damaged($"it has no room for {count} headers");
+        var headers = new KeyValuePair<string, byte[]>[count];
+        for (var i = 0; i < headers.Length; i++)
+        {
+            var name = ReadBytes(from, ref place) ?? throw Damaged("a header has no name");
+            headers[i] = new(Encoding.UTF8.GetString(name), ReadBytes(from, ref place) ?? []);
+        }
+
+        return headers;
+    }
+
     private static ReadOnlySpan<byte> Expand(ReadOnlySpan<byte> body, int compression)
     {
         if (compression == 0) return body;
         if (compression != Gzip)
             throw new NotSupportedException("a Kafka client has compressed these events: set its compression.type to none or gzip.");
         using var expanded = new MemoryStream();
-        using (var gzip = new GZipStream(new MemoryStream(body.ToArray()), CompressionMode.Decompress)) gzip.CopyTo(expanded);
+        using var gzip = new GZipStream(new MemoryStream(body.ToArray()), CompressionMode.Decompress);
+        Span<byte> piece = stackalloc byte[4096];
+        while (gzip.Read(piece) is > 0 and var length)
+        {
+            if (expanded.Length + length > MaxExpandedBytes) throw Damaged($"it expands to more than {MaxExpandedBytes} bytes");
+            expanded.Write(piece[..length]);
+        }
+
         return expanded.ToArray();
     }
 
@@ -118,6 +142,7 @@ internal sealed record LogRecord(
         var bits = 0UL;
         for (var shift = 0; ; shift += 7)
         {
+            if (place >= from.Length || shift >= 64) throw Damaged("a number has no end");
             var next = from[place++];
             bits |= (ulong)(next & 0x7f) << shift;
             if (next <= 0x7f) return (long)(bits >> 1) ^ -(long)(bits & 1);
@@ -126,9 +151,13 @@ internal sealed record LogRecord(
 
     private static byte[]? ReadBytes(ReadOnlySpan<byte> from, ref int place)
     {
-        var length = (int)ReadNumber(from, ref place);
+        var length = ReadNumber(from, ref place);
         if (length < 0) return null;
-        place += length;
-        return from.Slice(place - length, length).ToArray();
+        if (length > from.Length - place) throw Damaged($"it has no room for {length} bytes");
+        var bytes = from.Slice(place, (int)length).ToArray();
+        place += bytes.Length;
+        return bytes;
     }
+
+    private static InvalidDataException Damaged(string how) => new($"a batch of a Kafka client cannot be read: {how}.");
 }
