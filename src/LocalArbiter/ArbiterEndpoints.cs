@@ -93,7 +93,7 @@ internal sealed partial class ArbiterEndpoints(
             command.Validate();
             if (command.Writes is not null == (kind == "commit")) return command;
         }
-        catch (Exception e) when (e is JsonException or ArgumentException or NullReferenceException or BadHttpRequestException)
+        catch (Exception e) when (e is JsonException or ArgumentException or BadHttpRequestException)
         {
             LogMalformed(log, options.Name, kind, e.Message);
         }

@@ -39,7 +39,9 @@ public sealed record ParkedEvent
     {
         try
         {
-            return JsonSerializer.Deserialize(bytes, ParkedEventJson.Default.ParkedEvent);
+            return JsonSerializer.Deserialize(bytes, ParkedEventJson.Default.ParkedEvent)
+                is { Origin: not null, Reason: not null, Event: not null } parked
+                ? parked with { Grain = parked.Grain ?? "", State = parked.State ?? "" } : null;
         }
         catch (JsonException)
         {

@@ -23,7 +23,7 @@ internal sealed record TombstoneMessage(int Partition, IReadOnlyList<string> Gra
         {
             if (JsonSerializer.Deserialize(
                 bytes.Span, TombstoneJson.Default.TombstoneMessage) is { Grains.Count: <= MaxGrains, Lives: not null } message
-                && (uint)message.Partition < ReplicatedKeys.Partitions) return message;
+                && (uint)message.Partition < ReplicatedKeys.Partitions && message.Grains.All(grain => grain is not null)) return message;
         }
         catch (JsonException)
         {
@@ -46,8 +46,9 @@ internal sealed record TombstoneMessage(int Partition, IReadOnlyList<string> Gra
     {
         try
         {
-            return JsonSerializer.Deserialize(answer, TombstoneJson.Default.BuriedGrainArray)
-                ?? throw new FormatException("the other site's answer is empty.");
+            return JsonSerializer.Deserialize(answer, TombstoneJson.Default.BuriedGrainArray) is { } buried
+                && Array.TrueForAll(buried, grain => grain is { Lives: not null })
+                ? buried : throw new FormatException("the other site's answer is empty, or a part of it is.");
         }
         catch (JsonException error)
         {

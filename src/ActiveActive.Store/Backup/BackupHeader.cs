@@ -35,7 +35,8 @@ public sealed record BackupSummary
 }
 
 /// <summary>Serializer contract of both.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true,
+    RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(BackupHeader))]
 [JsonSerializable(typeof(BackupSummary))]
 internal sealed partial class BackupJson : JsonSerializerContext;

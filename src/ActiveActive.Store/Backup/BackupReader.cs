@@ -66,7 +66,8 @@ public sealed class BackupReader : IDisposable
             if (kind == BackupFormat.End)
             {
                 var summary = Parse(content, BackupJson.Default.BackupSummary);
-                if (summary.Records.Values.Sum() != count) throw Damaged($"it has {count} records, and says that it has others");
+                if (summary.Records.Values.Sum(records => (decimal)records) != count)
+                    throw Damaged($"it has {count} records, and says that it has others");
                 if (await _stream.ReadAsync(new byte[1], cancellationToken).ConfigureAwait(false) > 0)
                     throw Damaged("something follows its end");
                 Summary = summary;

@@ -109,8 +109,8 @@ internal sealed class GridConverter<T, TItem> : JsonConverter<T>, IRebuilt where
     public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         var grid = JsonSerializer.Deserialize<Grid>(ref reader, options)!;
-        if (grid.Lengths.Length != typeof(T).GetArrayRank() || grid.Lengths.Any(l => l < 0)
-            || grid.Lengths.Aggregate(1L, (all, l) => all * l) != grid.Items.Length)
+        if (grid is not { Lengths: not null, Items: not null } || grid.Lengths.Length != typeof(T).GetArrayRank()
+            || grid.Lengths.Aggregate(1L, Times) != grid.Items.Length)
             throw new JsonException("lengths and items do not fit together.");
         var array = Array.CreateInstance(typeof(TItem), grid.Lengths);
         var at = new int[grid.Lengths.Length];
@@ -131,6 +131,10 @@ internal sealed class GridConverter<T, TItem> : JsonConverter<T>, IRebuilt where
         JsonSerializer.Serialize(
             writer, new Grid([.. Enumerable.Range(0, array.Rank).Select(array.GetLength)], [.. array.Cast<TItem>()]), options);
     }
+
+    /// <summary>Checked at each step: the runtime takes such lengths for a lack of memory, even when a later one is 0.</summary>
+    private static long Times(long items, int length) => (uint)length <= Array.MaxLength && items * length <= uint.MaxValue
+        ? items * length : throw new JsonException("no array has such lengths.");
 
     private sealed record Grid(int[] Lengths, TItem[] Items);
 }

@@ -42,9 +42,9 @@ internal sealed class TextConverter<T>(Func<T, string> write, Func<string, T> re
     /// <inheritdoc/>
     public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
-        if (reader.TokenType != JsonTokenType.StartObject) return read(reader.GetString()!);
+        if (reader.TokenType != JsonTokenType.StartObject) return Parse(reader.GetString());
         using var old = JsonDocument.ParseValue(ref reader);
-        return member is not null && old.RootElement.TryGetProperty(member, out var text) ? read(text.GetString()!) : default;
+        return member is not null && old.RootElement.TryGetProperty(member, out var text) ? Parse(text.GetString()) : default;
     }
 
     /// <inheritdoc/>
@@ -57,4 +57,6 @@ internal sealed class TextConverter<T>(Func<T, string> write, Func<string, T> re
     /// <inheritdoc/>
     public override void WriteAsPropertyName(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
         writer.WritePropertyName(write(value!));
+
+    private T Parse(string? text) => read(text ?? throw new JsonException($"null is no {typeof(T).Name}."));
 }

@@ -132,7 +132,7 @@ public sealed record EmbeddedArbiterCommand(IReadOnlyList<EmbeddedArbiterWrite>?
     public ArbiterTransaction ToTransaction()
     {
         var transaction = ArbiterTransaction.Empty;
-        foreach (var write in Writes ?? []) transaction = Add(transaction, write);
+        foreach (var write in Writes ?? []) transaction = Add(transaction, write ?? throw new ArgumentException("null is not a write."));
         ArbiterRequests.RequireNotEmpty(transaction);
         return transaction;
     }
@@ -188,8 +188,9 @@ public static class EmbeddedArbiterProtocol
     /// <summary>Reads an answer.</summary>
     /// <exception cref="JsonException">It is none.</exception>
     public static EmbeddedArbiterAnswer DecodeAnswer(ReadOnlySpan<byte> body) =>
-        JsonSerializer.Deserialize(body, EmbeddedArbiterJson.Default.EmbeddedArbiterAnswer)
-        ?? throw new JsonException("null is not an answer");
+        JsonSerializer.Deserialize(body, EmbeddedArbiterJson.Default.EmbeddedArbiterAnswer) is { Entries: not null } answer
+        && answer.Entries.All(entry => entry is { Key: not null, Value: not null })
+            ? answer : throw new JsonException("the answer lacks its entries, or a part of one");
 }
 
 /// <summary>A member's answer.</summary>

@@ -41,17 +41,20 @@ public static class OwnershipRecords
     /// <summary>Reads the identity of a store.</summary>
     /// <exception cref="JsonException">It is none.</exception>
     public static StoreIdentityRecord DecodeStore(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.StoreIdentityRecord) ?? throw new JsonException("null is not a store");
+        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.StoreIdentityRecord) is { Incarnation: not null, RunId: not null } store
+            ? store : throw new JsonException("the record of a store lacks its incarnation or its run");
 
     /// <summary>Reads a session.</summary>
     /// <exception cref="JsonException">It is none.</exception>
     public static SessionRecord DecodeSession(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.SessionRecord) ?? throw new JsonException("null is not a session");
+        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.SessionRecord) is { Nonce: not null } session
+            ? session : throw new JsonException("the record of a session lacks its nonce");
 
     /// <summary>Reads a group.</summary>
     /// <exception cref="JsonException">It is none.</exception>
     public static GroupRecord DecodeGroup(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.GroupRecord) ?? throw new JsonException("null is not a group");
+        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.GroupRecord) is { } group && IsWhole(group)
+            ? group : throw new JsonException("the record of a group lacks a part of its holder, in-sync set or preferred site");
 
     /// <summary>Reads the note of a forced take-over.</summary>
     /// <exception cref="JsonException">It is none.</exception>
@@ -62,13 +65,18 @@ public static class OwnershipRecords
         {
             return JsonSerializer.Deserialize(
                 bytes, OwnershipJson.Default.ForcedTakeOverNote) is { Before: not null, Operator: not null, Reason: not null } note
-                ? note : null;
+                && IsWhole(note.Before) ? note : null;
         }
         catch (JsonException)
         {
             return null;
         }
     }
+
+    /// <summary>The serializer leaves a missing member empty, and a record that is written back without a site cannot be read.</summary>
+    private static bool IsWhole(GroupRecord group) =>
+        group is { PreferredSite.IsNone: false, InSync: not null, Holder: null or { Site.IsNone: false, Silo: not null, Nonce: not null } }
+        && group.InSync.All(member => member is { Site.IsNone: false, StoreIncarnation: not null });
 }
 
 /// <summary>Source-generated JSON of the records.</summary>

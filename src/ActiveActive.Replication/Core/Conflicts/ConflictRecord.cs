@@ -77,6 +77,7 @@ public sealed record ConflictRecord
         {
             return IdOf(bytes) is { } id
                 && JsonSerializer.Deserialize(bytes[IdLength..], ConflictRecordJson.Default.ConflictRecord) is { } record
+                && record is { Rule: not null, Path: not null } && IsWhole(record.Kept) && IsWhole(record.Discarded)
                 ? record with { Id = id } : null;
         }
         catch (JsonException)
@@ -84,6 +85,8 @@ public sealed record ConflictRecord
             return null;
         }
     }
+
+    private static bool IsWhole(ConflictSide? side) => side is { Site: not null, Write: not null, Value: not null };
 
     private static string PathOf(MergeConflict conflict, bool isOneField, IReadOnlyList<string> names)
     {
