@@ -71,7 +71,33 @@ internal sealed class JsonFields
     }
 
     /// <summary>Takes a member of any kind; null when it is missing.</summary>
-    public JsonElement? Any(string name) => _members.Remove(name, out var value) ? value : null;
+    /// <exception cref="InvalidRequestException">A text or a name within it is not well-formed Unicode.</exception>
+    public JsonElement? Any(string name) => _members.Remove(name, out var value) ? WellFormed(name, value) : null;
+
+    /// <summary>Returns the value when every text and every name within it can be read.</summary>
+    /// <exception cref="InvalidRequestException">One is not well-formed Unicode.</exception>
+    public static JsonElement WellFormed(string field, JsonElement value)
+    {
+        switch (value.ValueKind)
+        {
+            case JsonValueKind.String:
+                Text(field, () => value.GetString()!);
+                break;
+            case JsonValueKind.Array:
+                foreach (var item in value.EnumerateArray()) WellFormed(field, item);
+                break;
+            case JsonValueKind.Object:
+                foreach (var member in value.EnumerateObject())
+                {
+                    Text(field, () => member.Name);
+                    WellFormed(field, member.Value);
+                }
+
+                break;
+        }
+
+        return value;
+    }
 
     /// <exception cref="InvalidRequestException">A member was not taken.</exception>
     public void RequireNothingElse()
@@ -88,7 +114,7 @@ internal sealed class JsonFields
     }
 
     /// <summary>A JSON text may escape half a surrogate pair, which is no text at all.</summary>
-    public static string Text(string field, Func<string> read)
+    private static string Text(string field, Func<string> read)
     {
         try
         {

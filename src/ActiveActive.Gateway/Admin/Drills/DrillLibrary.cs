@@ -45,10 +45,10 @@ internal sealed class DrillLibrary(DrillSettings settings)
             "drill", string.Join("; ", problems.Prepend($"there is no drill '{name}'; there are {string.Join(", ", all.Keys)}")) + ".");
     }
 
-    private static JsonElement Parse(string text)
+    internal static JsonElement Parse(string text)
     {
         using var document = JsonDocument.Parse(text, Written);
-        return document.RootElement.Clone();
+        return JsonFields.WellFormed("drill", document.RootElement).Clone();
     }
 
     private static Dictionary<string, JsonElement> ReadSupplied()

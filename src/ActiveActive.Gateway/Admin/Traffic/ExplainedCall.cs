@@ -47,7 +47,7 @@ internal sealed record ExplainedCall(GrainId Grain, bool IsWrite, RouteWish Wish
         if (value.ValueKind != JsonValueKind.Object) throw new InvalidRequestException(name, $"{name} is an object of texts.");
         foreach (var member in value.EnumerateObject())
             texts[member.Name] = member.Value.ValueKind == JsonValueKind.String
-                ? JsonFields.Text(name, () => member.Value.GetString()!)
+                ? member.Value.GetString()!
                 : throw new InvalidRequestException(name, $"{name} is an object of texts.");
         return texts.ToImmutable();
     }

@@ -94,7 +94,7 @@ internal sealed record PolicyChange(
         if (value is not { } element) return null;
         if (element.ValueKind != JsonValueKind.Array) throw new InvalidRequestException("drained", "drained is an array of site ids.");
         return [.. element.EnumerateArray().Select(
-            item => Site("drained", item.ValueKind == JsonValueKind.String ? JsonFields.Text("drained", () => item.GetString()!) : null))];
+            item => Site("drained", item.ValueKind == JsonValueKind.String ? item.GetString() : null))];
     }
 
     private static SiteId Site(string field, string? text) =>
