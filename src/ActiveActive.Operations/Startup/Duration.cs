@@ -25,6 +25,8 @@ public static partial class Duration
     {
         duration = default;
         text = text?.Trim() ?? "";
+        // The patterns take the digits of every script, and decimal.Parse does not.
+        if (text.Any(c => char.IsDigit(c) && !char.IsAsciiDigit(c))) return false;
         if (Clock().Match(text) is { Success: true } clock) return TryReadClock(clock.Groups, out duration);
         if (Units().Match(text) is { Success: true } units) return TryReadUnits(units.Groups, out duration);
         return text.Length > 0 && text.All(c => c == '0'); // nothing is nothing in every unit

@@ -48,6 +48,7 @@ internal sealed class GrainKeys
     public string? Show(string key)
     {
         if (AreText) return key;
+        if (string.IsNullOrWhiteSpace(key)) return null;
         var id = GrainId.Create("key", key);
         string? extension;
         string text;

@@ -80,12 +80,7 @@ public static class StoreConnectionString
         var configuration = ParseOptions(host + options);
         if (scheme.Length == "rediss".Length) configuration.Ssl = true;
         // The client library would take another one for TLS, which URLs do not.
-        if (configuration.ServiceName is null)
-            for (var i = 0; i < configuration.EndPoints.Count; i++)
-                if (configuration.EndPoints[i] is DnsEndPoint { Port: 0 } dns)
-                    configuration.EndPoints[i] = new DnsEndPoint(dns.Host, DefaultPort);
-                else if (configuration.EndPoints[i] is IPEndPoint { Port: 0 } ip)
-                    configuration.EndPoints[i] = new IPEndPoint(ip.Address, DefaultPort);
+        if (configuration.ServiceName is null) SetDefaultPorts(configuration.EndPoints);
         if (path.Trim('/') is { Length: > 0 } database)
             configuration.DefaultDatabase = int.TryParse(database, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 ? number
@@ -98,6 +93,20 @@ public static class StoreConnectionString
         if (colon > 0) configuration.User = Uri.UnescapeDataString(authority[..colon]);
         if (colon + 1 < at) configuration.Password = Uri.UnescapeDataString(authority[(colon + 1)..at]);
         return configuration;
+    }
+
+    private static void SetDefaultPorts(EndPointCollection endpoints)
+    {
+        for (var i = 0; i < endpoints.Count; i++)
+        {
+            EndPoint? whole = endpoints[i] switch
+            {
+                DnsEndPoint { Port: 0 } dns => new DnsEndPoint(dns.Host, DefaultPort),
+                IPEndPoint { Port: 0 } ip => new IPEndPoint(ip.Address, DefaultPort),
+                _ => null,
+            };
+            if (whole is not null) endpoints[i] = endpoints.Contains(whole) ? throw new FormatException("names a host twice") : whole;
+        }
     }
 
     /// <summary>Whether it can be the name of a machine, and so neither a URL nor the rest of a password.</summary>

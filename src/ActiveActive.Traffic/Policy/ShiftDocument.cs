@@ -62,8 +62,13 @@ internal sealed record ShiftDocument
 
     public static ShiftLimits ToLimits(double failedPercent, double milliseconds, double lagSeconds) => new()
     {
-        FailedPercent = failedPercent, Latency = TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, 1e9)), Lag = Seconds(lagSeconds),
+        FailedPercent = Finite(failedPercent), Latency = TimeSpan.FromMilliseconds(Math.Clamp(Finite(milliseconds), 0, 1e9)),
+        Lag = Seconds(lagSeconds),
     };
 
-    public static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(Math.Clamp(seconds, 0, 1e6));
+    public static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(Math.Clamp(Finite(seconds), 0, 1e6));
+
+    /// <summary>The serializer reads "NaN" and "Infinity", and cannot write them: such a policy could be neither kept nor shown.</summary>
+    private static double Finite(double number) =>
+        double.IsFinite(number) ? number : throw new InvalidRequestException("policy", "a time or a limit is no finite number.");
 }
