@@ -28,4 +28,8 @@ internal static class Capture
         foreach (var file in Directory.GetFiles(Folder, $"{format}.v*.txt").Order(StringComparer.Ordinal))
             Assert.Equal(meaning, await read(await File.ReadAllTextAsync(file)));
     }
+
+    /// <summary>The bytes of every captured version of a format.</summary>
+    public static byte[][] SamplesOf(string format) =>
+        [.. Directory.GetFiles(Folder, $"{format}.v*.txt").Order(StringComparer.Ordinal).Select(File.ReadAllText).Select(Printable.Read)];
 }

@@ -43,7 +43,7 @@ public sealed class StateClassFormatTests
         m.Field, m.Place, m.Operation, m.Grain, m.Sides, (int)m.Unnamed, m.Large, string.Join(',', m.Grid.Cast<int>()),
         string.Join(',', m.Bits.Cast<bool>()), m.Stack.Peek(), m.None ?? "null", m.Items[0], m.Array[0], m.Counted());
 
-    private sealed class Members
+    internal sealed class Members
     {
         private int _count;
 
@@ -79,7 +79,7 @@ public sealed class StateClassFormatTests
     }
 
     [Flags]
-    private enum Sides
+    internal enum Sides
     {
         Left = 1,
         Right = 2,
