@@ -2,7 +2,7 @@
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .
-RUN for program in Silo Gateway Operator Client; do dotnet publish src/$program -c Release -p:RunAnalyzers=false -o /programs/$program || exit 1; done
+RUN for program in Silo Gateway Operator Client; do dotnet publish src/$program -c Release -p:RunAnalyzers=false -p:RestoreLockedMode=true -o /programs/$program || exit 1; done
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS silo
 WORKDIR /app
