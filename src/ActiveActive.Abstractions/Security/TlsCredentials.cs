@@ -49,7 +49,8 @@ internal sealed class TlsCredentials
                 string.IsNullOrEmpty(certificate) ? null : texts[0], texts[1], string.IsNullOrEmpty(authority) ? null : texts[2]);
             check?.Invoke(read);
             return read;
-        });
+        })
+        { Name = $"{certificate} {authority}:" };
     }
 
     /// <summary>Whether a peer's certificate holds and names a role. The role is the identity, so host names are not compared.</summary>

@@ -25,6 +25,9 @@ internal sealed class WatchedFiles<T> where T : class
         _value = parse(_texts = read());
     }
 
+    /// <summary>Names the files in the log, where the reason of a refusal does not.</summary>
+    public string Name { get; init; } = "";
+
     /// <summary>The value in force.</summary>
     public T Current
     {
@@ -54,6 +57,7 @@ internal sealed class WatchedFiles<T> where T : class
             }
             catch (Exception error) when (WatchedFiles.IsUnusable(error))
             {
+                if (Problem != error.Message) WatchedFiles.Tell($"{Name} {error.Message}".Trim());
                 Problem = error.Message;
             }
 
@@ -67,6 +71,11 @@ internal static class WatchedFiles
 {
     /// <summary>How far a value may be behind its files.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
+
+    /// <summary>Raised once for each refusal, with its reason. For the whole process: most files are opened before there is a log.</summary>
+    public static event Action<string>? Refused;
+
+    public static void Tell(string reason) => Refused?.Invoke(reason);
 
     /// <summary>Whether a failure is the fault of a file, and not of the program.</summary>
     public static bool IsUnusable(Exception error) =>

@@ -2,7 +2,6 @@ using System.Security.Claims;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Operations;
 using Microsoft.AspNetCore.Authentication;
-using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.AspNetCore.HttpOverrides;
 
 namespace ActiveActive.Gateway.Callers;
@@ -12,6 +11,9 @@ internal static class CallerIdentity
 {
     /// <summary>Marks the identity from a token that only the rules of the traffic policy may go by.</summary>
     public const string ForRulesOnly = "traffic-rules";
+
+    /// <summary>Not the framework's <c>Bearer</c>, which the application may have itself.</summary>
+    private const string Scheme = "ActiveActive.Callers";
 
     public static void AddCallers(this IServiceCollection services, CallerSettings callers)
     {
@@ -27,8 +29,10 @@ internal static class CallerIdentity
             });
         if (callers.Issuer is not null) services.AddAuthorization();
         if (!callers.AreTokensRead) return;
-        services.Configure<AuthenticationOptions>(options => options.DefaultScheme = JwtBearerDefaults.AuthenticationScheme);
-        TokenIssuer.AddAuthentication(services).AddJwtBearer(options =>
+        // The application's default stays, also where it is one only by being its only scheme.
+        services.PostConfigure<AuthenticationOptions>(options => options.DefaultScheme ??=
+            options.Schemes.Where(scheme => scheme.Name != Scheme).ToArray() is [var only] ? only.Name : Scheme);
+        TokenIssuer.AddAuthentication(services).AddJwtBearer(Scheme, options =>
         {
             if (callers.Issuer is { } issuer) issuer.Apply(options);
             else (options.MapInboundClaims, options.TokenValidationParameters) = (false, callers.RuleTokens!);
@@ -48,12 +52,14 @@ internal static class CallerIdentity
         if (callers.Proxies.Count > 0) app.UseForwardedHeaders();
         if (callers.Quota.PerAddress > 0) app.Use(quotas.ByAddressAsync);
         if (callers.AreTokensRead) app.UseAuthentication();
-        if (callers.Keys.Count > 0)
-            app.Use((context, next) =>
+        if (callers.Keys.Count > 0 || callers.AreTokensRead)
+            app.Use(async (context, next) =>
             {
                 if (KeyOf(context.Request, callers) is { } key)
                     context.User = new ClaimsPrincipal(new ClaimsIdentity([new("sub", $"key:{key.Name}"), new("scope", key.Scopes)], "key"));
-                return next(context);
+                else if (callers.AreTokensRead && !context.User.IsKnown() && (await context.AuthenticateAsync(Scheme)).Principal is { } user)
+                    context.User = user;
+                await next(context);
             });
         if (callers.Quota.PerCaller > 0) app.Use(quotas.ByCallerAsync);
         if (callers.Issuer is not null) app.UseAuthorization();

@@ -22,8 +22,8 @@ internal static class PublicListener
         var gateway = settings.Gateway;
         builder.ListenOn(settings.Public, gateway.MaxConnections, settings.Tls.Public);
         StartWarnings.Add(builder.Services, () => settings.Warnings);
-        CertificateWatch.Add(builder.Services, "service", settings.Tls.Own);
-        if (settings.Tls.Public != settings.Tls.Own) CertificateWatch.Add(builder.Services, "public", settings.Tls.Public);
+        SecretsWatch.Add(builder.Services, "service", settings.Tls.Own);
+        if (settings.Tls.Public != settings.Tls.Own) SecretsWatch.Add(builder.Services, "public", settings.Tls.Public);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = gateway.LeaveTime + gateway.ShutdownTimeout);
         builder.Services.AddSingleton(
             services => new Leaving(

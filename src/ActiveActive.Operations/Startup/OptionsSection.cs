@@ -27,6 +27,19 @@ public static class OptionsSection
         return options;
     }
 
+    /// <summary>
+    /// Binds a section whose name an application may have used before we did. One without any of our keys, or a near miss, is left to it.
+    /// </summary>
+    internal static T BindIfOurs<T>(IConfiguration configuration, string section, ConfigurationProblems problems) where T : new()
+    {
+        var (known, given) = (Properties(typeof(T)), configuration.GetSection(section).GetChildren().ToArray());
+        if (given.Any(child => known.ContainsKey(child.Key) || NearestName.Find(child.Key, known.Keys) is not null))
+            return Bind<T>(configuration, section, problems);
+        if (configuration.GetSection(section).Exists())
+            problems.Warn(section, Secrets.NotShown, $"is left to the application: it has none of {string.Join(", ", known.Keys)}.");
+        return new T();
+    }
+
     /// <summary>Binds a section to options that are there already.</summary>
     /// <param name="section">The section; a root has no keys above its own.</param>
     /// <param name="options">Keeps its values where the section says nothing.</param>

@@ -43,8 +43,8 @@ internal sealed record SiloSecurity(
     public void AddTo(IServiceCollection services)
     {
         StartWarnings.Add(services, () => Warnings);
-        CertificateWatch.Add(services, "service", Own);
-        CertificateWatch.Add(services, "arbiter", Arbiter);
+        SecretsWatch.Add(services, "service", Own);
+        SecretsWatch.Add(services, "arbiter", Arbiter);
         if (Own is not { } own) return;
         services.Configure<SiloConnectionOptions>(connections =>
         {

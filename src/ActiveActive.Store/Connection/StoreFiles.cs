@@ -43,7 +43,8 @@ internal sealed partial class StoreFiles
             "a passwordFile that is empty or cannot be read",
             () => new WatchedFiles<string>(
                 () => [File.ReadAllText(file)],
-                texts => KeyRing.Parse(texts[0]).Current is { Length: > 0 } password ? password : throw new FormatException("is empty"))));
+                texts => KeyRing.Parse(texts[0]).Current is { Length: > 0 } password
+                    ? password : throw new FormatException($"{file} is empty."))));
     }
 
     private static T Open<T>(string otherwise, Func<T> open)

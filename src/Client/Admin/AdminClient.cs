@@ -40,6 +40,9 @@ public sealed class AdminClient : IDisposable
     public AdminClient(Uri admin, string key, HttpClient http) =>
         (_admins, _key, _http, _isShared) = ([admin], new AuthenticationHeaderValue("Bearer", key), http, true);
 
+    /// <summary>Gives the key for each call, so that a command that runs for long outlives a rotation.</summary>
+    internal Func<string>? CurrentKey { get; init; }
+
     /// <summary>What runs where.</summary>
     public Task<WorldDocument> GetWorldAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/world", WorldJson.Default.WorldDocument, cancellationToken);
@@ -264,7 +267,7 @@ public sealed class AdminClient : IDisposable
         {
             var admin = _admins[i % _admins.Count];
             using var request = new HttpRequestMessage(method, new Uri(admin, path)) { Content = content?.Invoke() };
-            request.Headers.Authorization = _key;
+            request.Headers.Authorization = CurrentKey is null ? _key : new AuthenticationHeaderValue("Bearer", CurrentKey());
             try
             {
                 var response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);

@@ -32,14 +32,17 @@ internal static class AuditCommands
     {
         var head = new Option<string?>("--head")
         { Description = "head from an earlier check of the one gateway that --admin names; it has to be in the log", HelpName = "HASH" };
-        var command = new Command("verify", "Check the hash chain of each log. Exit code 1 when one is broken, or not checked.") { head };
+        var from = new Option<string?>("--from")
+        { Description = "where that gateway's log begins since you archived its older files", HelpName = "HASH" };
+        var command = new Command("verify", "Check the hash chain of each log. Exit code 1 when one is broken, or not checked.")
+        { head, from };
         command.SetAction(async (parsed, stop) =>
         {
-            var known = parsed.GetValue(head);
-            if (known is not null && common.World(parsed).Admins().Count > 1)
+            var known = string.Join('&', new[] { head, from }.Where(option => parsed.GetValue(option) is not null)
+                .Select(option => $"{option.Name[2..]}={Uri.EscapeDataString(parsed.GetValue(option)!.Trim())}"));
+            if (known.Length > 0 && common.World(parsed).Admins().Count > 1)
                 throw new UsageException("a head belongs to one gateway's log: name that gateway with --admin URL.");
-            var path = known is null ? "admin/audit/verify" : $"admin/audit/verify?head={Uri.EscapeDataString(known.Trim())}";
-            var logs = await AskAllAsync(common, parsed, path, stop).ConfigureAwait(false);
+            var logs = await AskAllAsync(common, parsed, $"admin/audit/verify?{known}", stop).ConfigureAwait(false);
             var screen = common.Screen(parsed);
             if (screen.IsJson) screen.Document(logs);
             foreach (var (admin, answer, problem) in logs)
@@ -68,9 +71,10 @@ internal static class AuditCommands
     private static Task<GatewayLog[]> AskAllAsync(CommonOptions common, ParseResult parsed, string path, CancellationToken stop)
     {
         var world = common.World(parsed);
-        return Task.WhenAll(world.Admins().Select(async url =>
+        var (admins, key) = (world.Admins(), world.Key());
+        return Task.WhenAll(admins.Select(async url =>
         {
-            using var admin = new AdminClient([url], world.Key(), common.Timeout(parsed), common.Connections(parsed));
+            using var admin = new AdminClient([url], key, common.Timeout(parsed), common.Connections(parsed));
             try
             {
                 var answer = await admin.SendJsonAsync(HttpMethod.Get, path, null, stop).ConfigureAwait(false);

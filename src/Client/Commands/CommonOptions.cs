@@ -104,7 +104,8 @@ internal sealed class CommonOptions
     public AdminClient Admin(ParseResult parsed, string? target = null)
     {
         var world = World(parsed);
-        return new AdminClient(world.Admins(target), world.Key(), Timeout(parsed), Connections(parsed));
+        var (admins, key) = (world.Admins(target), world.FollowKey());
+        return new AdminClient(admins, key(), Timeout(parsed), Connections(parsed)) { CurrentKey = key };
     }
 
     /// <summary>What to show to the shop; null for nothing. It follows its file, so a long load outlives a token or a rotation.</summary>

@@ -16,9 +16,10 @@ internal static class ReservationCommands
         var handle = new Argument<string>("HANDLE") { Description = "handle or id of the reservation, as 'list' shows them" };
         var list = new Command("list", "Show the open reservations of a product, largest first.") { sku };
         list.SetAction((parsed, stop) => RunAsync<OpenReservation[]>(parsed, HttpMethod.Get, "", Show, stop));
-        var release = new Command("release", "Give one back. One without an expiry may belong to an order under way.") { sku, handle };
+        var force = new Option<bool>("--force") { Description = "also one without an expiry, which may be an order's; needs the role break" };
+        var release = new Command("release", "Give one back.") { sku, handle, force };
         release.SetAction((parsed, stop) => RunAsync<StockLevel>(
-            parsed, HttpMethod.Delete, $"/{Uri.EscapeDataString(parsed.GetValue(handle)!)}",
+            parsed, HttpMethod.Delete, $"/{Uri.EscapeDataString(parsed.GetValue(handle)!)}{(parsed.GetValue(force) ? "/force" : "")}",
             (console, stock) => console.WriteLine($"released: {stock.Available} of {stock.OnHand} are available"), stop));
         return new Command("reservations", "Find and release what holds a product's stock.") { list, release };
 

@@ -48,14 +48,19 @@ internal static class SecretsCommands
         foreach (var step in steps)
         {
             if (step != steps[0]) await Task.Delay(overlap, TimeProvider.System, stop).ConfigureAwait(false);
-            var names = step == RotationStep.Drop ? [.. files.Names.Except(kept)] : files.Names;
-            files.Take(step, names);
-            var told = step switch { RotationStep.Add => "new keys are accepted", RotationStep.Use => "new keys are used", _ => "old keys are refused" };
-            screen.Line($"{told}: {string.Join(", ", names)}");
+            var changed = files.Take(step, step == RotationStep.Drop ? files.Names.Except(kept) : files.Names);
+            var told = step switch
+            {
+                RotationStep.Add => "new keys are accepted",
+                RotationStep.Use => "new keys are used",
+                _ => "old keys are refused",
+            };
+            screen.Line($"{told}: {string.Join(", ", changed.DefaultIfEmpty("nothing to change"))}");
         }
 
         if (kept.Length > 0)
-            screen.Line($"the old {KeyFiles.Replication} still verifies events on their way. When 'client verify' passes, repeat with --step drop.");
+            screen.Line($"the old {KeyFiles.Replication} still verifies events on their way, and no other is drawn until it is dropped: "
+                + "when 'client verify' passes, repeat with --step drop.");
         if (screen.IsJson) screen.Document(new { keys = files.Names, step = steps[^1].ToString().ToLowerInvariant(), stillAccepted = kept });
     }
 }

@@ -16,8 +16,9 @@ internal sealed class KeyFiles : IDisposable
 
     private readonly List<FileStream> _files = [];
 
-    /// <summary>The keys that were found.</summary>
-    public string[] Names => [.. _files.Select(NameOf).Distinct().Order(StringComparer.Ordinal)];
+    /// <summary>The keys that were found. One with an empty copy is revoked, and stays so.</summary>
+    public string[] Names =>
+        [.. _files.GroupBy(NameOf).Where(key => key.All(file => Read(file).Trim().Length > 0)).Select(key => key.Key).Order()];
 
     /// <summary>Opens all of them before any is changed, so that a missing permission changes nothing.</summary>
     /// <exception cref="UsageException">There are none.</exception>
@@ -32,18 +33,22 @@ internal sealed class KeyFiles : IDisposable
     }
 
     /// <summary>Takes a step for some keys, for all of them or for none.</summary>
+    /// <returns>Those for which it changed something.</returns>
     /// <exception cref="UsageException">It would lock somebody out.</exception>
-    public void Take(RotationStep step, IEnumerable<string> names)
+    public string[] Take(RotationStep step, IEnumerable<string> names)
     {
-        var wanted = names.ToDictionary(name => name, name => Encoding.UTF8.GetBytes(Decide(name, step).Text), StringComparer.Ordinal);
-        foreach (var file in _files.Where(file => wanted.ContainsKey(NameOf(file))))
+        var wanted = names.ToDictionary(name => name, name => Decide(name, step), StringComparer.Ordinal);
+        var changed = _files.Where(file => wanted.TryGetValue(NameOf(file), out var ring) && ring != KeyRing.Parse(Read(file))).ToArray();
+        foreach (var file in changed)
         {
             // In place, with one write and never empty: the file keeps its owner, and a container that mounts just this file sees it.
             file.Position = 0;
-            file.Write(wanted[NameOf(file)]);
+            file.Write(Encoding.UTF8.GetBytes(wanted[NameOf(file)].Text));
             file.SetLength(file.Position);
             file.Flush(flushToDisk: true);
         }
+
+        return [.. changed.Select(NameOf).Distinct()];
     }
 
     public void Dispose() => _files.ForEach(file => file.Dispose());
@@ -53,10 +58,8 @@ internal sealed class KeyFiles : IDisposable
         try
         {
             // 64 hexadecimal digits are base64, too, as the replication key has to be.
-            var copies = _files.Where(file => NameOf(file) == name).Select(Read).ToArray();
-            return copies.All(copy => copy.Current.Length == 0)
-                ? copies[0] // revoked, and stays so
-                : KeyRotation.After(copies, step, RandomNumberGenerator.GetHexString(64, lowercase: true));
+            var copies = _files.Where(file => NameOf(file) == name).Select(Read).Select(KeyRing.Parse).ToArray();
+            return KeyRotation.After(copies, step, RandomNumberGenerator.GetHexString(64, lowercase: true));
         }
         catch (FormatException error)
         {
@@ -64,11 +67,11 @@ internal sealed class KeyFiles : IDisposable
         }
     }
 
-    private static KeyRing Read(FileStream file)
+    private static string Read(FileStream file)
     {
         file.Position = 0;
         using var reader = new StreamReader(file, leaveOpen: true);
-        return KeyRing.Parse(reader.ReadToEnd());
+        return reader.ReadToEnd();
     }
 
     private static string NameOf(FileStream file) => Path.GetFileName(file.Name);

@@ -31,11 +31,15 @@ internal static class KeyRotation
         var begun = copies.FirstOrDefault(copy => copy.IsOtherNext);
         var wanted = step switch
         {
-            RotationStep.Add => begun ?? new KeyRing(copies[0].Current, fresh, IsOtherNext: true),
+            // A rotation under way is finished first: a third key would push out one that is still accepted.
+            RotationStep.Add => begun ?? copies.FirstOrDefault(copy => copy.Other is not null)
+                ?? new KeyRing(copies[0].Current, fresh, IsOtherNext: true),
             RotationStep.Use => begun is null ? copies[0] : new KeyRing(begun.Other!, begun.Current),
-            _ => begun is null ? new KeyRing(copies[0].Current) : throw new FormatException("has a new key that is not in use yet: take the step 'use' first."),
+            _ => begun is null ? new KeyRing(copies[0].Current)
+                : throw new FormatException("has a new key that is not in use yet: take the step 'use' first."),
         };
         return copies.All(copy => copy.All.Contains(wanted.Current) && wanted.All.Contains(copy.Current))
-            ? wanted : throw new FormatException("is not the same in all its files: name the folders of one installation, and begin with the step 'add'.");
+            ? wanted
+            : throw new FormatException("differs between its files: name the folders of one installation, and begin with the step 'add'.");
     }
 }

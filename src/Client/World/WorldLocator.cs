@@ -59,20 +59,21 @@ public sealed class WorldLocator(WorldSettings settings)
 
     /// <summary>The admin key.</summary>
     /// <exception cref="UsageException">There is none.</exception>
-    public string Key() => Key(settings.Admins.Count > 0 ? "--admin" : null);
+    public string Key() => FollowKey()();
+
+    /// <summary>The admin key as its file has it at any time.</summary>
+    internal Func<string> FollowKey() => FollowKey(settings.Admins.Count > 0 ? "--admin" : null);
 
     /// <param name="option">What named the addresses that it is for; null for those of a local world.</param>
-    internal string Key(string? option)
+    internal Func<string> FollowKey(string? option)
     {
         var file = settings.KeyFile ?? (option is not null
             ? throw new UsageException($"{option} needs the admin key: name the file that holds it with --key-file FILE.")
             : Path.Combine(Folder, "admin.key"));
         try
         {
-            var key = File.ReadAllText(file).Trim();
-            return key.Length > 0
-                ? Credential(key) : throw new UsageException(
-                    $"the key file '{file}' is empty: name the file that holds the admin key with --key-file FILE.");
+            var key = new WatchedFiles<string>(() => [File.ReadAllText(file)], texts => Credential(texts[0]));
+            return () => key.Current;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
@@ -84,7 +85,7 @@ public sealed class WorldLocator(WorldSettings settings)
     /// <summary>The key or token in use, from the text of its file.</summary>
     /// <exception cref="FormatException">There is none that a header could carry.</exception>
     internal static string Credential(string text) => KeyRing.Parse(text).Current is { Length: > 0 } key && key.All(c => c is > ' ' and <= '~')
-        ? key : throw new FormatException("it should hold one key or token of visible ASCII characters.");
+        ? key : throw new FormatException("it is empty, or holds more than one key or token of visible ASCII characters.");
 
     /// <summary>The published world; null when there is none.</summary>
     public WorldDocument? TryReadWorld() => File.Exists(WorldFile) ? ReadWorld("--admin URL") : null;

@@ -18,16 +18,20 @@ internal static class ReservationDesk
         reservations.MapGet("", async (string sku, IMultiClusterClient grains, CancellationToken aborted) => Results.Json(
             await grains.GetGrain<IOpenReservationsGrain>(PathKeys.Read(nameof(sku), sku)).List(aborted),
             ReservationJson.Default.OpenReservationArray));
-        reservations.MapDelete("/{handle}", ReleaseAsync).WithMetadata(new NeedsRole(OperatorRole.Operate));
+        reservations.MapDelete("/{handle}", (string sku, string handle, HttpContext context) => ReleaseAsync(sku, handle, false, context))
+            .WithMetadata(new NeedsRole(OperatorRole.Operate));
+        reservations.MapDelete("/{handle}/force", (string sku, string handle, HttpContext context) => ReleaseAsync(sku, handle, true, context));
     }
 
-    private static async Task<IResult> ReleaseAsync(string sku, string handle, HttpContext context, IMultiClusterClient grains, AuditTrail audit)
+    private static async Task<IResult> ReleaseAsync(string sku, string handle, bool force, HttpContext context)
     {
+        var (grains, audit) = (
+            context.RequestServices.GetRequiredService<IMultiClusterClient>(), context.RequestServices.GetRequiredService<AuditTrail>());
         var (key, named, json) = (PathKeys.Read(nameof(sku), sku), PathKeys.Read(nameof(handle), handle), ReservationJson.Default.StockLevel);
         using var act = audit.Begin(AuditTrail.ActorOf(context), "reservation.release", $"{key}/{named}", null, null, json);
         try
         {
-            var stock = await grains.GetGrain<IOpenReservationsGrain>(key).ReleaseListed(named, context.RequestAborted);
+            var stock = await grains.GetGrain<IOpenReservationsGrain>(key).ReleaseListed(named, force, context.RequestAborted);
             act.Done(stock, json);
             return Results.Json(stock, json);
         }

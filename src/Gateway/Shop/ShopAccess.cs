@@ -6,8 +6,8 @@ using ActiveActive.Operations;
 namespace ActiveActive.Gateway.Shop;
 
 /// <summary>
-/// Who may do what in the shop. Any credential in section <c>Callers</c> closes prices, stock and reservations. An issuer closes carts and
-/// orders, too: only then can a customer say who they are. Reading the catalogue is open.
+/// Who may do what in the shop. Any credential in section <c>Callers</c> closes everything but the catalogue: a stranger's order could take
+/// all the stock. Without any the shop is open, as in a local world.
 /// </summary>
 internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopAccess> logger)
 {
@@ -24,23 +24,19 @@ internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopA
 
     /// <summary>Routes of a group for customers and staff.</summary>
     public RouteGroupBuilder Customers(RouteGroupBuilder routes) =>
-        settings.Callers.Issuer is not null ? routes.MapGroup("").RequireCallerScope(Buy, Manage) : routes;
+        settings.Callers.HasCredentials ? routes.MapGroup("").RequireCallerScope(Buy, Manage) : routes;
 
     /// <summary>Whether a caller may use a cart, and see its orders.</summary>
-    public bool MayUse(ClaimsPrincipal user, string cart) => settings.Callers.Issuer is null || user.Subject() == cart || user.HasScope(Manage);
+    public bool MayUse(ClaimsPrincipal user, string cart) =>
+        !settings.Callers.HasCredentials || user.Subject() == cart || user.HasScope(Manage);
 
     /// <summary>Says at each start what strangers can do.</summary>
     public void WarnIfOpen()
     {
-        if (settings.Public.IsLoopback) return;
-        if (!settings.Callers.HasCredentials) LogOpen();
-        else if (settings.Callers.Issuer is null) LogCartsOpen();
+        if (!settings.Public.IsLoopback && !settings.Callers.HasCredentials) LogOpen();
     }
 
     [LoggerMessage(1, LogLevel.Warning,
-        "Anybody who reaches the shop may set prices and stock: set Callers:Issuer or Callers:Keys (docs/security.md)")]
+        "Anybody who reaches the shop may set prices and stock, and use any cart: set Callers:Issuer or Callers:Keys (docs/security.md)")]
     private partial void LogOpen();
-
-    [LoggerMessage(2, LogLevel.Warning, "Anybody who reaches the shop may use any cart, and order: set Callers:Issuer (docs/security.md)")]
-    private partial void LogCartsOpen();
 }

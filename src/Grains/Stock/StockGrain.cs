@@ -65,13 +65,13 @@ internal sealed class StockGrain(
             default, cancellationToken);
     }
 
-    public Task<StockLevel> ReleaseListed(string handle, CancellationToken cancellationToken)
+    public Task<StockLevel> ReleaseListed(string handle, bool force, CancellationToken cancellationToken)
     {
         KeyText.Check("handle", handle);
         return stock.ChangeAsync(
             state =>
             {
-                var next = Now(state).ReleaseListed(handle);
+                var next = Now(state).ReleaseListed(handle, force);
                 return (next, next.ToLevel(site.Site, Epoch)!);
             },
             default, cancellationToken);

@@ -126,11 +126,15 @@ internal sealed record StockState
 
     /// <summary>Gives back an open reservation, named by its handle or else by its id.</summary>
     /// <exception cref="NotFoundException">None such is open.</exception>
-    public StockState ReleaseListed(string handle)
+    /// <exception cref="ConflictException">It may be an order's, and is not forced.</exception>
+    public StockState ReleaseListed(string handle, bool force)
     {
         var key = Reservations.Keys.FirstOrDefault(key => ReservationDigest.FromKey(key).Handle == handle) ?? ReservationDigest.Of(handle).Key;
-        return Reservations.ContainsKey(key)
-            ? Release(ReservationDigest.FromKey(key)) : throw new NotFoundException($"no reservation '{handle}' is open.");
+        if (!Reservations.ContainsKey(key)) throw new NotFoundException($"no reservation '{handle}' is open.");
+        return force || Expiries?.ContainsKey(ReservationDigest.TagOf(key)) == true
+            ? Release(ReservationDigest.FromKey(key))
+            : throw new ConflictException(
+                $"'{handle}' has no expiry and may belong to an order under way. If it is still listed in a minute, use --force.");
     }
 
     /// <summary>Gives a reservation back, and bars its id.</summary>

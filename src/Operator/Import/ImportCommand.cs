@@ -51,8 +51,9 @@ internal sealed class ImportCommand(CommonOptions common)
         var (screen, world, named) = (common.Screen(parsed), common.World(parsed), parsed.GetValue(_silos));
         var silos = named is null ? world.Silos() : WorldLocator.Urls(named, "--silo");
         var patience = common.Timeout(parsed) < Patience ? Patience : common.Timeout(parsed);
-        var key = world.Key(named is null ? null : "--silo");
-        AdminClient[] sites = [.. silos.Select(silo => new AdminClient([silo], key, patience, common.Connections(parsed)))];
+        var key = world.FollowKey(named is null ? null : "--silo");
+        AdminClient[] sites =
+            [.. silos.Select(silo => new AdminClient([silo], key(), patience, common.Connections(parsed)) { CurrentKey = key })];
         try
         {
             var can = await Task.WhenAll(sites.Select(site => site.SendJsonAsync(HttpMethod.Get, "import", null, stop))).ConfigureAwait(false);

@@ -13,9 +13,13 @@ public interface IOpenReservationsGrain : IGrainWithStringKey
     Task<OpenReservation[]> List(CancellationToken cancellationToken = default);
 
     /// <summary>Gives back an open reservation, named by its <see cref="OpenReservation.Handle"/> or its id.</summary>
+    /// <param name="handle">Which.</param>
+    /// <param name="force">Also one without an expiry, which may belong to an order under way: that order could end up without stock.</param>
+    /// <param name="cancellationToken">Gives up waiting; it may still be released.</param>
+    /// <exception cref="ConflictException">It has no expiry, and is not forced.</exception>
     /// <exception cref="NotFoundException">None such is open.</exception>
     [Alias("ReleaseListed")]
-    Task<StockLevel> ReleaseListed(string handle, CancellationToken cancellationToken = default);
+    Task<StockLevel> ReleaseListed(string handle, bool force, CancellationToken cancellationToken = default);
 }
 
 /// <summary>A reservation that holds, and is not part of a confirmed order.</summary>

@@ -56,13 +56,16 @@ public sealed class AuditChainTests(ShopGateway shop) : IDisposable
     }
 
     [Fact]
-    public void OldFile_IsArchived_TheRestHoldsByAHeadFromBefore()
+    public void OldFile_IsArchived_TheRestHoldsOnlyFromWhereThatEnded()
     {
         var head = Fill(20, bound: 1000);
         File.Delete($"{Log}.1");
 
-        Assert.NotNull(Verify(null).Problem);
-        Assert.Null(Verify(head).Problem);
+        var from = AuditChain.PreviousOf(File.ReadLines($"{Log}.2").First())!;
+        Assert.Contains($"--from {from}", Verify(head).Problem, StringComparison.Ordinal);
+        Assert.Null(Verify(head, from).Problem);
+        File.Delete($"{Log}.2");
+        Assert.NotNull(Verify(head, from).Problem);
     }
 
     [Theory]
@@ -105,9 +108,9 @@ public sealed class AuditChainTests(ShopGateway shop) : IDisposable
         return Enumerable.Repeat(entry, lines).Select(log.Append).ToArray()[^1];
     }
 
-    private AuditVerdict Verify(string? head)
+    private AuditVerdict Verify(string? head, string? from = null)
     {
         using var log = new AuditLog(Log);
-        return log.Verify(head);
+        return log.Verify(head, from);
     }
 }

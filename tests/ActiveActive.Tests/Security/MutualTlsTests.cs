@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using ActiveActive.Gateway.Admin.Traffic;
+using ActiveActive.Gateway.Hosting;
 using ActiveActive.LocalWorld.Issuer;
 using ActiveActive.Silo;
 using ActiveActive.Tests.Gateway;
@@ -128,6 +129,8 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
         ];
         var builder = WebApplication.CreateBuilder(settings);
         builder.Logging.ClearProviders();
+        // Authentication of its own, under the framework's usual name.
+        TokenIssuer.AddAuthentication(builder.Services).AddJwtBearer();
         var app = builder.AddActiveActiveGateway().Build();
         var calls = app.MapActiveActiveGateway();
         var who = async (IGrainFactory grains) => new { subject = await grains.GetGrain<IWhoGrain>("x").Ask() };

@@ -24,7 +24,10 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
 
         Assert.Equal(["/admin/traffic/check", "/admin/traffic/explain"], looked);
         Assert.Equal(
-            ["POST /admin/drills", "POST /admin/replication/parked/drop", "POST /admin/replication/sites/remove", "POST /admin/traffic/exchange"],
+            [
+                "DELETE /admin/shop/stock/{sku}/reservations/{handle}/force", "POST /admin/drills", "POST /admin/replication/parked/drop",
+                "POST /admin/replication/sites/remove", "POST /admin/traffic/exchange",
+            ],
             closed.Where(route => !route.Contains(" /test/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
     }
 
@@ -56,6 +59,10 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
         Assert.Equal(3, log.Lines.Count(line => line.Contains("from 127.0.0.1", StringComparison.Ordinal)));
         Assert.DoesNotContain("the-long-key", log.ToString(), StringComparison.Ordinal);
         Assert.Matches("activeactive_operators_refused_total{.*reason=\"credential\"} [1-9]", await gateway.Admin.GetStringAsync("/metrics"));
+
+        await File.WriteAllTextAsync($"{gateway.Folder}/admin.key", "short");
+        await Until.HoldsAsync("a word about the file, while the old key holds", async () =>
+            await LookAsync(gateway.Admin) == 200 && $"{log}".Contains($"{gateway.Folder}/admin.key", StringComparison.Ordinal) ? null : $"{log}");
     }
 
     [Fact]

@@ -88,6 +88,13 @@ public sealed class PlainTextTests : IDisposable
     }
 
     [Fact]
+    public void Sections_ThatAnApplicationHadUnderTheseNames_AreLeftToItButNotATypo()
+    {
+        Assert.Equal(3, Warnings("gateway", "Tls:Thumbprint=x", "Callers:0=x", "Operators:Vodafone:Prefix=x").Count);
+        Assert.Throws<ConfigurationException>(() => Warnings("gateway", "Callers:Isuer=https://login.example"));
+    }
+
+    [Fact]
     public void AdminKey_OfTheExample_WorksOnLoopbackOnly()
     {
         string[] settings = [$"Gateway:AdminKeyFile={_secrets.Write("key", "change-me-admin-key-0000")}", $"Gateway:DataFolder={_secrets.Folder}"];

@@ -63,6 +63,7 @@ public sealed class RotationTests : IDisposable
         await StepAsync("add", () => admin.Accepted.Length == 2);
         Assert.Equal(old, admin.Text);
         await StepAsync("use", () => admin.Text != old && events.CurrentId != id && store.Password != old);
+        await StepAsync("add", () => File.ReadAllText(copy).Contains(old, StringComparison.Ordinal));
         Assert.Equal((true, true, true, true), Accepted());
         await StepAsync("drop", () => Accepted() == (false, false, false, false));
 
@@ -80,6 +81,16 @@ public sealed class RotationTests : IDisposable
         Assert.Equal(2, (await TestSecrets.ClientAsync("secrets", "rotate", _secrets.Folder)).Code);
         Assert.Equal(2, (await TestSecrets.ClientAsync("secrets", "rotate", $"{_secrets.Folder}/none")).Code);
         Assert.Equal(["one", "two", "three"], files.Select(File.ReadAllText));
+    }
+
+    [Fact]
+    public async Task Command_OnAKeyWithAnEmptiedCopy_LeavesItRevoked()
+    {
+        string[] files = [_secrets.Write("admin.key", "one"), _secrets.Write("a/staff.key", "two"), _secrets.Write("b/staff.key", "")];
+
+        await StepAsync("add", () => true);
+
+        Assert.Equal([3, 1, 0], files.Select(file => File.ReadAllLines(file).Length));
     }
 
     [Fact]

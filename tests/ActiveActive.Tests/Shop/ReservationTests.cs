@@ -75,7 +75,8 @@ public sealed class ReservationTests(ShopGateway shop)
         var open = JsonSerializer.Deserialize<OpenReservation[]>((await RunAsync("list", sku, "--json")).Text, JsonSerializerOptions.Web)!;
 
         Assert.Equal([(null, 7, false), ("r", 3, true)], open.Select(held => (held.ReservationId, held.Quantity, held.ExpiresAt is not null)));
-        Assert.Contains("7 of 10", (await RunAsync("release", sku, open[0].Handle)).Text, StringComparison.Ordinal);
+        Assert.Equal(1, (await RunAsync("release", sku, open[0].Handle)).Code);
+        Assert.Contains("7 of 10", (await RunAsync("release", sku, open[0].Handle, "--force")).Text, StringComparison.Ordinal);
         Assert.Contains("10 of 10", (await RunAsync("release", sku, "r")).Text, StringComparison.Ordinal);
         Assert.Equal(1, (await RunAsync("release", sku, "r")).Code);
     }

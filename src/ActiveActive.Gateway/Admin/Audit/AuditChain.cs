@@ -27,19 +27,16 @@ internal sealed class AuditChain
     /// <param name="end">The head that its writer has in memory.</param>
     /// <param name="known">A head from an earlier check; null for none. Whoever can write the files can compute a new chain, but none
     /// with this head in it.</param>
-    public static AuditVerdict Verify(IEnumerable<(string File, int Number, string Text)> lines, string end, string? known)
+    /// <param name="from">The head at which the log begins since older files were archived; null when none were.</param>
+    public static AuditVerdict Verify(IEnumerable<(string File, int Number, string Text)> lines, string end, string? known, string? from)
     {
-        var (chain, count, isKnownSeen) = (new AuditChain(), 0L, known is null || known == Beginning);
+        var (chain, count, isKnownSeen) = (new AuditChain { Head = from ?? Beginning }, 0L, known is null || known == (from ?? Beginning));
         foreach (var (file, number, text) in lines)
         {
             if (PreviousOf(text) is { } previous && previous != chain.Head)
-            {
-                if (count > 0) return Broken($"line {number} of {file} does not follow the one before: lines were changed, added or removed.");
-                if (known is null || known == Beginning)
-                    return Broken($"what came before {file} is gone. If it was archived, name a head from the check before that.");
-                isKnownSeen = previous == known;
-            }
-
+                return Broken(count > 0
+                    ? $"line {number} of {file} does not follow the one before: lines were changed, added or removed."
+                    : $"what came before {file} is gone. If you have just archived it, check with --from {previous} from now on.");
             chain.Add(text);
             (count, isKnownSeen) = (count + 1, isKnownSeen || chain.Head == known);
         }

@@ -11,12 +11,14 @@ internal static class AuditEndpoints
     {
         admin.MapGet("/audit", (string? last, AuditLog log) =>
             Results.Json(new AuditPage(log.Last(ReadCount(last))), AuditJson.Default.AuditPage));
-        admin.MapGet("/audit/verify", (string? head, AuditLog log) => Results.Json(log.Verify(ReadHead(head)), AuditJson.Default.AuditVerdict));
+        admin.MapGet("/audit/verify", (string? head, string? from, AuditLog log) =>
+            Results.Json(log.Verify(ReadHead(nameof(head), head), ReadHead(nameof(from), from)), AuditJson.Default.AuditVerdict));
     }
 
-    private static string? ReadHead(string? text) => text is null || (text.Length == AuditChain.Beginning.Length && text.All(char.IsAsciiHexDigit))
-        ? text?.ToLowerInvariant()
-        : throw new InvalidRequestException("head", "head is the 64 hexadecimal digits that an earlier check gave.");
+    private static string? ReadHead(string name, string? text) =>
+        text is null || (text.Length == AuditChain.Beginning.Length && text.All(char.IsAsciiHexDigit))
+            ? text?.ToLowerInvariant()
+            : throw new InvalidRequestException(name, $"{name} is the 64 hexadecimal digits that an earlier check gave.");
 
     private static int ReadCount(string? text)
     {

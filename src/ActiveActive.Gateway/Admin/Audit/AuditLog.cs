@@ -73,7 +73,8 @@ internal sealed class AuditLog : IDisposable
 
     /// <summary>Checks the chain through all files. Writers wait only while the open one is read.</summary>
     /// <param name="known">A head from an earlier check; null for none.</param>
-    public AuditVerdict Verify(string? known)
+    /// <param name="from">The head at which the log begins since older files were archived; null when none were.</param>
+    public AuditVerdict Verify(string? known, string? from = null)
     {
         IEnumerable<(string, int, string)> lines;
         string end;
@@ -83,7 +84,7 @@ internal sealed class AuditLog : IDisposable
             (lines, end) = (Aside().SelectMany(number => Lines($"{_path}.{number}")).Concat([.. Lines(_path)]), _chain.Head);
         }
 
-        return AuditChain.Verify(lines, end, known);
+        return AuditChain.Verify(lines, end, known, from);
     }
 
     /// <summary>The last entries, newest first.</summary>

@@ -87,7 +87,8 @@ internal static class TrafficEndpoints
         }
 
         if (report is null) throw new InvalidRequestException(JsonBody.Field, "the body is no report of a gateway.");
-        policies.Adopt(report.Name, report.Policy);
+        // The name is only what the body says.
+        policies.Adopt($"{report.Name} by {AuditTrail.ActorOf(context)}", report.Policy);
         return Results.Json(reporter.Report(), TrafficJson.Default.GatewayReport);
     }
 
