@@ -22,6 +22,10 @@ tests:
       # A test's time begins in 1970.
       - { series: 'activeactive_sitelink_certificate_end_seconds{site="a",instance="a-1"}', values: '1728600x40' }
       - { series: 'activeactive_sitelink_certificate_end_seconds{site="b",instance="b-1"}', values: '2592000x40' }
+      - { series: 'activeactive_tls_certificate_end_seconds{site="a",instance="a-1",use="service"}', values: '1728600x40' }
+      - { series: 'activeactive_tls_certificate_end_seconds{site="a",instance="a-1",use="arbiter"}', values: '2592000x40' }
+      - { series: 'activeactive_operators_refused_total{site="a",instance="gateway-a",reason="credential"}', values: '0+2x20' }
+      - { series: 'activeactive_operators_refused_total{site="a",instance="gateway-a",reason="role"}', values: '0x9 2x10' }
       - { series: 'activeactive_hub_produce_failures_total{site="a",instance="a-1",provider="replication",outcome="Unknown"}', values: '0x4 0+3x15' }
       - { series: 'activeactive_hub_read_failures_total{site="b",instance="b-1",provider="replication-a",partition="3"}', values: '0+1x20' }
       # Once, and then no more: a broker was started anew.
@@ -127,6 +131,22 @@ tests:
               runbook: docs/alerts.md#sitelinkcertificateends
               summary: 'The certificate of site a ends in 20d 0h 0m 0s'
               description: It should have been renewed by now. When it ends, the sites refuse each other's connections.
+      - eval_time: 10m
+        alertname: CertificateEnds
+        exp_alerts:
+          - exp_labels: { site: a, use: service, severity: warning }
+            exp_annotations:
+              runbook: docs/alerts.md#certificateends
+              summary: 'A certificate of site a (service) ends in 20d 0h 0m 0s'
+              description: It should have been renewed by now. When it ends, new connections are refused.
+      - eval_time: 10m
+        alertname: OperatorsRefused
+        exp_alerts:
+          - exp_labels: { site: a, reason: credential, severity: warning }
+            exp_annotations:
+              runbook: docs/alerts.md#operatorsrefused
+              summary: 'Site a keeps refusing somebody as an operator (credential)'
+              description: A script has an old key, or somebody guesses. The logs have the addresses.
       - { eval_time: 2m, alertname: HubNotWritten, exp_alerts: [] }
       - eval_time: 6m
         alertname: HubNotWritten

@@ -99,6 +99,23 @@ groups:
           summary: 'The certificate of site {{ $labels.site }} ends in {{ $value | humanizeDuration }}'
           description: It should have been renewed by now. When it ends, the sites refuse each other's connections.
 
+      - alert: CertificateEnds
+        expr: min by (site, use) (activeactive_tls_certificate_end_seconds) - time() < 21 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#certificateends
+          summary: 'A certificate of site {{ $labels.site }} ({{ $labels.use }}) ends in {{ $value | humanizeDuration }}'
+          description: It should have been renewed by now. When it ends, new connections are refused.
+
+      - alert: OperatorsRefused
+        expr: sum by (site, reason) (increase(activeactive_operators_refused_total[10m])) > 10
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#operatorsrefused
+          summary: 'Site {{ $labels.site }} keeps refusing somebody as an operator ({{ $labels.reason }})'
+          description: A script has an old key, or somebody guesses. The logs have the addresses.
+
       - alert: HubNotWritten
         expr: sum by (site, provider) (rate(activeactive_hub_produce_failures_total[1m])) > 0
         for: 2m

@@ -17,7 +17,7 @@ public sealed class AlertTests
     private static readonly Trouble[] Troubles =
     [
         new("a stranger", MeetStrangerAsync,
-            "SiteLinkRefused", "ReplicationEventsRefused", "ReplicationEventsParked", "ReplicationParkedNearlyFull"),
+            "SiteLinkRefused", "ReplicationEventsRefused", "ReplicationEventsParked", "ReplicationParkedNearlyFull", "OperatorsRefused"),
         new("the link is cut, and a hub silent", LoseLinkAndHubAsync,
             "SiteLinkDown", "OwnershipStoreSilent", "ReplicationNotCompared", "ReplicationTombstonesNotCollected",
             "ReplicationConflictsLost", "ReplicationOutboxAging", "ReplicationOutboxNearlyFull", "HubReaderBehind", "HubCacheFull"),
@@ -39,6 +39,7 @@ public sealed class AlertTests
         ["TrafficNearlyFull"] = "as above",
         ["SiteLinkNearlyFull"] = "loopback is never too narrow, and a link that is cut is given up before its queue is full",
         ["SiteLinkCertificateEnds"] = "a new world has new certificates, and they are good for a year",
+        ["CertificateEnds"] = "a local world is all on loopback, and has no section Tls",
         ["OwnershipLeaseNearlyOver"] = "needs pauses that end in the last second of a lease, which no busy machine can promise",
         ["OwnershipMachineFailed"] = "needs a bug",
         ["OwnershipArbiterFillsUp"] = "etcd is freed of what is old every few minutes, and that has to fail again and again",
@@ -80,6 +81,8 @@ public sealed class AlertTests
         {
             await stranger.WriteAsync(Stuck - 1, [stranger.Forged()]);
             await stranger.KnockAsync();
+            for (var guess = 0; guess < 12; guess++)
+                (await world.Access.SendAsync(HttpMethod.Get, $"{world.Access.World.Gateways[0].OperationsUrl}/?key={guess}")).Dispose();
             await Task.Delay(TimeSpan.FromSeconds(2), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
