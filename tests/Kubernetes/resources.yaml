@@ -53,6 +53,12 @@ spec:
                     type: object
                     properties:
                       port: { type: string }
+                      scheme: { type: string }
+                      tlsConfig:
+                        type: object
+                        properties:
+                          serverName: { type: string }
+                          ca: { type: object, properties: { secret: { type: object, properties: { name: { type: string }, key: { type: string } } } } }
                       relabelings: { type: array, items: { type: object, properties: { sourceLabels: { type: array, items: { type: string } }, targetLabel: { type: string } } } }
 ---
 apiVersion: apiextensions.k8s.io/v1

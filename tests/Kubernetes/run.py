@@ -22,6 +22,8 @@ PROJECT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file
 CHART = f"{PROJECT}/deploy/helm/activeactive"
 KEY = "a-key-for-this-test-alone"
 SITES = ("a", "b")
+# Fixed, because the gateways' certificates name them.
+ADDRESSES = {("a", "gateway"): "10.96.0.21", ("a", "admin"): "10.96.0.22", ("b", "gateway"): "10.96.0.23", ("b", "admin"): "10.96.0.24"}
 
 
 def publish(folder: str) -> str:
@@ -42,9 +44,10 @@ def values() -> dict:
             "store": {"secret": "stores", "key": site},
             "hub": {"BootstrapServers": f"{ADDRESS}:{port}"},
             "siteLink": [f"https://shop-{site}-site-link.site-{site}:8443"],
-            "admin": f"http://shop-{site}-admin.site-{site}:8090",
+            "admin": f"https://shop-{site}-admin.site-{site}:8090",
         } for site, port in (("a", 9001), ("b", 9002))},
         "arbiter": {"endpoints": [f"http://{ADDRESS}:12379"]},
+        "tls": {"enabled": True, "allowPlainText": "Membership,Clusters,Store,Arbiter,Replication"},
         "env": {"SQL_PASSWORD": {"secret": "stores", "key": "sql"}},
         "image": {"registry": "test.example", "tag": "1"},
         # On a busy machine a silo or the arbiter may be silent for a while, and is not lost.
@@ -65,12 +68,13 @@ class Shop:
         folder = self.cluster.folder
         secrets = {site: f"{folder}/secrets-{site}" for site in SITES}
         subprocess.run(["sh", f"{PROJECT}/deploy/make-secrets", f"{folder}/authority", *(f"{site}={path}" for site, path in secrets.items())],
-                       check=True, env={**os.environ, "ADMIN_KEY": KEY}, stdout=subprocess.DEVNULL)
+                       check=True, env={**os.environ, "ADMIN_KEY": KEY, "SECURITY": "tls", "GATEWAY_NAMES": ",".join(ADDRESSES.values())}, stdout=subprocess.DEVNULL)
         for site in SITES:
             run("kubectl", "create", "namespace", f"site-{site}")
             run("kubectl", "label", "namespace", f"site-{site}", "pod-security.kubernetes.io/enforce=restricted")
             secret = ["kubectl", "create", "secret", "generic", "--namespace", f"site-{site}"]
-            run(*secret, "activeactive", f"--from-file={secrets[site]}")
+            run(*secret, "activeactive", f"--from-file={secrets[site]}/silo")
+            run(*secret, "activeactive-gateway", f"--from-file={secrets[site]}/gateway")
             run(*secret, "stores", "--from-literal=sql=sql-secret", f"--from-literal=a={ADDRESS}:6001,password=store-secret",
                 f"--from-literal=b={ADDRESS}:6002,password=store-secret")
         for number in range(4):
@@ -83,17 +87,19 @@ class Shop:
 
     def helm(self, verb: str, site: str, *more: str) -> None:
         run("helm", verb, "shop", CHART, "--namespace", f"site-{site}", "--values", self.values, "--set", f"site={site}", "--wait", "--timeout", "10m",
-            *more)
+            "--set", f"gateway.service.spec.clusterIP={ADDRESSES[site, 'gateway']}",
+            "--set", f"gateway.admin.service.spec.clusterIP={ADDRESSES[site, 'admin']}", *more)
 
     def address(self, site: str, service: str) -> str:
         ip, port = run("kubectl", "get", "service", f"shop-{site}-{service}", "--namespace", f"site-{site}", "-o",
                        "jsonpath={.spec.clusterIP} {.spec.ports[0].port}").split()
-        return f"http://{ip}:{port}"
+        return f"https://{ip}:{port}"
 
     def client(self, *arguments: str, sites: str = "ab") -> str:
         """Runs the client, which tries the gateways of these sites in this order."""
         gateways, admins = (",".join(self.address(site, service) for site in sites) for service in ("gateway", "admin"))
-        return run("dotnet", f"{PROJECT}/artifacts/bin/Client/release/Client.dll", "--key-file", self.key, "--gateway", gateways, "--admin", admins, *arguments)
+        return run("dotnet", f"{PROJECT}/artifacts/bin/Client/release/Client.dll", "--key-file", self.key, "--gateway", gateways, "--admin", admins,
+                   "--authority", f"{self.cluster.folder}/authority/services.pem", "--token-file", f"{self.cluster.folder}/authority/staff.key", *arguments)
 
     def until(self, text: str, *arguments: str, sites: str) -> None:
         """What one site acknowledged is at the other a moment later."""
@@ -146,7 +152,7 @@ class Shop:
         for site in SITES:
             self.cluster.until(f"only secrets are left in site {site}", lambda: sorted(run(
                 "kubectl", "get", "all,poddisruptionbudgets,secrets", "--namespace", f"site-{site}", "--output", "name").split()
-            ) == ["secret/activeactive", "secret/stores"])
+            ) == ["secret/activeactive", "secret/activeactive-gateway", "secret/stores"])
 
 
 def step(text: str, act) -> None:

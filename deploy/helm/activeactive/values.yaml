@@ -45,6 +45,15 @@ secrets:
   # Names of more secrets, whose files the pods find in /secrets, too.
   more: []
 
+# Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/security.md). Off only so that releases
+# of earlier versions can be upgraded: switch it on for a new one. `secrets.name` is then the folder `silo` that SECURITY=tls deploy/make-secrets writes.
+tls:
+  enabled: false
+  # Secret with the folder `gateway`.
+  gatewaySecret: activeactive-gateway
+  # Settings that may do without TLS, e.g. "Arbiter:Endpoints,Replication:Hubs". Pods refuse to start with any other such address.
+  allowPlainText: ""
+
 # cert-manager makes and renews the certificate of the site link when an issuer is named. It has to be of the same authority in all sites, and to tell it (ca.crt),
 # as issuers of kind CA do. `secrets.name` then needs only admin.key and replication.key.
 certificate:

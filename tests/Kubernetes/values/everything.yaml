@@ -33,3 +33,4 @@ gateway:
   priorityClassName: high
 groups: { count: 128, createdBy: b }
 monitoring: { annotations: false, podMonitor: true, rules: true, labels: { release: prometheus } }
+tls: { enabled: true, gatewaySecret: of-gateways, allowPlainText: "Gateway:Peers,Replication:Hubs" }

@@ -16,6 +16,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 site: {{ .Values.site }}
 {{- end }}
 
+{{/* Of all listeners. An upgrade with --reuse-values may have no `tls` at all. */}}
+{{- define "activeactive.scheme" -}}
+{{ if (.Values.tls).enabled }}https{{ else }}http{{ end }}
+{{- end }}
+
 {{/* A number is not to become one with an exponent. */}}
 {{- define "activeactive.text" -}}
 {{ kindIs "string" . | ternary . (toJson .) }}
@@ -92,7 +97,7 @@ topologySpreadConstraints:
   {{- end }}
 {{- end }}
 
-{{/* The volume behind /secrets, from the root and the names of its files. The certificate has the same ones wherever it comes from. */}}
+{{/* The volume behind /secrets, from the root, the names of its files and their secret. The certificate has the same ones wherever it comes from. */}}
 {{- define "activeactive.secrets" -}}
 {{- $root := index . 0 }}{{ $files := index . 1 -}}
 {{- $certificate := dict }}
@@ -104,7 +109,7 @@ topologySpreadConstraints:
     defaultMode: 0440
     sources:
       - secret:
-          name: {{ $root.Values.secrets.name }}
+          name: {{ index . 2 }}
           items:
             {{- range $files }}{{ if not (hasKey $certificate .) }}
             - { key: {{ . }}, path: {{ . }} }

@@ -11,8 +11,9 @@ Silo__Address: { field: status.podIP }
 {{- end }}
 Silo__SiloPort: "11111"
 Silo__GatewayPort: "30000"
-Silo__OperationsUrl: http://0.0.0.0:8081
+Silo__OperationsUrl: {{ include "activeactive.scheme" $ }}://0.0.0.0:8081
 Silo__OperationsKeyFile: /secrets/admin.key
+{{- include "activeactive.tlsSettings" . }}
 {{- $own := get .Values.sites .Values.site }}
 Membership__ConnectionString: {{ toJson $own.sql }}
 Store__ConnectionString: {{ toJson $own.store }}
@@ -49,14 +50,23 @@ Arbiter__{{ title $key }}: {{ toJson $value }}
 {{- $name := include "activeactive.name" . -}}
 Gateway__Site: {{ .Values.site }}
 Gateway__Name: { field: metadata.name }
-Gateway__PublicUrl: http://0.0.0.0:8080
-Gateway__AdminUrl: http://0.0.0.0:8090
-Gateway__DashboardUrl: http://0.0.0.0:18100
+Gateway__PublicUrl: {{ include "activeactive.scheme" $ }}://0.0.0.0:8080
+Gateway__AdminUrl: {{ include "activeactive.scheme" $ }}://0.0.0.0:8090
+Gateway__DashboardUrl: {{ include "activeactive.scheme" $ }}://0.0.0.0:18100
 Gateway__AdminKeyFile: /secrets/admin.key
+{{- include "activeactive.tlsSettings" . }}
+{{- if (.Values.tls).enabled }}
+Callers__Keys__staff__File: /secrets/staff.key
+Callers__Keys__staff__Scopes: shop.manage
+{{- range list "look" "operate" }}
+Operators__Keys__{{ . }}__File: /secrets/{{ . }}.key
+Operators__Keys__{{ . }}__Role: {{ . }}
+{{- end }}
+{{- end }}
 Gateway__DataFolder: /data
 Gateway__LeaveTime: {{ .Values.gateway.leaveSeconds }}s
 {{- range $index := until (int .Values.gateway.replicas) }}
-Gateway__Peers__{{ $name }}-gateway-{{ $index }}: http://{{ $name }}-gateway-{{ $index }}.{{ $name }}-gateways:8090
+Gateway__Peers__{{ $name }}-gateway-{{ $index }}: {{ include "activeactive.scheme" $ }}://{{ $name }}-gateway-{{ $index }}.{{ $name }}-gateways:8090
 {{- end }}
 {{- range $id, $site := .Values.sites }}
 Clusters__{{ $id }}__ClusterId: {{ $id }}
@@ -64,5 +74,13 @@ Clusters__{{ $id }}__Membership__ConnectionString: {{ toJson $site.sql }}
 {{- if and $site.admin (ne $id $.Values.site) }}
 Gateway__Peers__{{ $id }}: {{ toJson $site.admin }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "activeactive.tlsSettings" -}}
+{{- if (.Values.tls).enabled }}
+Tls__CertificateFile: /secrets/service.pem
+Tls__AuthorityFile: /secrets/services.pem
+Tls__AllowPlainText: {{ toJson (.Values.tls.allowPlainText | default "") }}
 {{- end }}
 {{- end }}

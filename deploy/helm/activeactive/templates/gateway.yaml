@@ -26,6 +26,7 @@ spec:
       annotations:
         {{- if .Values.monitoring.annotations }}
         prometheus.io/scrape: "true"
+        prometheus.io/scheme: {{ include "activeactive.scheme" $ }}
         prometheus.io/port: "8090"
         {{- end }}
         {{- with .Values.gateway.podAnnotations }}
@@ -47,16 +48,16 @@ spec:
             - { name: admin, containerPort: 8090 }
             - { name: dashboard, containerPort: 18100 }
           startupProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /healthz, port: http, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 150
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: http, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 5
             timeoutSeconds: 5
           livenessProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /healthz, port: http, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -73,7 +74,12 @@ spec:
         - name: data
           emptyDir: {}
         {{- end }}
-        {{- include "activeactive.secrets" (list . (list "admin.key")) | nindent 8 }}
+        {{- if (.Values.tls).enabled }}
+        {{- $files := list "admin.key" "look.key" "operate.key" "staff.key" "service.pem" "services.pem" }}
+        {{- include "activeactive.secrets" (list . $files .Values.tls.gatewaySecret) | nindent 8 }}
+        {{- else }}
+        {{- include "activeactive.secrets" (list . (list "admin.key") .Values.secrets.name) | nindent 8 }}
+        {{- end }}
   {{- with .Values.gateway.storage }}
   {{- if .size }}
   volumeClaimTemplates:
@@ -120,7 +126,7 @@ spec:
     {{- include "activeactive.selector" . | nindent 4 }}
     app.kubernetes.io/component: gateway
   ports:
-    - { name: http, port: 80, targetPort: http }
+    - { name: {{ include "activeactive.scheme" . }}, port: {{ if (.Values.tls).enabled }}443{{ else }}80{{ end }}, targetPort: http }
 ---
 apiVersion: v1
 kind: Service

@@ -51,5 +51,5 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
-        {{- include "activeactive.secrets" (list . (list "admin.key")) | nindent 8 }}
+        {{- include "activeactive.secrets" (list . (list "admin.key") .Values.secrets.name) | nindent 8 }}
 {{- end }}

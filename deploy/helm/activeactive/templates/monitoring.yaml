@@ -15,6 +15,12 @@ spec:
   podMetricsEndpoints:
     {{- range list "operations" "admin" }}
     - port: {{ . }}
+      {{- if ($.Values.tls).enabled }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ eq . "admin" | ternary "gateway" "silo" }}
+        ca: { secret: { name: {{ $.Values.secrets.name }}, key: services.pem } }
+      {{- end }}
       relabelings:
         - { sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance }
         - { sourceLabels: [__meta_kubernetes_pod_label_site], targetLabel: site }

@@ -29,6 +29,7 @@ spec:
       annotations:
         {{- if .Values.monitoring.annotations }}
         prometheus.io/scrape: "true"
+        prometheus.io/scheme: {{ include "activeactive.scheme" $ }}
         prometheus.io/port: "8081"
         {{- end }}
         {{- with .Values.silo.podAnnotations }}
@@ -53,17 +54,17 @@ spec:
             - { name: operations, containerPort: 8081 }
           # It listens there when it has joined its cluster.
           startupProbe:
-            httpGet: { path: /healthz, port: operations }
+            httpGet: { path: /healthz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 150
           readinessProbe:
-            httpGet: { path: /readyz, port: operations }
+            httpGet: { path: /readyz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 5
             timeoutSeconds: 5
           # One that stands still for a minute. Its peers have replaced it long before.
           livenessProbe:
-            httpGet: { path: /healthz, port: operations }
+            httpGet: { path: /healthz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -75,7 +76,9 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
-        {{- include "activeactive.secrets" (list . (list "admin.key" "replication.key" "site.pem" "site.key" "authority.pem")) | nindent 8 }}
+        {{- $files := list "admin.key" "replication.key" "site.pem" "site.key" "authority.pem" }}
+        {{- if (.Values.tls).enabled }}{{ $files = concat $files (list "service.pem" "services.pem") }}{{ end }}
+        {{- include "activeactive.secrets" (list . $files .Values.secrets.name) | nindent 8 }}
 ---
 # Gives each silo its name.
 apiVersion: v1
