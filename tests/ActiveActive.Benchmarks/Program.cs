@@ -63,6 +63,7 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("b14", "pause of strong writes when the owner's site is killed, and when it hands over as planned", FailOverBenchmark.RunAsync),
     ("b16", "replicated and strong writes over plain [PersistentState] writes through the gateway of a "
         + "whole world, on both profiles", WorldWriteBenchmark.RunAsync),
+    ("tls", "replicated writes in a whole world with mutual TLS on Orleans' ports over one without", TlsBenchmark.RunAsync),
     ("traffic", "what callers notice of a shift between the sites and of a site's death; how soon gateways follow, and answer DNS",
         TrafficBenchmark.RunAsync),
     ("b7", "in-process router over direct Orleans client; gateway over direct client and over YARP", RoutingAsync),

@@ -40,7 +40,7 @@ internal sealed class BenchmarkWorld : IDisposable
     public IReadOnlyList<Process> Processes { get; }
 
     /// <summary>Starts one and waits until every silo takes part, every group has an owner, and nothing is left to be exchanged.</summary>
-    public static async Task<BenchmarkWorld> StartAsync(string profile, IReadOnlyList<string> siloSettings)
+    public static async Task<BenchmarkWorld> StartAsync(string profile, IReadOnlyList<string> siloSettings, params string[] options)
     {
         var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
         var program = Path.Combine(own.Parent!.Parent!.FullName, "LocalWorld", own.Name, "LocalWorld.dll");
@@ -52,6 +52,7 @@ internal sealed class BenchmarkWorld : IDisposable
         var launcher = Process.Start(
             new ProcessStartInfo("dotnet", [
                 program, "--json", "--data", data, "--profile", profile, .. siloSettings.SelectMany(s => new[] { "--silo-setting", s }),
+                .. options,
             ])
             { RedirectStandardOutput = true })!;
         try

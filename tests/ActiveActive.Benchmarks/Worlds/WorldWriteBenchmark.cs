@@ -57,7 +57,8 @@ internal static class WorldWriteBenchmark
         return [.. owned];
     }
 
-    private static Variant Write(string name, HttpClient http, HttpMethod method, string path, string[] keys, string field)
+    /// <summary>Writes that go through the keys in turn.</summary>
+    public static Variant Write(string name, HttpClient http, HttpMethod method, string path, string[] keys, string field)
     {
         var next = 0;
         return new Variant(name, async () =>
