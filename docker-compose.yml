@@ -1,7 +1,7 @@
 # Both sites on one machine: per site PostgreSQL (membership), Redis (grain state), Apache Kafka (hub), three silos and a gateway; three etcd
-# members (A, B and the witness W); Prometheus and Alertmanager. Every credential comes from .env (see .env.example).
+# members (A, B and the witness W); Prometheus and Alertmanager. Keys, passwords and certificates make themselves.
 #
-#   cp .env.example .env && $EDITOR .env
+#   cp .env.example .env
 #   docker compose up --build
 #
 # The hub is chosen by COMPOSE_PROFILES in .env: kafka, or eventhubs-emulator for the Event Hubs emulator instead.

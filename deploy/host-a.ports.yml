@@ -24,7 +24,7 @@ services:
   # On one machine it makes them.
   secrets:
     image: alpine/openssl:3.5.1
-    entrypoint: ["/bin/sh", "-c", "[ -s /secrets/site.pem ] || { echo 'SECRETS_A in .env is not the folder that deploy/make-secrets wrote for site a'; exit 1; }"]
+    entrypoint: ["/bin/sh", "-c", "[ -s /secrets/site.pem ] || [ -s /secrets/silo/site.pem ] || { echo 'SECRETS_A in .env is not the folder that deploy/make-secrets wrote for site a'; exit 1; }"]
     volumes: ["${SECRETS_A:?set SECRETS_A in .env to the folder that deploy/make-secrets wrote for site a}:/secrets:ro"]
 
   sql-a:
@@ -75,6 +75,4 @@ services:
   # The other gateway serves its callers elsewhere.
   client:
     <<: *elsewhere
-    environment:
-      ACTIVEACTIVE_GATEWAY: http://gateway-a:8080
-    volumes: ["${SECRETS_A:?set SECRETS_A in .env to the folder that deploy/make-secrets wrote for site a}:/secrets:ro"]
+    extends: { file: "${SECURITY:-plain}.yml", service: client-of-host-a }

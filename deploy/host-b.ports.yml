@@ -24,7 +24,7 @@ services:
   # On one machine it makes them.
   secrets:
     image: alpine/openssl:3.5.1
-    entrypoint: ["/bin/sh", "-c", "[ -s /secrets/site.pem ] || { echo 'SECRETS_B in .env is not the folder that deploy/make-secrets wrote for site b'; exit 1; }"]
+    entrypoint: ["/bin/sh", "-c", "[ -s /secrets/site.pem ] || [ -s /secrets/silo/site.pem ] || { echo 'SECRETS_B in .env is not the folder that deploy/make-secrets wrote for site b'; exit 1; }"]
     volumes: ["${SECRETS_B:?set SECRETS_B in .env to the folder that deploy/make-secrets wrote for site b}:/secrets:ro"]
 
   sql-b:
@@ -68,11 +68,14 @@ services:
     <<: *elsewhere
     ports: ["${HOST_B:?set HOST_A, HOST_B and HOST_W in .env}:8090:8090"]
 
-  operator: *elsewhere
+  operator:
+    <<: *elsewhere
+    extends: { file: "${SECURITY:-plain}.yml", service: operator-of-host-b }
+
+  prometheus:
+    extends: { file: "${SECURITY:-plain}.yml", service: prometheus-of-host-b }
 
   # The other gateway serves its callers elsewhere.
   client:
     <<: *elsewhere
-    environment:
-      ACTIVEACTIVE_GATEWAY: http://gateway-b:8080
-    volumes: ["${SECRETS_B:?set SECRETS_B in .env to the folder that deploy/make-secrets wrote for site b}:/secrets:ro"]
+    extends: { file: "${SECURITY:-plain}.yml", service: client-of-host-b }

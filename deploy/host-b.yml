@@ -4,5 +4,4 @@
 #
 # What is different from one machine is in host-b.ports.yml; docs/deployment.md says what has to be done before.
 include:
-  - path: [site-b.yml, tools.yml, host-b.ports.yml]
-  - monitoring.yml
+  - path: [site-b.yml, tools.yml, monitoring.yml, host-b.ports.yml]

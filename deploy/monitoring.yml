@@ -1,12 +1,14 @@
 # Watches the sites that are on the same machine. These ask for no key, and are therefore published on loopback only.
-include: [networks.yml]
+include: [networks.yml, volumes.yml]
 
 services:
   prometheus:
+    extends: { file: "${SECURITY:-plain}.yml", service: prometheus }
+    depends_on:
+      secrets: { condition: service_completed_successfully }
     image: prom/prometheus:v3.4.1
     logging: &logging { driver: json-file, options: { max-size: 50m, max-file: "5" } }
     restart: unless-stopped
-    command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.retention.time=7d", "--web.external-url=http://127.0.0.1:19090"]
     volumes:
       - ./prometheus:/etc/prometheus:ro
       - prometheus:/prometheus

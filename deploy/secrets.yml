@@ -1,39 +1,28 @@
 # Keys and certificates of both sites, for one machine. Elsewhere run deploy/make-secrets once, and give each host the folder of its site.
-
-x-secrets: &secrets
-  image: alpine/openssl:3.5.1
-  logging: { driver: json-file, options: { max-size: 50m, max-file: "5" } }
-  entrypoint: ["/bin/sh", "/make-secrets", "/authority", "a=/secrets/a", "b=/secrets/b"]
-  environment: &environment
-    ADMIN_KEY: ${ADMIN_KEY:?set ADMIN_KEY in .env, at least 16 characters}
-    OWNER: "1654:1654"
-  volumes:
-    - ./make-secrets:/make-secrets:ro
-    - authority:/authority
-    - secrets-a:/secrets/a
-    - secrets-b:/secrets/b
+include: [volumes.yml]
 
 services:
-  # Writes the admin key, the link's authority and the certificates; every host waits for it.
-  secrets: *secrets
+  # Draws keys and passwords, and issues certificates; everything waits for it.
+  secrets:
+    extends: { file: "${SECURITY:-plain}.yml", service: secrets }
 
-  # Renews certificates 30 days before they end; silos take them up by themselves.
+  # Renews certificates 30 days before they end; services take them up by themselves.
   certificates:
-    <<: *secrets
+    extends: { file: "${SECURITY:-plain}.yml", service: secrets }
     init: true
     restart: unless-stopped
     environment:
-      <<: *environment
       EVERY: "86400"
     healthcheck:
-      test: ["CMD-SHELL", "for site in a b; do openssl x509 -checkend 1728000 -noout -in /secrets/$$site/site.pem || exit 1; done"]
+      test: ["CMD-SHELL", "for file in $$(find /secrets -name site.pem -o -name service.pem -o -name etcd.pem); do openssl x509 -checkend 1728000 -noout -in $$file || exit 1; done"]
       interval: 1m
-      timeout: 10s
+      timeout: 1m
       retries: 1
     depends_on:
       secrets: { condition: service_completed_successfully }
 
-volumes:
-  authority:
-  secrets-a:
-  secrets-b:
+  # Replaces keys and passwords while everything runs: docker compose run --rm rotate
+  rotate:
+    extends: { file: "${SECURITY:-plain}.yml", service: rotate }
+    profiles: [tools]
+    network_mode: none

@@ -1,4 +1,5 @@
-# What the services of both sites have in common; site-a.yml, site-b.yml and witness.yml take it from here. Not to be started by itself.
+# What the services of both sites have in common. tls.yml or plain.yml, as SECURITY in .env says, add how they prove themselves.
+# Not to be started by itself.
 
 # A site that is away is told of in every other one's log: without a bound a disk would fill up.
 x-logging: &logging
@@ -72,10 +73,8 @@ services:
       Gateway__AdminUrl: http://0.0.0.0:8090
       Clusters__a__ClusterId: a
       Clusters__a__Membership__Invariant: Npgsql
-      Clusters__a__Membership__ConnectionString: Host=sql-a;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
       Clusters__b__ClusterId: b
       Clusters__b__Membership__Invariant: Npgsql
-      Clusters__b__Membership__ConnectionString: Host=sql-b;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
     healthcheck:
       <<: *check
       test: ["CMD", "probe", "127.0.0.1", "8080", "/readyz"]
@@ -88,7 +87,6 @@ services:
     environment:
       POSTGRES_USER: orleans
       POSTGRES_DB: orleans
-      POSTGRES_PASSWORD: ${SQL_PASSWORD:?set SQL_PASSWORD in .env}
     healthcheck:
       <<: *check
       test: ["CMD-SHELL", "pg_isready -U orleans -d orleans"]
@@ -97,23 +95,8 @@ services:
     <<: *stays
     image: redis:7.4-alpine
     # appendfsync always: an acknowledged write is on the disk. noeviction: a full store refuses writes instead of forgetting state.
-    command:
-      - redis-server
-      - --appendonly
-      - "yes"
-      - --appendfsync
-      - always
-      - --maxmemory-policy
-      - noeviction
-      - --save
-      - ""
-      - --requirepass
-      - ${STORE_PASSWORD:?set STORE_PASSWORD in .env}
-    environment:
-      STORE_PASSWORD: ${STORE_PASSWORD:?set STORE_PASSWORD in .env}
-    healthcheck:
-      <<: *check
-      test: ["CMD-SHELL", "REDISCLI_AUTH=\"$$STORE_PASSWORD\" redis-cli ping | grep -q PONG"]
+    command: [redis-server, --appendonly, "yes", --appendfsync, always, --maxmemory-policy, noeviction, --save, ""]
+    healthcheck: *check
 
   hub:
     <<: *stays
@@ -194,16 +177,6 @@ services:
     image: activeactive-operator
     logging: *logging
     init: true
-    entrypoint:
-      - operator
-      - --arbiter-kind
-      - etcd
-      - --arbiter
-      - http://etcd-a:2379,http://etcd-b:2379,http://etcd-w:2379
-      - --store
-      - a=store-a:6379,password=${STORE_PASSWORD:?set STORE_PASSWORD in .env}
-      - --store
-      - b=store-b:6379,password=${STORE_PASSWORD:?set STORE_PASSWORD in .env}
 
   # Gateways of both sites: docker compose run --rm client status
   client:
@@ -215,3 +188,11 @@ services:
       ACTIVEACTIVE_GATEWAY: http://gateway-a:8080,http://gateway-b:8080
       ACTIVEACTIVE_ADMIN: http://gateway-a:8090,http://gateway-b:8090
       ACTIVEACTIVE_KEY_FILE: /secrets/admin.key
+
+  # Writes keys and certificates.
+  secrets:
+    image: alpine/openssl:3.5.1
+    logging: *logging
+    environment:
+      OWNER: "1654:1654"
+    volumes: ["./make-secrets:/make-secrets:ro", "authority:/authority"]

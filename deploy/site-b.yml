@@ -1,16 +1,12 @@
 # Site B: PostgreSQL (membership), Redis (grain state), a hub, a member of the arbiter, three silos and a gateway.
-include: [networks.yml]
+include: [networks.yml, volumes.yml]
 
 x-silo: &silo
   Silo__Site: b
   Silo__ClusterId: b
-  Membership__ConnectionString: Host=sql-b;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
-  Store__ConnectionString: store-b:6379,password=${STORE_PASSWORD:?set STORE_PASSWORD in .env}
   SiteLink__Peers__a__0: https://silo-a-1:8443
   SiteLink__Peers__a__1: https://silo-a-2:8443
   SiteLink__Peers__a__2: https://silo-a-3:8443
-
-x-secrets: &secrets ["${SECRETS_B:-secrets-b}:/secrets:ro"]
 
 x-needs: &needs
   secrets: { condition: service_completed_successfully }
@@ -19,24 +15,28 @@ x-needs: &needs
 
 services:
   sql-b:
-    extends: { file: services.yml, service: sql }
+    extends: { file: "${SECURITY:-plain}.yml", service: sql-b }
+    depends_on:
+      secrets: { condition: service_completed_successfully }
     volumes: ["sql-b:/var/lib/postgresql/data"]
     networks: [site-b]
 
   store-b:
-    extends: { file: services.yml, service: store }
+    extends: { file: "${SECURITY:-plain}.yml", service: store-b }
+    depends_on:
+      secrets: { condition: service_completed_successfully }
     volumes: ["store-b:/data"]
     networks: [site-b]
 
   hub-b:
-    extends: { file: services.yml, service: hub }
-    environment:
-      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://hub-b:9092
+    extends: { file: "${SECURITY:-plain}.yml", service: hub-b }
+    depends_on:
+      secrets: { condition: service_completed_successfully }
     volumes: ["hub-b:/var/lib/kafka/data"]
     networks: [site-b, intersite]
 
   hub-topic-b:
-    extends: { file: services.yml, service: hub-topic }
+    extends: { file: "${SECURITY:-plain}.yml", service: hub-topic-b }
     command: ["--bootstrap-server", "hub-b:9092", "--create", "--if-not-exists", "--topic", "replication", "--partitions", "${HUB_PARTITIONS:-8}", "--config", "retention.ms=172800000"]
     depends_on:
       hub-b: { condition: service_healthy }
@@ -58,56 +58,46 @@ services:
     networks: [site-b]
 
   silo-b-1:
-    extends: { file: services.yml, service: silo }
+    extends: { file: "${SECURITY:-plain}.yml", service: silo-b }
     build: { context: "${SILO_SOURCE:-..}", target: silo }
     environment:
       <<: *silo
       Silo__Name: b-1
       Silo__Address: 172.30.2.11
-    volumes: *secrets
     depends_on: *needs
     networks:
       site-b: { ipv4_address: 172.30.2.11 }
       intersite:
 
   silo-b-2:
-    extends: { file: services.yml, service: silo }
+    extends: { file: "${SECURITY:-plain}.yml", service: silo-b }
     environment:
       <<: *silo
       Silo__Name: b-2
       Silo__Address: 172.30.2.12
-    volumes: *secrets
     depends_on: *needs
     networks:
       site-b: { ipv4_address: 172.30.2.12 }
       intersite:
 
   silo-b-3:
-    extends: { file: services.yml, service: silo }
+    extends: { file: "${SECURITY:-plain}.yml", service: silo-b }
     environment:
       <<: *silo
       Silo__Name: b-3
       Silo__Address: 172.30.2.13
-    volumes: *secrets
     depends_on: *needs
     networks:
       site-b: { ipv4_address: 172.30.2.13 }
       intersite:
 
   gateway-b:
-    extends: { file: services.yml, service: gateway }
+    extends: { file: "${SECURITY:-plain}.yml", service: gateway-b }
     build: { context: .., target: gateway }
     environment:
       Gateway__Site: b
       Gateway__Name: gateway-b
-      # As published: the console links to it.
-      Gateway__DashboardUrl: http://0.0.0.0:28100
-      Gateway__Peers__gateway-a: http://gateway-a:8090
-    ports:
-      - "${PUBLISH_ADDRESS:-127.0.0.1}:28080:8080"
-      - "${PUBLISH_ADDRESS:-127.0.0.1}:28090:8090"
-      - "${PUBLISH_ADDRESS:-127.0.0.1}:28100:28100"
-    volumes: ["${SECRETS_B:-secrets-b}:/secrets:ro", "gateway-b:/data"]
+    volumes: ["gateway-b:/data"]
     depends_on:
       secrets: { condition: service_completed_successfully }
       sql-b: { condition: service_healthy }
@@ -120,16 +110,15 @@ services:
     networks: [site-b]
 
   etcd-b:
-    extends: { file: services.yml, service: etcd }
+    extends: { file: "${SECURITY:-plain}.yml", service: etcd-b }
+    depends_on:
+      secrets: { condition: service_completed_successfully }
     environment:
       ETCD_NAME: b
-      ETCD_ADVERTISE_CLIENT_URLS: http://etcd-b:2379
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd-b:2380
     volumes: ["etcd-b:/etcd-data"]
     networks: [site-b, intersite]
 
 volumes:
-  secrets-b:
   sql-b:
   store-b:
   hub-b:

@@ -1,9 +1,9 @@
 # For operators, on either host: docker compose run --rm operator show; docker compose run --rm client status (docs/deployment.md).
-include: [networks.yml]
+include: [networks.yml, volumes.yml]
 
 services:
   operator:
-    extends: { file: services.yml, service: operator }
+    extends: { file: "${SECURITY:-plain}.yml", service: operator }
     build: { context: .., target: operator }
     profiles: [tools]
     # Backups belong to root, and are read by nobody else.
@@ -13,10 +13,6 @@ services:
     networks: [site-a, site-b, intersite]
 
   client:
-    extends: { file: services.yml, service: client }
+    extends: { file: "${SECURITY:-plain}.yml", service: client }
     profiles: [tools]
-    volumes: ["${SECRETS_A:-secrets-a}:/secrets:ro"]
     networks: [site-a, site-b]
-
-volumes:
-  secrets-a:

@@ -1,13 +1,13 @@
 # The third member of the arbiter, for a place that neither site's loss takes along.
-include: [networks.yml]
+include: [networks.yml, volumes.yml]
 
 services:
   etcd-w:
-    extends: { file: services.yml, service: etcd }
+    extends: { file: "${SECURITY:-plain}.yml", service: etcd-w }
+    depends_on:
+      secrets: { condition: service_completed_successfully }
     environment:
       ETCD_NAME: w
-      ETCD_ADVERTISE_CLIENT_URLS: http://etcd-w:2379
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd-w:2380
     volumes: ["etcd-w:/etcd-data"]
     networks: [intersite]
 

@@ -13,7 +13,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 PROJECT = os.path.dirname(os.path.dirname(HERE))
 DOTNET = os.path.dirname(os.path.realpath("/usr/bin/dotnet"))
 
-PACKAGES = """bash ca-certificates coreutils curl dash diffutils findutils grep hostname iproute2 kcat libicu72 libssl3 libstdc++6 openssl python3-minimal sed tini util-linux wget zlib1g
+PACKAGES = """bash ca-certificates coreutils curl dash diffutils findutils grep hostname iproute2 kcat libicu72 libssl3 libstdc++6 openssl python3-minimal sed socat tini util-linux wget zlib1g
     etcd-client etcd-server pdns-backend-remote pdns-server postgresql prometheus prometheus-alertmanager redis-server""".split()
 # What installing them made, and the links that let old paths lead into /usr.
 MADE = ["/bin", "/lib", "/lib64", "/sbin", "/etc/alternatives", "/etc/group", "/etc/ld.so.cache", "/etc/passwd", "/etc/ssl", "/usr/bin/dotnet", "/usr/lib/ssl", DOTNET]

@@ -3,7 +3,8 @@
 
   run.py [FOLDER]   as root, after 'dotnet build -c Release'; FOLDER keeps images, volumes and logs (else they go)
 
-Shops through both gateways, replaces every silo and gateway under load, loses a site, restarts the machine, and takes a backup. Exit code 0: no call failed,
+Shops through both gateways, tries every door, replaces every secret, silo and gateway under load,
+loses a site, restarts the machine, and takes a backup. Exit code 0: no call failed,
 nothing was lost, every service was healthy and ended in time.
 """
 import json
@@ -15,6 +16,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
+from doors import certificates_shown, check_doors, check_nothing_leaks, read_secrets
 from engine import Engine
 from images import PROJECT, make
 
@@ -31,7 +33,8 @@ class Deployment:
 
     def __init__(self, engine: Engine, folder: str):
         self.engine, self.folder = engine, folder
-        self.settings = {"ADMIN_KEY": "a-key-for-this-test-alone", "COMPOSE_PROFILES": "kafka,dns", "BACKUPS": f"{folder}/backups"}
+        self.settings = {"COMPOSE_PROFILES": "kafka,dns", "BACKUPS": f"{folder}/backups"}
+        self.printed = ""
         self.write_settings()
         engine.environment["COMPOSE_ENV_FILES"] = f"{folder}/.env"
 
@@ -47,10 +50,15 @@ class Deployment:
 
     def client(self, *arguments: str) -> str:
         # A call is to fail for a reason, and not because the machine is busy.
-        return self.compose("run", "--rm", "--no-TTY", "client", "--timeout", "120", *arguments)
+        return self.tool("client", "--timeout", "120", *arguments)
 
     def operator(self, *arguments: str) -> str:
-        return self.compose("run", "--rm", "--no-TTY", "operator", *arguments)
+        return self.tool("operator", *arguments)
+
+    def tool(self, *arguments: str) -> str:
+        printed = self.compose("run", "--rm", "--no-TTY", *arguments)
+        self.printed += printed
+        return printed
 
     def until_ready(self) -> None:
         """Healthy, running where a service cannot say so, or at its end where that is its task."""
@@ -64,7 +72,7 @@ class Deployment:
         """What one site acknowledged is at the other a moment later: asks until the answer says so."""
         def missing() -> str | None:
             try:
-                told = self.client("--gateway", f"http://gateway-{site}:8080", *arguments)
+                told = self.client("--gateway", f"https://gateway-{site}:8080", *arguments)
             except RuntimeError as refused:
                 told = str(refused)
             return None if text in told.replace('": ', '":') else told
@@ -112,12 +120,22 @@ def check_names_and_monitoring(engine: Engine) -> None:
     until("Prometheus reaches all that it watches", unseen)
 
 
-def change_passwords(deployment: Deployment) -> None:
-    """docs/deployment.md, 'Passwords'."""
-    new = "another-sql"
-    for site in "ab":
-        deployment.compose("exec", f"sql-{site}", "psql", "-U", "orleans", "-c", f"ALTER ROLE orleans PASSWORD '{new}'")
-    deployment.settings["SQL_PASSWORD"] = new
+def rotate(deployment: Deployment) -> None:
+    """docs/deployment.md, 'Keys and certificates'. Silos that start afterwards prove that the stores have the new passwords."""
+    secrets, certificates = read_secrets(deployment.compose), certificates_shown(deployment.compose)
+    deployment.tool("--env", "RENEW=now", "secrets")
+    deployment.tool("rotate")
+    until("servers show their new certificates", lambda: ", ".join(certificates & certificates_shown(deployment.compose)) or None)
+    now = read_secrets(deployment.compose)
+    # Those of four authorities, and the old key of replication, which still verifies.
+    if len(secrets & now) != 5:
+        raise AssertionError(f"{len(secrets & now)} secrets are as they were")
+    check_nothing_leaks(deployment.compose, secrets | now, deployment.printed)
+
+
+def update(deployment: Deployment) -> None:
+    """A setting that all silos and gateways have is changed."""
+    deployment.settings["ALLOW_PLAIN_TEXT"] = "Dns"
     deployment.write_settings()
     deployment.engine.run("deploy/update", cwd=PROJECT)
 
@@ -137,12 +155,15 @@ def operate(engine: Engine, folder: str) -> None:
     deployment.until_told("tea", "shop", "cart", "ann", site="b")
     deployment.client("shop", "checkout", "ann")
     step("names are answered, and all is watched", lambda: check_names_and_monitoring(engine))
-    step("a password is changed, and with it every silo and gateway replaced", lambda: deployment.load_while(lambda: change_passwords(deployment)))
+    step("every door is closed without its credential", lambda: check_doors(deployment.compose))
+    step("every secret is replaced, and then every silo and gateway", lambda: deployment.load_while(lambda: (rotate(deployment), update(deployment))))
+    deployment.client("audit", "verify")
     step("backup", lambda: deployment.operator("backup", "--to", "shop-a.backup"))
     deployment.operator("backup", "check", "shop-a.backup")
     site_b = [name for name in deployment.compose("config", "--services").split() if "-b" in name and not name.startswith("hub-topic")]
     step("site b is lost", lambda: deployment.compose("kill", *site_b))
     deployment.client("shop", "add", "bob", "tea", "3")
+    check_nothing_leaks(deployment.compose, read_secrets(deployment.compose), deployment.printed)
     step("site b is back", lambda: (deployment.compose("start", *site_b), deployment.until_ready()))
     step("both sites hold the same", lambda: deployment.until_told("identical", "verify"))
     step("the machine is shut down", engine.stop)

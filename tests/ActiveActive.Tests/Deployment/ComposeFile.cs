@@ -13,6 +13,10 @@ internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> S
     /// <summary>Everything on one machine.</summary>
     public const string OneMachine = "docker-compose.yml";
 
+    /// <summary>What an <c>.env</c> of an earlier release has otherwise.</summary>
+    public static readonly (string, string)[] OfEarlierReleases =
+        [("SECURITY", ""), ("ADMIN_KEY", "a-key-of-their-own"), ("SQL_PASSWORD", "sql"), ("STORE_PASSWORD", "store"), ("ADMIN_ADDRESS", "")];
+
     private static readonly ConcurrentDictionary<string, ComposeFile> Known = new();
 
     public IEnumerable<ComposeService> Silos => Services.Values.Where(s => s.Environment.ContainsKey("Silo__Name"));

@@ -12,7 +12,7 @@ namespace ActiveActive.Tests.Deployment;
 /// <summary>
 /// Holds the compose files to what the hosts know, by the hosts' own validation, and to their own promises. No engine is needed.
 /// </summary>
-public sealed partial class ComposeFileTests
+public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixture<MadeSecrets>
 {
     /// <summary>Services that cannot say whether they work, each with its reason in the compose file.</summary>
     private static readonly string[] Unprobed = ["hub-emulator-a", "hub-emulator-b"];
@@ -44,7 +44,9 @@ public sealed partial class ComposeFileTests
         {
             var settings = SiloSettings.Read(Configuration(service));
             Assert.Equal(
-                ["Arbiter", "Membership", "OTEL_EXPORTER_OTLP_ENDPOINT", "Replication", "Silo", "SiteLink", "Store", "Streams"], Sections(service));
+                ["Arbiter", "Membership", "OTEL_EXPORTER_OTLP_ENDPOINT", "Replication", "Silo", "SiteLink", "Store", "Streams", "Tls"],
+                Sections(service));
+            Assert.Empty(settings.Security.Warnings);
             Assert.Equal($"silo-{settings.Silo.Name}", service.Name);
             AssertLinkIsValid(service, settings);
         }
@@ -62,16 +64,46 @@ public sealed partial class ComposeFileTests
         foreach (var service in compose.Gateways)
         {
             var settings = GatewaySettings.Read(Configuration(service));
-            Assert.Equal(["Clusters", "Dns", "Gateway", "OTEL_EXPORTER_OTLP_ENDPOINT"], Sections(service));
+            Assert.Equal(["Callers", "Clusters", "Dns", "Gateway", "OTEL_EXPORTER_OTLP_ENDPOINT", "Operators", "Tls"], Sections(service));
+            Assert.Equal("Dns:Url", Assert.Single(settings.Warnings).Key);
             Assert.Equal(["a", "b"], settings.Clusters.Keys.Select(site => site.Value).Order(StringComparer.Ordinal));
             foreach (var silo in compose.Silos)
             {
                 var cluster = settings.Clusters[SiteId.Parse(silo.Environment["Silo__Site"])];
                 Assert.Equal(silo.Environment["Silo__ClusterId"], cluster.ClusterId);
-                Assert.Equal(silo.Environment["Membership__ConnectionString"],
+                Assert.Equal(silo.Environment["Membership__ConnectionString"].Replace("=silo;", "=gateway;", StringComparison.Ordinal),
                     service.Environment[$"Clusters__{silo.Environment["Silo__Site"]}__Membership__ConnectionString"]);
             }
         }
+    }
+
+    [Theory]
+    [InlineData(ComposeFile.OneMachine)]
+    [InlineData("deploy/host-a.yml")]
+    [InlineData("deploy/host-b.yml")]
+    public async Task Settings_OfAnEarlierRelease_StayInPlainTextAndAreWarned(string file)
+    {
+        var compose = await ComposeFile.ReadAsync(file, ComposeFile.OfEarlierReleases);
+
+        Assert.NotEmpty(compose.Silos);
+        foreach (var settings in compose.Silos.Select(silo => SiloSettings.Read(Configuration(silo))))
+        {
+            Assert.Equal($"store-{settings.Site}:6379,password=store", settings.Store.ConnectionString);
+            Assert.Equal("store", compose.Services[$"store-{settings.Site}"].Command[^1]);
+            Assert.Contains(compose.Services[$"etcd-{settings.Site}"].Environment["ETCD_ADVERTISE_CLIENT_URLS"], settings.Arbiter.Endpoints);
+            Assert.Contains(settings.Security.Warnings, warning => warning.Key == "Silo:Address");
+        }
+
+        Assert.All(compose.Gateways, gateway => Assert.Null(GatewaySettings.Read(Configuration(gateway)).Tls.Own));
+    }
+
+    [Fact]
+    public async Task PublishAddress_IsOpened_PublishesTheShopAndItsNamesAlone()
+    {
+        var compose = await ComposeFile.ReadAsync(ComposeFile.OneMachine, ("PUBLISH_ADDRESS", "0.0.0.0"), ("ADMIN_ADDRESS", ""));
+
+        Assert.Equal(
+            [5300, 8080], compose.Services.Values.SelectMany(s => s.Ports).Where(p => p.Address != "127.0.0.1").Select(p => p.Target).Distinct().Order());
     }
 
     /// <summary>On one machine they find each other on a network of both; elsewhere through a port that the other host publishes.</summary>
@@ -152,7 +184,7 @@ public sealed partial class ComposeFileTests
         var staying = compose.Services.Values.Where(s => s is { Restart: not null, Name: not "ownership" }).ToArray();
         Assert.All(staying, s => Assert.Equal("unless-stopped", s.Restart));
         Assert.Equal(Unprobed, staying.Where(s => !s.HasHealthCheck).Select(s => s.Name).Order(StringComparer.Ordinal));
-        Assert.Equal(["client", "hub-topic-a", "hub-topic-b", "operator", "secrets"],
+        Assert.Equal(["client", "hub-topic-a", "hub-topic-b", "operator", "rotate", "secrets"],
             compose.Services.Values.Where(s => s.Restart is null).Select(s => s.Name).Order(StringComparer.Ordinal));
     }
 
@@ -208,10 +240,10 @@ public sealed partial class ComposeFileTests
     [Fact]
     public void Credentials_NoneIsWrittenHere()
     {
-        var secrets = Secret().Matches(Written);
+        var found = Secret().Matches(Written);
 
-        Assert.True(secrets.Count > 8, $"only {secrets.Count} places were found");
-        Assert.All(secrets, secret => Assert.Matches(@"^\$\{[A-Z_]+:\?[^}]+\}$", secret.Groups["value"].Value.Trim()));
+        Assert.True(found.Count > 8, $"only {found.Count} places were found");
+        Assert.All(found, secret => Assert.Matches(@"^\$\{[A-Z_]+:(\?[^}]+|-)\}$", secret.Groups["value"].Value.Trim()));
     }
 
     [Fact]
@@ -249,10 +281,12 @@ public sealed partial class ComposeFileTests
         }
     }
 
-    [Fact]
-    public async Task Prometheus_ScrapesEveryHost()
+    [Theory]
+    [InlineData("prometheus.yml")]
+    [InlineData("prometheus.tls.yml")]
+    public async Task Prometheus_ScrapesEveryHost(string file)
     {
-        var text = File.ReadAllText(Path.Combine(Repository.Root, "deploy", "prometheus", "prometheus.yml"));
+        var text = File.ReadAllText(Path.Combine(Repository.Root, "deploy", "prometheus", file));
         var compose = await ComposeFile.ReadAsync();
         Assert.All(compose.Silos.Concat(compose.Gateways).Select(s => s.Name).Concat(["etcd-a", "etcd-b", "etcd-w"]),
             name => Assert.Matches($@"names: \[[^\]]*\b{name}\b", text));
@@ -260,16 +294,12 @@ public sealed partial class ComposeFileTests
 
     private static int TargetOf(ComposeService service, int published) => service.Ports.FirstOrDefault(p => p.Published == published).Target;
 
-    private static void AssertLinkIsValid(ComposeService service, SiloSettings settings)
+    private void AssertLinkIsValid(ComposeService service, SiloSettings settings)
     {
         var link = new SiteLinkOptions();
         Configuration(service).GetSection("SiteLink").Bind(link);
         (link.Site, link.Name, link.ServiceId) = (settings.Silo.Site, settings.Silo.Name, settings.Silo.ServiceId);
 
-        // The files exist in the container only: those that make-secrets writes, as DeploymentSecretsTests checks.
-        Assert.Equal(["/secrets/site.pem", "/secrets/site.key", "/secrets/authority.pem"],
-            [link.CertificateFile, link.PrivateKeyFile, link.AuthorityFile]);
-        link.CertificateFile = link.PrivateKeyFile = link.AuthorityFile = typeof(ComposeFileTests).Assembly.Location;
         Assert.Equal([], new SiteLinkOptionsValidator().Validate(null, link).Failures ?? []);
 
         var other = settings.Silo.Site == "a" ? "b" : "a";
@@ -277,21 +307,23 @@ public sealed partial class ComposeFileTests
         Assert.Equal(Enumerable.Range(1, 3).Select(n => $"silo-{other}-{n}"), link.Peers[other].Select(peer => new Uri(peer).Host));
     }
 
-    private static IConfigurationRoot Configuration(ComposeService service) => new ConfigurationBuilder()
-        .AddInMemoryCollection(
-            service.Environment.Select(e => KeyValuePair.Create(e.Key.Replace("__", ":", StringComparison.Ordinal), (string?)e.Value)))
+    /// <summary>With the files that make-secrets wrote for the service in the place of its <c>/secrets</c>.</summary>
+    private IConfigurationRoot Configuration(ComposeService service) => new ConfigurationBuilder()
+        .AddInMemoryCollection(service.Environment.Select(e => KeyValuePair.Create(
+            e.Key.Replace("__", ":", StringComparison.Ordinal),
+            (string?)e.Value.Replace("/secrets", secrets.FolderOf(service.Name), StringComparison.Ordinal))))
         .Build();
 
     private static IEnumerable<string> Sections(ComposeService service) =>
         service.Environment.Keys.Select(key => key.Split("__")[0]).Distinct().Order(StringComparer.Ordinal);
 
-    [GeneratedRegex(@"\$\{(?<name>[A-Z_]+)(:[^}]*)?\}")]
+    [GeneratedRegex(@"\$\{(?<name>[A-Z_]+)")]
     private static partial Regex Variable();
 
     /// <summary>A service by its name, in a URL, a host and port, or a connection string to a database.</summary>
     [GeneratedRegex(@"\b(?<name>(silo|gateway|sql|store|hub|etcd)-\w(-\d)?)\b(:(?<port>\d+))?(?=[/,;\s]|$)")]
     private static partial Regex Address();
 
-    [GeneratedRegex(@"(^\s+\w*(PASSWORD|SECRET|_KEY):|password=)(?<value>[^;,\n]*(\}|$))", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
+    [GeneratedRegex(@"(^\s+\w*(PASSWORD|SECRET|_KEY):(?! /secrets/)|password=)(?<value>[^;,\n]*(\}|$))", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
     private static partial Regex Secret();
 }

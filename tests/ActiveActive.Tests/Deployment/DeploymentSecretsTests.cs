@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography.X509Certificates;
 using ActiveActive.SiteLink;
 using ActiveActive.Tests.Architecture;
 using ActiveActive.Tests.SiteLink;
@@ -38,6 +39,51 @@ public sealed class DeploymentSecretsTests : IDisposable
         await MakeAsync();
 
         Assert.All(before, file => Assert.Equal(file.Value, File.ReadAllText(file.Key)));
+    }
+
+    [Fact]
+    public async Task MakeSecrets_WithANewNameOfTheGateways_IssuesTheirCertificatesAlone()
+    {
+        using var made = new MadeSecrets();
+        var file = Path.Combine(made.FolderOf("gateway-a"), "service.pem");
+
+        var told = (await made.RunAsync("GATEWAY_NAMES=shop.example, 192.0.2.1")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+        Assert.Equal(["a/gateway/service.pem", "b/gateway/service.pem"], told.Select(line => line.Split(' ')[0]));
+        Assert.Equal("", (await made.RunAsync()).Output);
+        using var certificate = X509Certificate2.CreateFromPemFile(file);
+        Assert.All(["shop.example", "192.0.2.1", "localhost"], name => Assert.True(certificate.MatchesHostname(name), name));
+        Assert.All(
+            new DirectoryInfo(made.Folder).GetFiles("*", SearchOption.AllDirectories),
+            secret => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, secret.UnixFileMode));
+    }
+
+    [Fact]
+    public async Task MakeSecrets_AfterAKeyWasEmptied_KeepsItRevokedUntilItsOriginalIsDeleted()
+    {
+        using var made = new MadeSecrets();
+        string[] copies = [$"{made.FolderOf("gateway-a")}/staff.key", $"{made.FolderOf("gateway-b")}/staff.key"];
+        var leaked = await File.ReadAllTextAsync(copies[1]);
+
+        await File.WriteAllTextAsync(copies[1], "");
+        await made.RunAsync();
+        Assert.Equal(["", ""], copies.Select(File.ReadAllText));
+
+        File.Delete($"{made.Folder}/authority/staff.key");
+        await made.RunAsync();
+        Assert.DoesNotContain(Assert.Single(copies.Select(File.ReadAllText).Distinct()), (string[])["", leaked]);
+    }
+
+    [Theory]
+    [InlineData("ADMIN_KEY=change-me-admin-key-0000")]
+    [InlineData("ADMIN_KEY=short")]
+    [InlineData("SECURITY=yes")]
+    public async Task MakeSecrets_WithAWrongSetting_WritesNothing(string setting)
+    {
+        using var made = new MadeSecrets();
+
+        Assert.Equal(2, (await made.RunAsync(setting)).Code);
+        Assert.Empty(Directory.GetFileSystemEntries(made.Folder));
     }
 
     private SiteLinkCertificateFiles Files(string site) => new(

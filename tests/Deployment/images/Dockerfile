@@ -12,15 +12,17 @@ FROM machine AS openssl
 ENTRYPOINT ["openssl"]
 
 FROM machine AS postgres
-COPY postgres /entrypoint
+COPY postgres /usr/local/bin/docker-entrypoint.sh
 RUN mkdir -p /var/lib/postgresql/data && ln -s /usr/lib/postgresql/*/bin/* /usr/local/bin/
 STOPSIGNAL SIGINT
-ENTRYPOINT ["/entrypoint"]
+ENTRYPOINT ["docker-entrypoint.sh"]
+CMD ["postgres"]
 
 FROM machine AS redis
 WORKDIR /data
 RUN chown redis:redis .
-USER redis
+COPY redis /usr/local/bin/docker-entrypoint.sh
+ENTRYPOINT ["docker-entrypoint.sh"]
 
 # Kafka is not to be had as a package: the project's own broker, which speaks its protocol, stands in for it.
 FROM machine AS kafka

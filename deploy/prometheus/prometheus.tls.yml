@@ -1,0 +1,32 @@
+# prometheus.yml for SECURITY=tls.
+global:
+  scrape_interval: 5s
+  evaluation_interval: 5s
+
+rule_files: [alerts/replication.yml, alerts/ownership.yml, alerts/paths.yml]
+
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ['alertmanager:9093']
+
+# By name, so that each host watches the site that it has.
+scrape_configs:
+  - job_name: silo
+    scheme: https
+    tls_config: { ca_file: /secrets/services.pem, server_name: silo }
+    dns_sd_configs:
+      - { names: [silo-a-1, silo-a-2, silo-a-3, silo-b-1, silo-b-2, silo-b-3], type: A, port: 8081, refresh_interval: 5s }
+    relabel_configs: &labels
+      - { source_labels: [__meta_dns_name], target_label: instance }
+      - { source_labels: [__meta_dns_name], regex: '\w+-([ab]).*', target_label: site }
+  - job_name: gateway
+    scheme: https
+    tls_config: { ca_file: /secrets/services.pem, server_name: gateway }
+    dns_sd_configs:
+      - { names: [gateway-a, gateway-b], type: A, port: 8090, refresh_interval: 5s }
+    relabel_configs: *labels
+  - job_name: etcd
+    dns_sd_configs:
+      - { names: [etcd-a, etcd-b, etcd-w], type: A, port: 2381, refresh_interval: 5s }
+    relabel_configs: *labels

@@ -1,0 +1,24 @@
+# Where keys and certificates are on one machine. Only those in use are made.
+volumes:
+  authority:
+  secrets-a:
+  secrets-b:
+  secrets-a-silo:
+  secrets-a-gateway:
+  secrets-a-sql:
+  secrets-a-store:
+  secrets-a-hub:
+  secrets-a-etcd:
+  secrets-a-operator:
+  secrets-a-client:
+  secrets-a-prometheus:
+  secrets-b-silo:
+  secrets-b-gateway:
+  secrets-b-sql:
+  secrets-b-store:
+  secrets-b-hub:
+  secrets-b-etcd:
+  secrets-b-operator:
+  secrets-b-client:
+  secrets-b-prometheus:
+  secrets-w-etcd:
