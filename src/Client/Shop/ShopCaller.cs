@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
@@ -23,6 +24,9 @@ internal sealed class ShopCaller : IDisposable
     private readonly GatewaySet _gateways;
     private readonly RetryRules _rules;
     private readonly bool _isAscii;
+
+    /// <summary>The sites of gateways, as their answers have told them. An address from the command line comes without one.</summary>
+    private readonly ConcurrentDictionary<GatewayAddress, string> _homes = new();
     private volatile string? _session;
 
     public ShopCaller(ShopHttpClientOptions options, HttpMessageHandler? handler, TimeProvider time)
@@ -77,11 +81,11 @@ internal sealed class ShopCaller : IDisposable
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(either.Token, attempt.Token);
                 using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token)
                     .ConfigureAwait(false);
-                Remember(response);
+                Remember(response, gateway);
                 if (response.IsSuccessStatusCode)
                     return await ReadAsync(response, gateway, call, type, begun, state, limit.Token).ConfigureAwait(false);
                 failed = await ProblemAsync(response, call, limit.Token).ConfigureAwait(false);
-                state.Site = Header(response, SiteHeader) ?? gateway.Site;
+                state.Site = Header(response, SiteHeader) ?? prefer ?? gateway.Site;
             }
             catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or JsonException)
             {
@@ -91,6 +95,8 @@ internal sealed class ShopCaller : IDisposable
             }
 
             state.Add(failed);
+            state.IsSiteGuessed |= state.Site is null && failed.Outcome != CallOutcome.NotApplied;
+            state.Site ??= _homes.GetValueOrDefault(gateway);
             var next = overall.IsCancellationRequested ? null : _rules.Next(failed, state.Attempts);
             if (next is not { } step) throw state.Failure(failed);
             _gateways.Failed(gateway);
@@ -161,8 +167,9 @@ internal sealed class ShopCaller : IDisposable
         request.Headers.TryAddWithoutValidation(name, value);
     }
 
-    private void Remember(HttpResponseMessage response)
+    private void Remember(HttpResponseMessage response, GatewayAddress gateway)
     {
+        if (Header(response, "Site-Reason") == "home" && Header(response, SiteHeader) is { } home) _homes[gateway] = home;
         if (Header(response, SessionHeader) is { Length: > 0 } session) _session = session;
     }
 
@@ -173,7 +180,7 @@ internal sealed class ShopCaller : IDisposable
         var value = await response.Content.ReadFromJsonAsync(type, cancellationToken).ConfigureAwait(false)
             ?? throw new JsonException("the answer is empty");
         var site = Header(response, SiteHeader) ?? "";
-        var duplicate = !call.IsStrong && state.PinnedTo is { } pinned && site.Length > 0 && site != pinned;
+        var duplicate = !call.IsStrong && (state.IsSiteGuessed || (state.PinnedTo is { } pinned && site.Length > 0 && site != pinned));
         var served = new ServedBy(
             site, Header(response, "Site-Reason") ?? "", gateway.Url, state.Attempts, _time.GetElapsedTime(begun), duplicate);
         return new ShopAnswer<T>(value, served, response.StatusCode == System.Net.HttpStatusCode.Created);
@@ -265,6 +272,9 @@ internal sealed class ShopCaller : IDisposable
         public string? Site { get; set; }
 
         public string? PinnedTo { get; set; }
+
+        /// <summary>Whether a sending may have been applied, and nobody has said in which site.</summary>
+        public bool IsSiteGuessed { get; set; }
 
         private bool MayBeApplied { get; set; }
 

@@ -88,6 +88,22 @@ public sealed class ShopHttpClientTests
         Assert.False((await shop.SetStockAsync("s", 5)).Served.MayBeDuplicate);
     }
 
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(1, "a")]
+    public async Task Write_AnswerLostAtAGatewayOfUnknownSite_GoesWhereThatServedBeforeAndSaysItMayBeDoubled(int before, string? site)
+    {
+        await using var a = await StubShop.StartAsync("a");
+        await using var b = await StubShop.StartAsync("b");
+        a.LoseAnswer = (_, number) => number > before;
+        using var shop = Client(new GatewayAddress(a.Url), new GatewayAddress(b.Url));
+        if (before > 0) await shop.GetCartAsync("c");
+
+        var served = (await shop.AddToCartAsync("c", new CartLine("s", 2))).Served;
+
+        Assert.Equal((site, true), (Assert.Single(b.Requests).Prefer, served.MayBeDuplicate));
+    }
+
     [Fact]
     public async Task Write_AnswersAlwaysLost_IsUnknown()
     {
