@@ -3,7 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActiveActive.Security;
 
-/// <summary>What the holder of a certificate is. The certificate says so by the alternative name <c>urn:activeactive:role:silo</c>.</summary>
+/// <summary>
+/// What the holder of a certificate is. The certificate says so by the alternative name <c>urn:activeactive:role:silo</c>.
+/// </summary>
 [Flags]
 internal enum ServiceRoles
 {

@@ -6,7 +6,8 @@ namespace ActiveActive.Security;
 /// A value made from small files that may be replaced while the process runs. It is never more than a second behind them: key rotation
 /// relies on that. Files that cannot be used leave the last value in force. Safe for concurrent use.
 /// </summary>
-/// <remarks>It reads when asked, so there is no timer and no watcher. It compares contents, because time stamps miss a swapped link.</remarks>
+/// <remarks>It reads when asked, so there is no timer and no watcher. It compares contents, because time stamps miss a swapped
+/// link.</remarks>
 internal sealed class WatchedFiles<T> where T : class
 {
     private readonly Lock _lock = new();
@@ -72,7 +73,9 @@ internal static class WatchedFiles
     /// <summary>How far a value may be behind its files.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
-    /// <summary>Raised once for each refusal, with its reason. For the whole process: most files are opened before there is a log.</summary>
+    /// <summary>
+    /// Raised once for each refusal, with its reason. For the whole process: most files are opened before there is a log.
+    /// </summary>
     public static event Action<string>? Refused;
 
     public static void Tell(string reason) => Refused?.Invoke(reason);

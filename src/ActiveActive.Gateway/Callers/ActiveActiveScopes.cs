@@ -25,7 +25,8 @@ public static class ActiveActiveScopes
         endpoints.Finally(endpoint =>
         {
             var serve = endpoint.RequestDelegate;
-            if (serve is not null) endpoint.RequestDelegate = context => anyOf.Any(context.User.HasScope) ? serve(context) : Refuse(context, anyOf);
+            if (serve is not null)
+                endpoint.RequestDelegate = context => anyOf.Any(context.User.HasScope) ? serve(context) : Refuse(context, anyOf);
         });
         return endpoints;
     }

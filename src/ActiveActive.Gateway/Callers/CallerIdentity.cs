@@ -56,8 +56,10 @@ internal static class CallerIdentity
             app.Use(async (context, next) =>
             {
                 if (KeyOf(context.Request, callers) is { } key)
-                    context.User = new ClaimsPrincipal(new ClaimsIdentity([new("sub", $"key:{key.Name}"), new("scope", key.Scopes)], "key"));
-                else if (callers.AreTokensRead && !context.User.IsKnown() && (await context.AuthenticateAsync(Scheme)).Principal is { } user)
+                    context.User = new ClaimsPrincipal(
+                        new ClaimsIdentity([new("sub", $"key:{key.Name}"), new("scope", key.Scopes)], "key"));
+                else if (callers.AreTokensRead && !context.User.IsKnown()
+                    && (await context.AuthenticateAsync(Scheme)).Principal is { } user)
                     context.User = user;
                 await next(context);
             });
@@ -66,7 +68,8 @@ internal static class CallerIdentity
     }
 
     /// <summary>Whether the caller has proved anything, here or to the application's own authentication.</summary>
-    public static bool IsKnown(this ClaimsPrincipal user) => user.Identity is { IsAuthenticated: true, AuthenticationType: not ForRulesOnly };
+    public static bool IsKnown(this ClaimsPrincipal user) =>
+        user.Identity is { IsAuthenticated: true, AuthenticationType: not ForRulesOnly };
 
     /// <summary>Who the caller is; null for a stranger.</summary>
     public static string? Subject(this ClaimsPrincipal user) =>

@@ -9,7 +9,9 @@ using ActiveActive.Operations;
 
 namespace ActiveActive.Gateway.Callers;
 
-/// <summary>Keeps one caller, or one address, from using up the gateway. Counted for routes that call grains, in each gateway alone.</summary>
+/// <summary>
+/// Keeps one caller, or one address, from using up the gateway. Counted for routes that call grains, in each gateway alone.
+/// </summary>
 internal sealed class Quotas : IDisposable
 {
     private readonly QuotaOptions _options;
@@ -21,10 +23,12 @@ internal sealed class Quotas : IDisposable
     {
         _options = options;
         (_callers, _addresses) = (Create(options.PerCaller), Create(options.PerAddress));
-        _refused = meters.Create("ActiveActive.Callers").CreateCounter<long>("activeactive.callers.over_quota", null, "Requests beyond a quota.");
+        _refused = meters.Create("ActiveActive.Callers").CreateCounter<long>(
+            "activeactive.callers.over_quota", null, "Requests beyond a quota.");
     }
 
-    public Task ByCallerAsync(HttpContext context, RequestDelegate next) => Spend(context, next, _callers!, "caller", context.User.Subject());
+    public Task ByCallerAsync(HttpContext context, RequestDelegate next) =>
+        Spend(context, next, _callers!, "caller", context.User.Subject());
 
     public Task ByAddressAsync(HttpContext context, RequestDelegate next) =>
         Spend(context, next, _addresses!, "address", context.Connection.RemoteIpAddress is { } address ? NetworkOf(address) : null);

@@ -44,7 +44,8 @@ public static class ActiveActiveGateway
     }
 
     /// <summary>
-    /// Maps health, and has every call of the application answered as <c>docs/traffic.md</c> says: with the site that served it, or a problem document. Called before
+    /// Maps health, and has every call of the application answered as <c>docs/traffic.md</c> says: with the site that served it, or a
+    /// problem document. Called before
     /// anything else is mapped.
     /// </summary>
     /// <param name="app">The application.</param>

@@ -18,7 +18,8 @@ internal sealed record GatewayFiles(
         var gateway = settings.Gateway;
         var key = Use("Gateway:AdminKeyFile", gateway.AdminKeyFile, OperationsKeyFile.FollowOrCreate);
         PlainTextRule.RefusePlaceholder(
-            "Gateway:AdminKeyFile", gateway.AdminKeyFile, key, settings is { Admin.IsLoopback: true, Dashboard: null or { IsLoopback: true } });
+            "Gateway:AdminKeyFile", gateway.AdminKeyFile, key,
+            settings is { Admin.IsLoopback: true, Dashboard: null or { IsLoopback: true } });
         var control = settings.Control is null
             ? null : Use("World:ControlKeyFile", settings.World.ControlKeyFile, OperationsKeyFile.Follow);
         var folder = Use("Gateway:DataFolder", gateway.DataFolder, path => Directory.CreateDirectory(path).FullName);

@@ -10,7 +10,8 @@ namespace ActiveActive.Gateway.Hosting;
 internal sealed record GatewayTls(WatchedFiles<TlsCredentials>? Own, WatchedFiles<TlsCredentials>? Public)
 {
     /// <summary>Reads them, and holds listeners and peers to the rule on plain text.</summary>
-    public static GatewayTls Read(GatewayOptions gateway, DnsOptions dns, WorldOptions world, TlsSettings tls, ConfigurationProblems problems)
+    public static GatewayTls Read(
+        GatewayOptions gateway, DnsOptions dns, WorldOptions world, TlsSettings tls, ConfigurationProblems problems)
     {
         var open = gateway.PublicCertificateFile.Length == 0 ? tls.Own : TlsSettings.Open(
             "Gateway:PublicCertificateFile", gateway.PublicCertificateFile, problems,

@@ -21,7 +21,8 @@ internal sealed record Listener(IPAddress? Address, int Port, bool IsTls = false
     public static bool TryParse(string text, [NotNullWhen(true)] out Listener? listener)
     {
         listener = null;
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url is not { Scheme: "http" or "https", PathAndQuery: "/", UserInfo: "" })
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url)
+            || url is not { Scheme: "http" or "https", PathAndQuery: "/", UserInfo: "" })
             return false;
         var isTls = url.Scheme == Uri.UriSchemeHttps;
         if (IPAddress.TryParse(url.Host.Trim('[', ']'), out var address)) listener = new Listener(address, url.Port, isTls);

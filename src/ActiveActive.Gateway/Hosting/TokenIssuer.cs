@@ -20,7 +20,8 @@ internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<Tls
     {
         if (url.Length == 0)
         {
-            problems.Require(audience.Length == 0, $"{section}:Issuer", url, "no token can be checked without its issuer: name its address.");
+            problems.Require(
+                audience.Length == 0, $"{section}:Issuer", url, "no token can be checked without its issuer: name its address.");
             return null;
         }
 
@@ -30,7 +31,8 @@ internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<Tls
             && (parsed.Scheme == Uri.UriSchemeHttps || (parsed.Scheme == Uri.UriSchemeHttp && PlainTextRule.IsLoopback(parsed.Host))),
             $"{section}:Issuer", url, "the https address of an OpenID Connect issuer; http only on loopback.");
         problems.Require(
-            audience.Length > 0, $"{section}:Audience", audience, "name it, or the issuer's tokens for any other application would hold here.");
+            audience.Length > 0, $"{section}:Audience", audience,
+            "name it, or the issuer's tokens for any other application would hold here.");
         return new TokenIssuer(url, audience, authorityFile.Length == 0 ? null : TlsSettings.Open(
             $"{section}:AuthorityFile", authorityFile, problems, () => TlsCredentials.Follow(null, null, authorityFile)));
     }
@@ -38,7 +40,9 @@ internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<Tls
     /// <summary>Whether its keys must come over TLS.</summary>
     public bool IsTls => new Uri(Url).Scheme == Uri.UriSchemeHttps;
 
-    /// <summary>Authentication without the data protection that the usual way brings, which would write keys into the home folder.</summary>
+    /// <summary>
+    /// Authentication without the data protection that the usual way brings, which would write keys into the home folder.
+    /// </summary>
     public static AuthenticationBuilder AddAuthentication(IServiceCollection services)
     {
         services.AddAuthenticationCore().AddWebEncoders();

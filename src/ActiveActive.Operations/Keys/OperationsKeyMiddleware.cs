@@ -53,7 +53,8 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
         }
 
         // Keys can be guessed through cookies, too. A console that was left open repeats one stale cookie, which counts once.
-        if (cookie is not null && refusals.IsNew(cookie)) refusals.Note(context, Refusals.WrongCredential, "the cookie is of no key in force.");
+        if (cookie is not null && refusals.IsNew(cookie))
+            refusals.Note(context, Refusals.WrongCredential, "the cookie is of no key in force.");
         if (!await access.TrySignInAsync(context))
             await Refuse(context, "present the key as 'Authorization: Bearer KEY', or open the address once with '?key=KEY'.");
     }

@@ -38,7 +38,8 @@ internal enum OperatorRole
 /// <param name="Name">Whose it is; null for the admin key, which is shared.</param>
 internal sealed record OperatorKey(OperationsKey Key, OperatorRole Role = OperatorRole.Break, string? Name = null)
 {
-    public OperatorIdentity Identity(bool byCookie) => new(Name is not null ? $"key:{Name}" : byCookie ? "console" : "bearer", Role, byCookie);
+    public OperatorIdentity Identity(bool byCookie) =>
+        new(Name is not null ? $"key:{Name}" : byCookie ? "console" : "bearer", Role, byCookie);
 }
 
 /// <summary>Who sent a request; a feature of each one that was let in.</summary>

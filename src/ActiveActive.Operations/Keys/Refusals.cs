@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Operations;
 
-/// <summary>Counts wrong credentials and missing roles at operators' listeners, and logs them without letting anybody flood the log.</summary>
+/// <summary>
+/// Counts wrong credentials and missing roles at operators' listeners, and logs them without letting anybody flood the log.
+/// </summary>
 internal sealed partial class Refusals(ILogger logger, TimeProvider time)
 {
     public const string WrongCredential = "credential";

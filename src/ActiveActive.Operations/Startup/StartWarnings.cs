@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Operations;
 
 /// <summary>Logs the warnings about the settings of an application that runs itself. Our own programs have printed them already.</summary>
-internal sealed partial class StartWarnings(Func<IEnumerable<ConfigurationProblem>> warnings, ILogger<StartWarnings> logger) : IHostedService
+internal sealed partial class StartWarnings(Func<IEnumerable<ConfigurationProblem>> warnings, ILogger<StartWarnings> logger)
+    : IHostedService
 {
     /// <summary>Logs them at the start.</summary>
     public static void Add(IServiceCollection services, Func<IEnumerable<ConfigurationProblem>> warnings)

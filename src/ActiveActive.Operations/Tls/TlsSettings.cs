@@ -68,7 +68,8 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
             OnConnection = _ => new(credentials.Current.Apply(new SslServerAuthenticationOptions
             {
                 ClientCertificateRequired = clients != ServiceRoles.None,
-                RemoteCertificateValidationCallback = (_, shown, _, errors) => shown is null || TlsCredentials.Admits(shown, errors, clients),
+                RemoteCertificateValidationCallback = (_, shown, _, errors) =>
+                    shown is null || TlsCredentials.Admits(shown, errors, clients),
             })),
         });
 

@@ -33,7 +33,9 @@ internal sealed record MembershipDatabase(string Invariant, string ConnectionStr
             _ => throw new ArgumentException($"the invariant is '{PostgreSql}' or '{Sqlite}'."),
         };
 
-    /// <summary>Holds a valid connection string to the rule. TLS without a check of the certificate keeps nobody out of the middle.</summary>
+    /// <summary>
+    /// Holds a valid connection string to the rule. TLS without a check of the certificate keeps nobody out of the middle.
+    /// </summary>
     public static void Check(PlainTextRule rule, string key, string invariant, string connectionString)
     {
         if (invariant != PostgreSql || connectionString.Length == 0) return;

@@ -16,7 +16,8 @@ internal static class AuditCommands
 
     private static Command List(CommonOptions common)
     {
-        var last = new Option<int>("--last") { Description = "changes to show of each gateway", HelpName = "N", DefaultValueFactory = _ => 20 };
+        var last = new Option<int>("--last")
+        { Description = "changes to show of each gateway", HelpName = "N", DefaultValueFactory = _ => 20 };
         last.Between(1, 1000);
         var command = new Command("list", "Show the newest changes. Exit code 1 when a gateway does not answer.") { last };
         command.SetAction(async (parsed, stop) =>

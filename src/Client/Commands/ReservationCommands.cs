@@ -16,7 +16,8 @@ internal static class ReservationCommands
         var handle = new Argument<string>("HANDLE") { Description = "handle or id of the reservation, as 'list' shows them" };
         var list = new Command("list", "Show the open reservations of a product, largest first.") { sku };
         list.SetAction((parsed, stop) => RunAsync<OpenReservation[]>(parsed, HttpMethod.Get, "", Show, stop));
-        var force = new Option<bool>("--force") { Description = "also one without an expiry, which may be an order's; needs the role break" };
+        var force = new Option<bool>("--force")
+        { Description = "also one without an expiry, which may be an order's; needs the role break" };
         var release = new Command("release", "Give one back.") { sku, handle, force };
         release.SetAction((parsed, stop) => RunAsync<StockLevel>(
             parsed, HttpMethod.Delete, $"/{Uri.EscapeDataString(parsed.GetValue(handle)!)}{(parsed.GetValue(force) ? "/force" : "")}",

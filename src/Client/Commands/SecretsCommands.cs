@@ -20,7 +20,8 @@ internal static class SecretsCommands
             HelpName = "SECONDS", DefaultValueFactory = _ => 15,
         };
         overlap.Between(2, 86_400, " seconds");
-        var rotate = new Command("rotate", "Replace keys and the stores' passwords while everything runs. May be repeated after an interruption.")
+        var rotate = new Command(
+            "rotate", "Replace keys and the stores' passwords while everything runs. May be repeated after an interruption.")
         { folders, step, overlap };
         rotate.SetAction(async (parsed, stop) =>
         {
@@ -61,6 +62,7 @@ internal static class SecretsCommands
         if (kept.Length > 0)
             screen.Line($"the old {KeyFiles.Replication} still verifies events on their way, and no other is drawn until it is dropped: "
                 + "when 'client verify' passes, repeat with --step drop.");
-        if (screen.IsJson) screen.Document(new { keys = files.Names, step = steps[^1].ToString().ToLowerInvariant(), stillAccepted = kept });
+        if (screen.IsJson)
+            screen.Document(new { keys = files.Names, step = steps[^1].ToString().ToLowerInvariant(), stillAccepted = kept });
     }
 }

@@ -29,7 +29,8 @@ internal sealed class KeyFiles : IDisposable
         foreach (var file in found.Distinct().Order(StringComparer.Ordinal))
             _files.Add(new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, bufferSize: 0));
         if (_files.Count == 0)
-            throw new UsageException($"there are no keys in {string.Join(", ", folders)}: name a local world, or what deploy/make-secrets wrote.");
+            throw new UsageException(
+                $"there are no keys in {string.Join(", ", folders)}: name a local world, or what deploy/make-secrets wrote.");
     }
 
     /// <summary>Takes a step for some keys, for all of them or for none.</summary>

@@ -84,7 +84,8 @@ public sealed class WorldLocator(WorldSettings settings)
 
     /// <summary>The key or token in use, from the text of its file.</summary>
     /// <exception cref="FormatException">There is none that a header could carry.</exception>
-    internal static string Credential(string text) => KeyRing.Parse(text).Current is { Length: > 0 } key && key.All(c => c is > ' ' and <= '~')
+    internal static string Credential(string text) =>
+        KeyRing.Parse(text).Current is { Length: > 0 } key && key.All(c => c is > ' ' and <= '~')
         ? key : throw new FormatException("it is empty, or holds more than one key or token of visible ASCII characters.");
 
     /// <summary>The published world; null when there is none.</summary>

@@ -29,7 +29,8 @@ internal static class ContractDocument
     {
         var text = new Lazy<Task<byte[]>>(async () =>
         {
-            var document = await endpoints.ServiceProvider.GetRequiredKeyedService<IOpenApiDocumentProvider>(Name).GetOpenApiDocumentAsync();
+            var document = await endpoints.ServiceProvider.GetRequiredKeyedService<IOpenApiDocumentProvider>(Name)
+                .GetOpenApiDocumentAsync();
             return Encoding.UTF8.GetBytes(await document.SerializeAsJsonAsync(OpenApiSpecVersion.OpenApi3_1));
         });
         endpoints.MapGet($"/openapi/{Name}.json", async () => Results.Bytes(await text.Value, "application/json;charset=utf-8"));

@@ -78,10 +78,12 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
     private static void AddScopes(OpenApiOperation operation, OpenApiOperationTransformerContext context)
     {
         const string Scheme = "bearer";
-        if (context.Description.ActionDescriptor.EndpointMetadata.OfType<ActiveActiveScopes.NeededScopes>().FirstOrDefault() is not { } needed)
-            return;
-        context.Document!.AddComponent<IOpenApiSecurityScheme>(Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = Scheme });
-        operation.Security = [.. needed.AnyOf.Select(scope => new OpenApiSecurityRequirement { [new(Scheme, context.Document)] = [scope] })];
+        var needed = context.Description.ActionDescriptor.EndpointMetadata.OfType<ActiveActiveScopes.NeededScopes>().FirstOrDefault();
+        if (needed is null) return;
+        context.Document!.AddComponent<IOpenApiSecurityScheme>(
+            Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = Scheme });
+        operation.Security =
+            [.. needed.AnyOf.Select(scope => new OpenApiSecurityRequirement { [new(Scheme, context.Document)] = [scope] })];
     }
 
     private static void AddProblems(OpenApiOperation operation, OpenApiOperationTransformerContext context, bool isRead)

@@ -20,14 +20,16 @@ internal static class ReservationDesk
             ReservationJson.Default.OpenReservationArray));
         reservations.MapDelete("/{handle}", (string sku, string handle, HttpContext context) => ReleaseAsync(sku, handle, false, context))
             .WithMetadata(new NeedsRole(OperatorRole.Operate));
-        reservations.MapDelete("/{handle}/force", (string sku, string handle, HttpContext context) => ReleaseAsync(sku, handle, true, context));
+        reservations.MapDelete(
+            "/{handle}/force", (string sku, string handle, HttpContext context) => ReleaseAsync(sku, handle, true, context));
     }
 
     private static async Task<IResult> ReleaseAsync(string sku, string handle, bool force, HttpContext context)
     {
         var (grains, audit) = (
             context.RequestServices.GetRequiredService<IMultiClusterClient>(), context.RequestServices.GetRequiredService<AuditTrail>());
-        var (key, named, json) = (PathKeys.Read(nameof(sku), sku), PathKeys.Read(nameof(handle), handle), ReservationJson.Default.StockLevel);
+        var (key, named, json) =
+            (PathKeys.Read(nameof(sku), sku), PathKeys.Read(nameof(handle), handle), ReservationJson.Default.StockLevel);
         using var act = audit.Begin(AuditTrail.ActorOf(context), "reservation.release", $"{key}/{named}", null, null, json);
         try
         {

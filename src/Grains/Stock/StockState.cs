@@ -45,7 +45,9 @@ internal sealed record StockState
     /// <summary>Those that ended lately.</summary>
     public EndedReservations Ended { get; init; } = EndedReservations.None;
 
-    /// <summary>When open reservations expire, in seconds since 1970, by <see cref="ReservationDigest.Tag"/>; null when none does.</summary>
+    /// <summary>
+    /// When open reservations expire, in seconds since 1970, by <see cref="ReservationDigest.Tag"/>; null when none does.
+    /// </summary>
     public ImmutableDictionary<string, long>? Expiries { get; init; }
 
     /// <summary>The ids of as many of those as fit, for operators.</summary>
@@ -129,7 +131,8 @@ internal sealed record StockState
     /// <exception cref="ConflictException">It may be an order's, and is not forced.</exception>
     public StockState ReleaseListed(string handle, bool force)
     {
-        var key = Reservations.Keys.FirstOrDefault(key => ReservationDigest.FromKey(key).Handle == handle) ?? ReservationDigest.Of(handle).Key;
+        var key = Reservations.Keys.FirstOrDefault(key => ReservationDigest.FromKey(key).Handle == handle)
+            ?? ReservationDigest.Of(handle).Key;
         if (!Reservations.ContainsKey(key)) throw new NotFoundException($"no reservation '{handle}' is open.");
         return force || Expiries?.ContainsKey(ReservationDigest.TagOf(key)) == true
             ? Release(ReservationDigest.FromKey(key))

@@ -10,7 +10,8 @@ internal static class IssuerCommand
     public static Command Create()
     {
         var port = new Option<ushort>("--port") { Description = "Port on loopback; 0 takes a free one.", DefaultValueFactory = _ => 9400 };
-        var command = new Command("issuer", "An OpenID Connect issuer that gives anybody any token: to try scopes, roles and single sign-on.")
+        var command = new Command(
+            "issuer", "An OpenID Connect issuer that gives anybody any token: to try scopes, roles and single sign-on.")
         { port };
         command.SetAction(async (parsed, stop) =>
         {
@@ -32,7 +33,8 @@ internal static class IssuerCommand
                 a customer's token:  curl '{issuer.Url}/token?sub=ann&aud=shop&scope=shop.buy'
                 an operator's token: curl '{issuer.Url}/token?sub=bob&aud=console&roles=operate'
                 """);
-            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, issuer.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, issuer.Stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return 0;
         });
         return command;

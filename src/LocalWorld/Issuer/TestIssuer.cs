@@ -38,7 +38,8 @@ internal sealed class TestIssuer : IAsyncDisposable
         var shown = JsonWebKeyConverter.ConvertFromRSASecurityKey(_key);
         _app.MapGet("/keys", () => Results.Json(new { keys = new[] { new { shown.Kty, shown.Kid, shown.N, shown.E, use = "sig" } } }));
         _app.MapGet("/token", (string? sub, string? aud, string? scope, string? roles) => sub is null || aud is null
-            ? Results.Text("name at least sub and aud: /token?sub=ann&aud=shop&scope=shop.buy\n", statusCode: StatusCodes.Status400BadRequest)
+            ? Results.Text(
+                "name at least sub and aud: /token?sub=ann&aud=shop&scope=shop.buy\n", statusCode: StatusCodes.Status400BadRequest)
             : Results.Text(Token(sub, aud, scope, roles)));
         _app.MapGet("/authorize", (HttpRequest request) => Authorize(request.Query));
         _app.MapPost("/token", async (HttpRequest request) =>
@@ -81,7 +82,8 @@ internal sealed class TestIssuer : IAsyncDisposable
             return Results.Text("begin at the console: this takes the code flow with PKCE.\n", statusCode: StatusCodes.Status400BadRequest);
         if (asked["sub"] is not [{ Length: > 0 } subject]) return Results.Text(Form(asked), "text/html", Encoding.UTF8);
         var code = RandomNumberGenerator.GetHexString(32);
-        var token = Token(subject, $"{asked["client_id"]}", roles: asked["roles"], change: made => made.Claims["nonce"] = $"{asked["nonce"]}");
+        var token = Token(
+            subject, $"{asked["client_id"]}", roles: asked["roles"], change: made => made.Claims["nonce"] = $"{asked["nonce"]}");
         _codes.Set(
             code, new Grant($"{asked["code_challenge"]}", back.OriginalString, token),
             new MemoryCacheEntryOptions { Size = 1, AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(10) });

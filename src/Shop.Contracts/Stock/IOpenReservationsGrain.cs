@@ -14,7 +14,8 @@ public interface IOpenReservationsGrain : IGrainWithStringKey
 
     /// <summary>Gives back an open reservation, named by its <see cref="OpenReservation.Handle"/> or its id.</summary>
     /// <param name="handle">Which.</param>
-    /// <param name="force">Also one without an expiry, which may belong to an order under way: that order could end up without stock.</param>
+    /// <param name="force">Also one without an expiry, which may belong to an order under way: that order could end up without
+    /// stock.</param>
     /// <param name="cancellationToken">Gives up waiting; it may still be released.</param>
     /// <exception cref="ConflictException">It has no expiry, and is not forced.</exception>
     /// <exception cref="NotFoundException">None such is open.</exception>

@@ -32,7 +32,8 @@ internal static class TlsBenchmark
             Directory.Delete(folder, recursive: true);
         }
 
-        string[] Tls(string role) => [$"Tls:CertificateFile={folder}/{role}/service.pem", $"Tls:AuthorityFile={folder}/{role}/services.pem"];
+        string[] Tls(string role) =>
+            [$"Tls:CertificateFile={folder}/{role}/service.pem", $"Tls:AuthorityFile={folder}/{role}/services.pem"];
     }
 
     private static HttpClient Connect(BenchmarkWorld world) =>
@@ -41,6 +42,7 @@ internal static class TlsBenchmark
     private static Variant Writes(string name, BenchmarkWorld world, HttpClient http)
     {
         string[] keys = [.. Enumerable.Range(0, 2000).Select(key => $"k{key}")];
-        return WorldWriteBenchmark.Write(name, http, HttpMethod.Post, "test/replicated/counter", keys, "delta") with { Drain = world.ExchangedAsync };
+        var writes = WorldWriteBenchmark.Write(name, http, HttpMethod.Post, "test/replicated/counter", keys, "delta");
+        return writes with { Drain = world.ExchangedAsync };
     }
 }

@@ -15,7 +15,8 @@ internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> S
 
     /// <summary>What an <c>.env</c> of an earlier release has otherwise.</summary>
     public static readonly (string, string)[] OfEarlierReleases =
-        [("SECURITY", ""), ("ADMIN_KEY", "a-key-of-their-own"), ("SQL_PASSWORD", "sql"), ("STORE_PASSWORD", "store"), ("ADMIN_ADDRESS", "")];
+        [("SECURITY", ""), ("ADMIN_KEY", "a-key-of-their-own"), ("SQL_PASSWORD", "sql"), ("STORE_PASSWORD", "store"),
+            ("ADMIN_ADDRESS", "")];
 
     private static readonly ConcurrentDictionary<string, ComposeFile> Known = new();
 

@@ -90,7 +90,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
         {
             Assert.Equal($"store-{settings.Site}:6379,password=store", settings.Store.ConnectionString);
             Assert.Equal("store", compose.Services[$"store-{settings.Site}"].Command[^1]);
-            Assert.Contains(compose.Services[$"etcd-{settings.Site}"].Environment["ETCD_ADVERTISE_CLIENT_URLS"], settings.Arbiter.Endpoints);
+            Assert.Contains(
+                compose.Services[$"etcd-{settings.Site}"].Environment["ETCD_ADVERTISE_CLIENT_URLS"], settings.Arbiter.Endpoints);
             Assert.Contains(settings.Security.Warnings, warning => warning.Key == "Silo:Address");
         }
 
@@ -103,7 +104,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
         var compose = await ComposeFile.ReadAsync(ComposeFile.OneMachine, ("PUBLISH_ADDRESS", "0.0.0.0"), ("ADMIN_ADDRESS", ""));
 
         Assert.Equal(
-            [5300, 8080], compose.Services.Values.SelectMany(s => s.Ports).Where(p => p.Address != "127.0.0.1").Select(p => p.Target).Distinct().Order());
+            [5300, 8080],
+            compose.Services.Values.SelectMany(s => s.Ports).Where(p => p.Address != "127.0.0.1").Select(p => p.Target).Distinct().Order());
     }
 
     /// <summary>On one machine they find each other on a network of both; elsewhere through a port that the other host publishes.</summary>
@@ -324,6 +326,7 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
     [GeneratedRegex(@"\b(?<name>(silo|gateway|sql|store|hub|etcd)-\w(-\d)?)\b(:(?<port>\d+))?(?=[/,;\s]|$)")]
     private static partial Regex Address();
 
-    [GeneratedRegex(@"(^\s+\w*(PASSWORD|SECRET|_KEY):(?! /secrets/)|password=)(?<value>[^;,\n]*(\}|$))", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
+    [GeneratedRegex(@"(^\s+\w*(PASSWORD|SECRET|_KEY):(?! /secrets/)|password=)(?<value>[^;,\n]*(\}|$))",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline)]
     private static partial Regex Secret();
 }

@@ -9,7 +9,8 @@ public sealed class FuzzerTests
     /// <summary>A length in three bytes, and as many bytes.</summary>
     private static readonly FuzzTarget Sound = FuzzTarget.Codec(
         "block", [[2, 0, 0, 7, 8]], b => LengthOf(b) == b.Length - 3 ? b[3..] : throw new FormatException(),
-        b => [(byte)b.Length, (byte)(b.Length >> 8), 0, .. b], typeof(FormatException)) with { IsCanonical = true };
+        b => [(byte)b.Length, (byte)(b.Length >> 8), 0, .. b], typeof(FormatException)) with
+    { IsCanonical = true };
 
     [Fact]
     public void Fuzzer_SoundDecoder_FindsNothing() => Assert.Empty(Faults(Sound));

@@ -37,7 +37,8 @@ internal static class StoreTargets
 
     private static FuzzTarget State<T>(string format) =>
         FuzzTarget.Codec(format, SamplesOf(format), b => States.Read<T>(b), state => States.Write(state), typeof(FormatException))
-            with { KeepsUnknownMembers = true };
+            with
+        { KeepsUnknownMembers = true };
 
     /// <summary>The content of one block, in a file that is sound otherwise.</summary>
     private static FuzzTarget Block(string name, int index) => new(name, [Contents[index]], Read, typeof(BackupException))

@@ -26,7 +26,8 @@ public sealed class PolicyExchangeTests(ShopGateway shop) : IDisposable
         Assert.Equal(new PolicyVersion(2, "gateway-b"), a.Traffic.Policy.Version);
         var audit = (await Answer.SendAsync(a.Admin, "GET", "/admin/audit")).Body.GetProperty("items");
         Assert.Equal(("traffic.adopt", "peer:gateway-b"),
-            (audit[0].GetProperty("action").GetString(), audit[0].GetProperty("actor").GetString()!.Replace(" by bearer@127.0.0.1", "", StringComparison.Ordinal)));
+            (audit[0].GetProperty("action").GetString(),
+                audit[0].GetProperty("actor").GetString()!.Replace(" by bearer@127.0.0.1", "", StringComparison.Ordinal)));
     }
 
     [Fact]

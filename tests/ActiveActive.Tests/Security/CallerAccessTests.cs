@@ -47,7 +47,8 @@ public sealed class CallerAccessTests(GuardedGateway guarded, ShopGateway shop) 
             if (changed == "audience") made.Audience = "console";
             if (changed == "issuer") made.Issuer = "urn:another";
             if (changed == "time") (made.NotBefore, made.Expires) = (DateTime.UtcNow.AddHours(-2), DateTime.UtcNow.AddHours(-1));
-            if (changed == "key") made.SigningCredentials = new(new RsaSecurityKey(foreign) { KeyId = made.SigningCredentials.Kid }, "RS256");
+            if (changed == "key")
+                made.SigningCredentials = new(new RsaSecurityKey(foreign) { KeyId = made.SigningCredentials.Kid }, "RS256");
             if (changed == "signature") made.SigningCredentials = null;
         });
 
@@ -98,7 +99,8 @@ public sealed class CallerAccessTests(GuardedGateway guarded, ShopGateway shop) 
         Assert.Equal(200, (await Answer.SendAsync(gateway.Public, "GET", "/metrics", null, "X-Forwarded-For: 192.0.2.1")).Status);
 
         async Task<int> FromAsync(string address, params string[] headers) =>
-            (await Answer.SendAsync(gateway.Public, "GET", "/shop/products/x/views", null, [$"X-Forwarded-For: {address}", .. headers])).Status;
+            (await Answer.SendAsync(
+                gateway.Public, "GET", "/shop/products/x/views", null, [$"X-Forwarded-For: {address}", .. headers])).Status;
     }
 
     private string Customer(string name) => Bearer(guarded.Issuer.Token(name, "shop", "shop.buy"));

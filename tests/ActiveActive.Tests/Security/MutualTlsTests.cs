@@ -84,7 +84,8 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
         await using var app = await StartGatewayAsync("own", $"Callers:Issuer={issuer.Url}", "Callers:Audience=ballots");
         await app.Services.GetRequiredService<IMultiClusterClient>().WaitForSiteAsync(default, LastResort.Limit);
         using var http = Secrets.Http(app.Urls.Single());
-        var (ann, bob) = ($"Authorization: Bearer {issuer.Token("ann", "ballots", "vote")}", $"Authorization: Bearer {issuer.Token("bob", "ballots")}");
+        var (ann, bob) =
+            ($"Authorization: Bearer {issuer.Token("ann", "ballots", "vote")}", $"Authorization: Bearer {issuer.Token("bob", "ballots")}");
 
         Assert.Equal("ann", (await Answer.SendAsync(http, "GET", "/scope", null, ann)).Text("subject"));
         Assert.Equal("nobody", (await Answer.SendAsync(http, "GET", "/open")).Text("subject"));
@@ -104,7 +105,8 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
         using HttpClient gateway = Secrets.Http(admin, Secrets.Issue("gateway", name: "caller")), stranger = Secrets.Http(admin),
             silo = Secrets.Http(admin, Secrets.Issue("silo", name: "caller"));
 
-        await Until.HoldsAsync("the exchange", () => Task.FromResult(two.Services.GetRequiredService<PolicyExchange>().Peers.Single().Error));
+        await Until.HoldsAsync(
+            "the exchange", () => Task.FromResult(two.Services.GetRequiredService<PolicyExchange>().Peers.Single().Error));
         Assert.Equal(400, (await Answer.SendAsync(gateway, "PUT", "/test/strong/x", "[")).Status);
         Assert.Equal(401, (await Answer.SendAsync(gateway, "POST", "/admin/sites/a/drain")).Status);
         Assert.Equal(401, (await Answer.SendAsync(stranger, "POST", "/admin/traffic/exchange", "{}")).Status);
@@ -113,7 +115,8 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
         string[] command = ["audit", "verify", "--admin", admin, "--key-file", $"{Secrets.Folder}/one.key"];
         using var other = new TestSecrets();
         Assert.Equal(0, (await TestSecrets.ClientAsync([.. command, "--authority", Secrets.Authority])).Code);
-        Assert.Contains("--authority", (await TestSecrets.ClientAsync([.. command, "--authority", other.Authority])).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "--authority", (await TestSecrets.ClientAsync([.. command, "--authority", other.Authority])).Text, StringComparison.Ordinal);
         await Task.WhenAll(one.StopAsync(), two.StopAsync());
     }
 
@@ -141,7 +144,9 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
         return app;
     }
 
-    /// <summary>Whether the silo answers Orleans' greeting. With TLS 1.3 a client's handshake ends before the server has judged it.</summary>
+    /// <summary>
+    /// Whether the silo answers Orleans' greeting. With TLS 1.3 a client's handshake ends before the server has judged it.
+    /// </summary>
     private async Task<bool> IsAdmittedAsync(string port, string? certificate)
     {
         try

@@ -14,7 +14,8 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
     public async Task Routes_ThatChangeSomething_AreClosedToLookAndTheDangerousOnesToOperate()
     {
         var (looked, closed) = (new List<string>(), new List<string>());
-        foreach (var endpoint in ((IEndpointRouteBuilder)guarded.Gateway.Host.Admin).DataSources.SelectMany(s => s.Endpoints).Cast<RouteEndpoint>())
+        IEndpointRouteBuilder routes = guarded.Gateway.Host.Admin;
+        foreach (var endpoint in routes.DataSources.SelectMany(s => s.Endpoints).Cast<RouteEndpoint>())
         {
             if (endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods is not [var method and not "GET"]) continue;
             var path = endpoint.RoutePattern.RawText!;
@@ -35,11 +36,14 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
     public async Task Audit_NamesWhoByTheCredential()
     {
         await Answer.SendAsync(Admin, "POST", "/admin/sites/b/drain", null, Key("operate"));
-        await Answer.SendAsync(Admin, "POST", "/admin/sites/b/undrain", null, Bearer(guarded.Issuer.Token("bob", "console", roles: "x operate")));
+        await Answer.SendAsync(
+            Admin, "POST", "/admin/sites/b/undrain", null, Bearer(guarded.Issuer.Token("bob", "console", roles: "x operate")));
 
         var items = (await Answer.SendAsync(Admin, "GET", "/admin/audit?last=2", null, Key("look"))).Body.GetProperty("items");
-        Assert.Equal(["user:bob@127.0.0.1", "key:otto@127.0.0.1"], items.EnumerateArray().Select(item => item.GetProperty("actor").GetString()));
-        var (code, text) = await TestSecrets.ClientAsync("audit", "list", "--admin", $"{Admin.BaseAddress}", "--key-file", $"{guarded.Secrets.Folder}/look");
+        Assert.Equal(
+            ["user:bob@127.0.0.1", "key:otto@127.0.0.1"], items.EnumerateArray().Select(item => item.GetProperty("actor").GetString()));
+        var (code, text) = await TestSecrets.ClientAsync(
+            "audit", "list", "--admin", $"{Admin.BaseAddress}", "--key-file", $"{guarded.Secrets.Folder}/look");
         Assert.True(code == 0 && text.Contains("key:otto", StringComparison.Ordinal), text);
     }
 
@@ -58,11 +62,13 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
 
         Assert.Equal(3, log.Lines.Count(line => line.Contains("from 127.0.0.1", StringComparison.Ordinal)));
         Assert.DoesNotContain("the-long-key", log.ToString(), StringComparison.Ordinal);
-        Assert.Matches("activeactive_operators_refused_total{.*reason=\"credential\"} [1-9]", await gateway.Admin.GetStringAsync("/metrics"));
+        Assert.Matches(
+            "activeactive_operators_refused_total{.*reason=\"credential\"} [1-9]", await gateway.Admin.GetStringAsync("/metrics"));
 
         await File.WriteAllTextAsync($"{gateway.Folder}/admin.key", "short");
         await Until.HoldsAsync("a word about the file, while the old key holds", async () =>
-            await LookAsync(gateway.Admin) == 200 && $"{log}".Contains($"{gateway.Folder}/admin.key", StringComparison.Ordinal) ? null : $"{log}");
+            await LookAsync(gateway.Admin) == 200 && $"{log}".Contains($"{gateway.Folder}/admin.key", StringComparison.Ordinal)
+                ? null : $"{log}");
     }
 
     [Fact]
@@ -97,11 +103,13 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
     public async Task Console_BehindAProxy_HasTheIssuerSendBrowsersThere()
     {
         await using var gateway = await RunningGateway.StartAsync(
-            shop.Sites, null, $"Operators:Issuer={guarded.Issuer.Url}", "Operators:ClientId=console", "Operators:ConsoleUrl=https://ops.example/a/");
+            shop.Sites, null, $"Operators:Issuer={guarded.Issuer.Url}", "Operators:ClientId=console",
+            "Operators:ConsoleUrl=https://ops.example/a/");
 
         var sent = await Answer.SendAsync(gateway.Public, "GET", $"{gateway.Admin.BaseAddress}");
 
-        Assert.Contains("redirect_uri=https://ops.example/a/signin-oidc&", Uri.UnescapeDataString(sent.Header("Location")!), StringComparison.Ordinal);
+        Assert.Contains(
+            "redirect_uri=https://ops.example/a/signin-oidc&", Uri.UnescapeDataString(sent.Header("Location")!), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -112,7 +120,8 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
 
         Assert.Equal(200, await LookAsync(gateway.Admin));
         Assert.Equal(401, await LookAsync(gateway.Admin, Bearer(guarded.Issuer.Token("ann", "console", roles: "break"))));
-        Assert.Contains("?key=", (await Answer.SendAsync(gateway.Public, "GET", $"{gateway.Admin.BaseAddress}")).Text("detail"), StringComparison.Ordinal);
+        Assert.Contains("?key=", (await Answer.SendAsync(gateway.Public, "GET", $"{gateway.Admin.BaseAddress}")).Text("detail"),
+            StringComparison.Ordinal);
     }
 
     private static async Task<int> LookAsync(HttpClient http, params string[] headers) =>

@@ -55,8 +55,10 @@ public sealed class PlainTextTests : IDisposable
         Assert.Empty(Warnings(host, "Tls:AllowPlainText=false"));
         Assert.Empty(Warnings(host,
         [
-            .. _secrets.Settings(host), "Silo:Address=192.0.2.1", "Silo:OperationsUrl=https://0.0.0.0:8081", "Gateway:AdminUrl=https://0.0.0.0:8090",
-            "Membership:ConnectionString=Host=sql;SSL Mode=VerifyFull", $"Store:ConnectionString=store:6379,authorityFile={_secrets.Authority}",
+            .. _secrets.Settings(host), "Silo:Address=192.0.2.1", "Silo:OperationsUrl=https://0.0.0.0:8081",
+            "Gateway:AdminUrl=https://0.0.0.0:8090",
+            "Membership:ConnectionString=Host=sql;SSL Mode=VerifyFull",
+            $"Store:ConnectionString=store:6379,authorityFile={_secrets.Authority}",
             "Arbiter:Endpoints:0=https://etcd:2379", "Replication:Hubs:a:Namespace=shop.servicebus.windows.net",
         ]));
     }
@@ -97,7 +99,8 @@ public sealed class PlainTextTests : IDisposable
     [Fact]
     public void AdminKey_OfTheExample_WorksOnLoopbackOnly()
     {
-        string[] settings = [$"Gateway:AdminKeyFile={_secrets.Write("key", "change-me-admin-key-0000")}", $"Gateway:DataFolder={_secrets.Folder}"];
+        string[] settings =
+            [$"Gateway:AdminKeyFile={_secrets.Write("key", "change-me-admin-key-0000")}", $"Gateway:DataFolder={_secrets.Folder}"];
         GatewayFiles.Open(GatewaySettings.Read(Configuration(settings))).Dispose();
 
         Assert.Throws<ConfigurationException>(
@@ -107,5 +110,6 @@ public sealed class PlainTextTests : IDisposable
     private static IReadOnlyList<ConfigurationProblem> Warnings(string host, params string[] settings) => host == "silo"
         ? SiloSettings.Read(Configuration(settings)).Security.Warnings : GatewaySettings.Read(Configuration(settings)).Warnings;
 
-    private static IConfigurationRoot Configuration(string[] settings) => new ConfigurationBuilder().AddCommandLine([.. OnLoopback, .. settings]).Build();
+    private static IConfigurationRoot Configuration(string[] settings) =>
+        new ConfigurationBuilder().AddCommandLine([.. OnLoopback, .. settings]).Build();
 }

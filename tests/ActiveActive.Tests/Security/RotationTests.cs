@@ -55,7 +55,8 @@ public sealed class RotationTests : IDisposable
         var admin = OperationsKeyFile.Follow(_secrets.Write("a/admin.key", $"# of the shop\r\n{old}\r\n"));
         var events = EnvelopeKeys.Read(_secrets.Write("a/replication.key", $"{old}\n{old}\n"), null);
         var store = StoreConnectionString.Parse($"localhost,passwordFile={_secrets.Write("a/store-a.password", old)},user=silo").Clone();
-        var (sessions, copy, untouched) = (new SessionToken.SessionKey(admin), _secrets.Write("b/admin.key", old), _secrets.Write("site.key", old));
+        var (sessions, copy, untouched) =
+            (new SessionToken.SessionKey(admin), _secrets.Write("b/admin.key", old), _secrets.Write("site.key", old));
         var (signature, cookie, id, tag) = (sessions.Sign("session"), admin.CookieValue, events.CurrentId, new byte[32]);
         events.Sign("hub"u8, "event"u8, tag);
         Assert.Equal((old, "silo"), (store.Password, store.User));
@@ -70,7 +71,8 @@ public sealed class RotationTests : IDisposable
         Assert.Equal(($"{admin.Text}\n", old), (await File.ReadAllTextAsync(copy), await File.ReadAllTextAsync(untouched)));
 
         (bool, bool, bool, bool) Accepted() => (
-            admin.Matches(old), admin.MatchesCookie(cookie), sessions.HasSigned("session", signature), events.Verify(id, "hub"u8, "event"u8, tag) == true);
+            admin.Matches(old), admin.MatchesCookie(cookie), sessions.HasSigned("session", signature),
+            events.Verify(id, "hub"u8, "event"u8, tag) == true);
     }
 
     [Fact]

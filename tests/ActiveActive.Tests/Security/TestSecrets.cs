@@ -7,7 +7,9 @@ using ActiveActive.Security;
 
 namespace ActiveActive.Tests.Security;
 
-/// <summary>A folder with an authority, and the certificates and keys that a test asks for. They come by an intermediate, as a bank's do.</summary>
+/// <summary>
+/// A folder with an authority, and the certificates and keys that a test asks for. They come by an intermediate, as a bank's do.
+/// </summary>
 internal sealed class TestSecrets : IDisposable
 {
     private readonly X509Certificate2 _root;
@@ -28,7 +30,8 @@ internal sealed class TestSecrets : IDisposable
     public static async Task<(int Code, string Text)> ClientAsync(params string[] arguments)
     {
         using var text = new StringWriter();
-        var code = await ClientProgram.RunAsync([.. arguments, "--timeout", "300"], text, text, _ => null, TestContext.Current.CancellationToken);
+        var code = await ClientProgram.RunAsync(
+            [.. arguments, "--timeout", "300"], text, text, _ => null, TestContext.Current.CancellationToken);
         return (code, text.ToString());
     }
 
@@ -41,7 +44,8 @@ internal sealed class TestSecrets : IDisposable
         using var made = Make(role, _intermediate, days, names.Build());
         using var key = made.GetECDsaPrivateKey()!;
         return Write(
-            $"{name ?? role}.pem", $"{key.ExportPkcs8PrivateKeyPem()}\n{made.ExportCertificatePem()}\n{_intermediate.ExportCertificatePem()}\n");
+            $"{name ?? role}.pem",
+            $"{key.ExportPkcs8PrivateKeyPem()}\n{made.ExportCertificatePem()}\n{_intermediate.ExportCertificatePem()}\n");
     }
 
     /// <summary>Section <c>Tls</c> of a service.</summary>

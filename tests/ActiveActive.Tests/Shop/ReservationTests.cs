@@ -29,12 +29,14 @@ public sealed class ReservationTests(ShopGateway shop)
     [Fact]
     public void State_CapturedWithAnExpiry_IsReadAndWrittenTheSame()
     {
-        const string Captured = "\u0001\u0000\u0001" + """{"onHand":10,"version":2,"reserved":4,"reservations":{"gvPpxpXca40bEYGNVwGRng":4},"""
+        const string Captured = "\u0001\u0000\u0001"
+            + """{"onHand":10,"version":2,"reserved":4,"reservations":{"gvPpxpXca40bEYGNVwGRng":4},"""
             + """ "ended":"","expiries":{"gvPpxpXca4":2000000000},"ids":{"gvPpxpXca4":"r1"}}""";
         var (codec, text) = (new JsonStrongStateCodec(), Captured.Replace(" ", "", StringComparison.Ordinal));
 
         Assert.Equal(text, Encoding.UTF8.GetString(codec.Encode(new StockState().Set(10).Reserve("r1", 4, End))));
-        Assert.Equal([new OpenReservation("82f3e9c695dc6b8d", "r1", 4, End)], codec.Decode<StockState>(Encoding.UTF8.GetBytes(text)).Open());
+        Assert.Equal(
+            [new OpenReservation("82f3e9c695dc6b8d", "r1", 4, End)], codec.Decode<StockState>(Encoding.UTF8.GetBytes(text)).Open());
     }
 
     [Theory]
@@ -56,10 +58,12 @@ public sealed class ReservationTests(ShopGateway shop)
         var path = $"/shop/stock/{shop.NewKey("sku")}";
         await Answer.SendAsync(shop.Http, "PUT", path, """{"onHand":1000000}""");
 
-        var held = await Answer.SendAsync(shop.Http, "POST", $"{path}/reservations", """{"reservationId":"r","quantity":1000000,"seconds":1}""");
+        var held = await Answer.SendAsync(
+            shop.Http, "POST", $"{path}/reservations", """{"reservationId":"r","quantity":1000000,"seconds":1}""");
 
         Assert.Equal(201, held.Status);
-        await Until.HoldsAsync("its end", async () => (await Answer.SendAsync(shop.Http, "GET", path)).Text("reserved") == "0" ? null : "it holds");
+        await Until.HoldsAsync(
+            "its end", async () => (await Answer.SendAsync(shop.Http, "GET", path)).Text("reserved") == "0" ? null : "it holds");
         Assert.Equal(200, (await Answer.SendAsync(shop.Http, "PUT", path, """{"onHand":5}""")).Status);
     }
 
@@ -70,11 +74,13 @@ public sealed class ReservationTests(ShopGateway shop)
         var stock = shop.Sites[0].Grains.GetGrain<IStockGrain>(sku);
         await stock.Set(10);
         await stock.Reserve("forgotten", 7);
-        await Answer.SendAsync(shop.Http, "POST", $"/shop/stock/{Uri.EscapeDataString(sku)}/reservations", """{"reservationId":"r","quantity":3}""");
+        await Answer.SendAsync(
+            shop.Http, "POST", $"/shop/stock/{Uri.EscapeDataString(sku)}/reservations", """{"reservationId":"r","quantity":3}""");
 
         var open = JsonSerializer.Deserialize<OpenReservation[]>((await RunAsync("list", sku, "--json")).Text, JsonSerializerOptions.Web)!;
 
-        Assert.Equal([(null, 7, false), ("r", 3, true)], open.Select(held => (held.ReservationId, held.Quantity, held.ExpiresAt is not null)));
+        Assert.Equal(
+            [(null, 7, false), ("r", 3, true)], open.Select(held => (held.ReservationId, held.Quantity, held.ExpiresAt is not null)));
         Assert.Equal(1, (await RunAsync("release", sku, open[0].Handle)).Code);
         Assert.Contains("7 of 10", (await RunAsync("release", sku, open[0].Handle, "--force")).Text, StringComparison.Ordinal);
         Assert.Contains("10 of 10", (await RunAsync("release", sku, "r")).Text, StringComparison.Ordinal);

@@ -19,7 +19,8 @@ public sealed class RotationTests(SmallWorld world) : IClassFixture<SmallWorld>
 
         await Until.HoldsAsync("the old key's end", async () =>
         {
-            using var answer = await world.Access.SendAsync(HttpMethod.Get, $"{world.Access.World.Gateways[0].OperationsUrl}/", withKey: true);
+            using var answer = await world.Access.SendAsync(
+                HttpMethod.Get, $"{world.Access.World.Gateways[0].OperationsUrl}/", withKey: true);
             return answer.StatusCode == HttpStatusCode.Unauthorized ? null : "it holds";
         });
         // Ownership moves through the arbiter, and the launcher is asked what runs.

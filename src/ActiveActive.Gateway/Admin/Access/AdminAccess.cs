@@ -26,7 +26,8 @@ internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admi
             _ => OperatorRole.Break,
         };
 
-    public override async Task<OperatorIdentity?> IdentifyAsync(HttpContext context) => PeerOf(context) ?? await signOn.IdentifyAsync(context);
+    public override async Task<OperatorIdentity?> IdentifyAsync(HttpContext context) =>
+        PeerOf(context) ?? await signOn.IdentifyAsync(context);
 
     public override Task<bool> TrySignInAsync(HttpContext context) =>
         RouteOf(context) == "/" ? signOn.TrySignInAsync(context) : Task.FromResult(false);

@@ -27,7 +27,8 @@ internal sealed record OperatorSettings(
         foreach (var (name, named) in options.Keys)
         {
             problems.Require(named.Role != OperatorRole.None, $"Operators:Keys:{name}:Role", null, "one of look, operate, break.");
-            if (NamedKey.Open($"Operators:Keys:{name}:File", named.File, problems) is { } key) keys.Add(new OperatorKey(key, named.Role, name));
+            if (NamedKey.Open($"Operators:Keys:{name}:File", named.File, problems) is { } key)
+                keys.Add(new OperatorKey(key, named.Role, name));
         }
 
         problems.Require(
@@ -38,7 +39,8 @@ internal sealed record OperatorSettings(
         var secret = options.ClientSecretFile.Length == 0 ? null : TlsSettings.Open(
             "Operators:ClientSecretFile", options.ClientSecretFile, problems,
             () => new WatchedFiles<string>(() => [File.ReadAllText(options.ClientSecretFile)], texts => texts[0].Trim()));
-        return new OperatorSettings(options, keys, TokenIssuer.Read("Operators", options.Issuer, audience, options.AuthorityFile, problems), secret);
+        return new OperatorSettings(
+            options, keys, TokenIssuer.Read("Operators", options.Issuer, audience, options.AuthorityFile, problems), secret);
     }
 }
 

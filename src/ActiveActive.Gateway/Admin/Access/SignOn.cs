@@ -105,7 +105,8 @@ internal sealed partial class SignOn(GatewaySettings settings, ILogger<SignOn> l
             // Somebody with hundreds of groups would get a cookie that no request can carry.
             string[] roles = [own.Look, own.Operate, own.Break];
             var kept = received.Principal!.Claims.Where(
-                claim => claim.Type == "sub" || claim.Type == own.NameClaim || (claim.Type == own.RoleClaim && roles.Contains(claim.Value)));
+                claim =>
+                    claim.Type == "sub" || claim.Type == own.NameClaim || (claim.Type == own.RoleClaim && roles.Contains(claim.Value)));
             received.Principal = new ClaimsPrincipal(new ClaimsIdentity(kept, Issuer));
             return Task.CompletedTask;
         };

@@ -20,7 +20,8 @@ internal sealed class AuditChain
 
     /// <summary>The head that a line says it follows; null when it does not say.</summary>
     public static string? PreviousOf(string line) =>
-        line.Length >= Prefix.Length + Digits && line.StartsWith(Prefix, StringComparison.Ordinal) ? line.Substring(Prefix.Length, Digits) : null;
+        line.Length >= Prefix.Length + Digits && line.StartsWith(Prefix, StringComparison.Ordinal)
+            ? line.Substring(Prefix.Length, Digits) : null;
 
     /// <summary>Checks a whole log.</summary>
     /// <param name="lines">Its lines, oldest first.</param>
@@ -42,7 +43,8 @@ internal sealed class AuditChain
         }
 
         return chain.Head != end ? Broken("the log does not end with what this gateway wrote last.")
-            : !isKnownSeen ? Broken("the head of the earlier check is not in the log: it was rewritten or cut, or the head is of another log.")
+            : !isKnownSeen
+                ? Broken("the head of the earlier check is not in the log: it was rewritten or cut, or the head is of another log.")
             : new AuditVerdict(count, chain.Head, null);
 
         AuditVerdict Broken(string problem) => new(count, null, problem);
@@ -52,7 +54,8 @@ internal sealed class AuditChain
     public string Link(string json) => $"{Prefix}{Head}\",{json[1..]}";
 
     /// <summary>Takes a line. What it says of the head before it is believed, so that a writer need not read the whole log.</summary>
-    public void Add(string line) => Head = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes((PreviousOf(line) ?? Head) + line)));
+    public void Add(string line) =>
+        Head = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes((PreviousOf(line) ?? Head) + line)));
 }
 
 /// <summary>Body of <c>GET /admin/audit/verify</c>.</summary>
