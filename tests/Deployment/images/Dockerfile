@@ -2,6 +2,8 @@
 # user, folders and environment that the real one has. A stage is named after the last part of the image's name.
 FROM machine AS aspnet
 ENV APP_UID=1654 ASPNETCORE_HTTP_PORTS=8080 DOTNET_RUNNING_IN_CONTAINER=true
+# As in a local world. Eight hosts that all optimise their code take half of a small machine for minutes.
+ENV DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=200
 
 FROM machine AS sdk
 # No certificate authority can be asked from here whether a package is still signed well.
