@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActiveActive;
 
 namespace Ported;
@@ -33,16 +34,17 @@ internal static class CallRoutes
         desks.MapPost("/announcements", (string key, string text, IGrainFactory grains) =>
             grains.GetGrain<IDeskGrain>(key).Announce(text));
         // An observer in this process joins the desk, has something announced and waits until it hears it.
+        // Orleans holds observers weakly, and never answers a call to one that was collected. A desk goes on calling all that joined.
+        var ears = new ConcurrentBag<Ear>();
         desks.MapPost("/ear", async (string key, string text, IGrainFactory grains, CancellationToken aborted) =>
         {
             var ear = new Ear();
+            ears.Add(ear);
             var reference = grains.CreateObjectReference<IListener>(ear);
             var desk = grains.GetGrain<IDeskGrain>(key);
             await desk.Join(reference);
             await desk.Announce(text);
-            var heard = await ear.Heard.WaitAsync(aborted);
-            GC.KeepAlive(ear); // Orleans holds on to it weakly
-            return heard;
+            return await ear.Heard.WaitAsync(aborted);
         });
     }
 
