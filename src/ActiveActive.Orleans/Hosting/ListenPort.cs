@@ -16,7 +16,10 @@ internal static class ListenPort
         try
         {
             using var listener = new TcpListener(address, port) { ExclusiveAddressUse = true };
+            var socket = listener.Server; // cannot be asked for once it listens
             listener.Start();
+            // Also for a child process that is just being started, and has a copy of the socket.
+            if (OperatingSystem.IsLinux()) socket.Shutdown(SocketShutdown.Both);
         }
         catch (SocketException error)
         {

@@ -54,6 +54,8 @@ internal sealed class VolatileRedis : IAsyncDisposable
             _isRunning = false;
             foreach (var connection in _connections) connection.Dispose();
             _connections.Clear();
+            // A child process that is just being started has a copy of the socket, which would listen on and keep the port.
+            if (OperatingSystem.IsLinux()) _listener.Shutdown(SocketShutdown.Both);
             _listener.Dispose();
             // Nobody else gets the port meanwhile, and whoever connects is refused.
             _listener = Bind(_port);
