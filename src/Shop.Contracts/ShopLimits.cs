@@ -15,6 +15,9 @@ public static class ShopLimits
     /// <summary>Highest price in cents: ten million euros.</summary>
     public const long PriceCents = 1_000_000_000;
 
+    /// <summary>Highest store credit, and transfer, in cents. Callers in JavaScript can still count it exactly.</summary>
+    public const long CreditCents = 1_000_000_000_000_000;
+
     /// <summary>Highest quantity in one line, reservation or stock figure.</summary>
     public const long Quantity = 1_000_000;
 

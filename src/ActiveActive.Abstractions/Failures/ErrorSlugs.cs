@@ -39,6 +39,9 @@ public static class ErrorSlugs
     /// <summary>503: no site can take the call; not applied.</summary>
     public const string SiteUnavailable = "site-unavailable";
 
+    /// <summary>503: a transaction was aborted, and may commit when it is repeated; not applied.</summary>
+    public const string TransactionAborted = "transaction-aborted";
+
     /// <summary>504: may or may not have been applied.</summary>
     public const string OutcomeUnknown = "outcome-unknown";
 

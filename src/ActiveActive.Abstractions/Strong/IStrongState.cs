@@ -10,6 +10,8 @@ namespace ActiveActive;
 /// proven (S6).</para>
 /// <para>A grain method with Orleans' <c>[ReadOnly]</c> reads and must not run operations: what a failure of it says of its outcome
 /// supposes so.</para>
+/// <para>In a method with Orleans' <c>[Transaction]</c> operations are part of the transaction: they complete at once, and count when it
+/// commits (S8).</para>
 /// </remarks>
 public interface IStrongState<T> where T : class, new()
 {
@@ -17,7 +19,20 @@ public interface IStrongState<T> where T : class, new()
     /// The committed state (S1, S4): answered from memory, and only inside the lease. Never shows a write that is not committed.
     /// </summary>
     /// <remarks>Must not be changed; operations get an object of their own.</remarks>
+    /// <exception cref="TransactionRefusedException">The call is part of a transaction, or one has prepared the state since the call began.
+    /// <see cref="ReadAsync{TResult}"/> works in both cases.</exception>
     T Value { get; }
+
+    /// <summary>
+    /// Reads the state. Within a transaction that locks it, and shows the transaction's own changes. Outside it waits for the outcome of one
+    /// that has prepared the state.
+    /// </summary>
+    /// <param name="read">Gets the state, and leaves it alone.</param>
+    Task<TResult> ReadAsync<TResult>(Func<T, TResult> read)
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        return Task.FromResult(read(Value));
+    }
 
     /// <summary>
     /// The term under which the group is held. Hand it to other systems that should refuse what an earlier owner still sends.

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActiveActive.SiteLink;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.CodeGeneration;
@@ -70,6 +71,10 @@ internal sealed class StrongCallHandler(
                 return Response.Completed;
             }
 
+            // The locks that the call gets go back with its answer.
+            if (invokable is TransactionRequestBase { TransactionInfo: { } attempt })
+                return await TransactionScope.RunAsync(
+                    services, attempt, () => _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options).AsTask());
             return Response.FromResult(await _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options));
         }
         catch (Exception error)

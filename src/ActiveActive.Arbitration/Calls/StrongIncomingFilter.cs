@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActiveActive.Transactions;
 using Orleans;
 using Orleans.CodeGeneration;
 using Orleans.Runtime;
@@ -41,6 +42,11 @@ internal sealed class StrongIncomingFilter(
     private static bool IsReadOnly(IIncomingGrainCallContext context) =>
         context.Request is RequestBase { Options: var options } && (options & InvokeMethodOptions.ReadOnly) != 0;
 
+    /// <summary>Such a call waits for locks, or ends them. Any other begins when no transaction has a state in doubt.</summary>
+    private static bool IsOfTransaction(IInvokable request) =>
+        request is TransactionRequestBase { IsTransactionRequired: true } or TransactionRequestBase { TransactionInfo: not null }
+        || request.GetTarget() is ITransactionParticipant;
+
     /// <summary>Whether callers take a failure as leave to send the call again.</summary>
     private static bool IsRepeated(ActiveActiveException error) =>
         error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException
@@ -55,6 +61,7 @@ internal sealed class StrongIncomingFilter(
         {
             if (activation.IsRelay) throw await runtime.Engine.RedirectAsync(activation.Group);
             await activation.ReadyAsync();
+            if (!IsOfTransaction(context.Request)) await activation.WhenCertainAsync();
         }
         catch (ActiveActiveException refusal)
         {
@@ -68,7 +75,10 @@ internal sealed class StrongIncomingFilter(
                 runtime.Engine.Metrics.Refused(1);
             }
 
-            throw refusal.ForCallers();
+            if (context.Request is not TransactionRequestBase { TransactionInfo: { } attempt }) throw refusal.ForCallers();
+            // Orleans takes a call that is answered without its transaction for one that still runs, and aborts: no redirect could be followed.
+            context.Response = TransactionResponse.Create(Response.FromException(refusal.ForCallers()), attempt);
+            return;
         }
 
         if (IsReadOnly(context))

@@ -2,6 +2,7 @@ using ActiveActive;
 using ActiveActive.Arbitration;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -18,7 +19,7 @@ namespace Orleans.Hosting;
 public static class StrongStateHostingExtensions
 {
     /// <summary>
-    /// Adds <c>[StrongState]</c>, its runtime and its operations. Needs these services: <see cref="ISiteIdentity"/>,
+    /// Adds <c>[StrongState]</c> with its transactions, runtime and operations. Needs these services: <see cref="ISiteIdentity"/>,
     /// <see cref="IArbiter"/>, <see cref="IStrongStore"/> (see <see cref="AddRedisStrongStore"/>) and, with more than one site,
     /// <c>AddSiteLink</c>.
     /// </summary>
@@ -55,6 +56,8 @@ public static class StrongStateHostingExtensions
         services.AddHealthChecks().AddCheck<StrongStateHealthCheck>("strong-state");
         builder.AddPlacementDirector<StrongPlacement, StrongPlacementDirector>();
         builder.AddIncomingGrainCallFilter<StrongIncomingFilter>();
+        builder.AddTransactionAgent().AddGrainExtension<ITransactionParticipant, ParticipantExtension>();
+        services.TryAddSingleton<IStrongTransactions, StrongTransactions>();
         services.AddSingleton<NotedCalls>();
         services.AddSingleton(provider => new RedirectedCalls(provider.GetRequiredService<NotedCalls>(), provider));
         services.AddSingleton<SiteLinkCalls>();
@@ -77,7 +80,8 @@ public static class StrongStateHostingExtensions
         builder.Services.AddSingleton<IAttributeToFactoryMapper<StrongStateAttribute>>(new RefusedStrongState(reason));
         builder.Services.AddSingleton<IStrongReminders>(new RefusedStrongState(reason));
         builder.Services.TryAddSingleton<IReminderRegistry>(new RefusedReminders(reason));
-        return builder;
+        builder.Services.AddSingleton<IStrongTransactions>(new RefusedStrongState(reason));
+        return builder.AddTransactionAgent();
     }
 
     /// <summary>Keeps strong state in the site's redis-server or Garnet, whose settings are checked when the silo starts.</summary>
@@ -101,6 +105,12 @@ public static class StrongStateHostingExtensions
             provider.GetRequiredService<IArbiter>(),
             () => Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8)),
             provider.GetRequiredService<ILogger<RedisStrongStore>>()));
+        return builder;
+    }
+
+    private static ISiloBuilder AddTransactionAgent(this ISiloBuilder builder)
+    {
+        StrongTransactionAgent.Install(builder.UseTransactions().Services);
         return builder;
     }
 }

@@ -47,6 +47,13 @@ public sealed class StrongStateOptions
     /// <remarks>Each takes some 500 bytes of its holder's memory.</remarks>
     public int MaxRemindersPerGroup { get; set; } = 100_000;
 
+    /// <summary>Most states that one transaction commits with: 1 to 1,000, default 256. One with more is refused as too large.</summary>
+    public int MaxTransactionStates { get; set; } = 256;
+
+    /// <summary>How long a transaction may take until it commits, and anybody wait for a lock: 1 s to 10 min, default 10 s.</summary>
+    /// <remarks>A lock that somebody waits for is lost earlier, after <see cref="LeaseTimings.Duration"/>: its caller may have died.</remarks>
+    public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
     /// <summary>
     /// Most operations of one state that wait while a batch is under way: 1 to 100,000, default 1,000. One more is refused as overload.
     /// </summary>
@@ -105,6 +112,8 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         Range(problems, nameof(options.ResultRetention), options.ResultRetention, TimeSpan.FromMinutes(1), TimeSpan.FromDays(30));
         Range(problems, nameof(options.MaxResultsPerState), options.MaxResultsPerState, 100, 1_000_000);
         Range(problems, nameof(options.MaxRemindersPerGroup), options.MaxRemindersPerGroup, 1, 1_000_000);
+        Range(problems, nameof(options.MaxTransactionStates), options.MaxTransactionStates, 1, 1_000);
+        Range(problems, nameof(options.TransactionTimeout), options.TransactionTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         Range(problems, nameof(options.MaxQueuedOperations), options.MaxQueuedOperations, 1, 100_000);
         Range(problems, nameof(options.MaxBatch), options.MaxBatch, 1, 1_000);
         Range(problems, nameof(options.MaxUncommittedEntries), options.MaxUncommittedEntries, 1, 512);

@@ -172,6 +172,18 @@ internal sealed partial class OwnershipEngine
         }
     }
 
+    /// <summary>Keeps a cell until <see cref="Detach"/>.</summary>
+    /// <returns>False when it was let go of already.</returns>
+    public bool Retain(StrongCell cell)
+    {
+        lock (_gate)
+        {
+            if (cell.Held.FindCell(cell.Name) != cell) return false;
+            cell.Users++;
+            return true;
+        }
+    }
+
     /// <summary>Lets go of a cell.</summary>
     public void Detach<T>(StrongCell<T> cell) where T : class, new()
     {

@@ -90,6 +90,8 @@ internal sealed partial class OwnershipEngine : IDisposable
 
     public GroupStores Stores => _stores;
 
+    public required TransactionRuntime Transactions { get; init; }
+
     /// <summary>Why the machine had to begin anew last, for the health check; null when it never had to.</summary>
     public string? Trouble => Volatile.Read(ref _trouble);
 

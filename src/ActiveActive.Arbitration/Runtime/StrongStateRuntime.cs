@@ -46,7 +46,10 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
                     $"strong state reaches the store of site '{other}' over the site link, which has no such peer: set "
                     + $"SiteLink:ListenUrl and SiteLink:Peers:{other}, or remove the site from StrongStateOptions.Sites.");
         var stores = new GroupStores(store, site, link, options.Value.Timings.PeerSilence);
-        Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, logger);
+        Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, logger)
+        {
+            Transactions = new(options.Value, time, new(services.GetRequiredService<IGrainFactory>), metrics, logger),
+        };
     }
 
     public OwnershipEngine Engine { get; }

@@ -4,7 +4,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Strong state of a silo that has none: every use is refused, known not applied.</summary>
-internal sealed class RefusedStrongState(string reason) : IAttributeToFactoryMapper<StrongStateAttribute>, IStrongReminders
+internal sealed class RefusedStrongState(string reason) : IAttributeToFactoryMapper<StrongStateAttribute>, IStrongReminders, IStrongTransactions
 {
     private static readonly MethodInfo Make = typeof(RefusedStrongState).GetMethod(
         nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;
@@ -12,7 +12,7 @@ internal sealed class RefusedStrongState(string reason) : IAttributeToFactoryMap
     /// <inheritdoc/>
     public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, StrongStateAttribute metadata)
     {
-        var facet = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter)).Invoke(null, [reason, StrongGrainClass.IsPersistent(parameter)])!;
+        var facet = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter)).Invoke(null, [reason, StrongGrainClass.FormOf(parameter)])!;
         return context =>
         {
             if (metadata.ImportFrom is not null) ImportedStates.Note(context, () => throw new ArbiterUnreachableException(reason));
@@ -31,8 +31,23 @@ internal sealed class RefusedStrongState(string reason) : IAttributeToFactoryMap
     /// <inheritdoc/>
     public Task UnregisterAsync(IStrongRemindable grain, string name) => throw new ArbiterUnreachableException(reason);
 
-    private static object Create<T>(string reason, bool isPersistent) where T : class, new() =>
-        isPersistent ? new StrongPersistentState<T>(new Facet<T>(reason), new JsonStrongStateCodec(), () => throw new ArbiterUnreachableException(reason), () => { }) : new Facet<T>(reason);
+    /// <inheritdoc/>
+    public Task<TResult> RunAsync<TResult>(Func<Task<TResult>> work, Operation operation, CancellationToken cancellationToken) =>
+        throw new ArbiterUnreachableException(reason);
+
+    /// <inheritdoc/>
+    public Task<bool> SettleAsync(OperationId id) => throw new ArbiterUnreachableException(reason);
+
+    /// <inheritdoc/>
+    public Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id) => throw new ArbiterUnreachableException(reason);
+
+    private static object Create<T>(string reason, StrongStateForm form) where T : class, new() => form switch
+    {
+        StrongStateForm.Persistent => new StrongPersistentState<T>(
+            new Facet<T>(reason), new JsonStrongStateCodec(), () => throw new ArbiterUnreachableException(reason), () => { }),
+        StrongStateForm.Transactional => new StrongTransactionalState<T>(new Facet<T>(reason)),
+        _ => new Facet<T>(reason),
+    };
 
     private sealed class Facet<T>(string reason) : IStrongState<T> where T : class, new()
     {

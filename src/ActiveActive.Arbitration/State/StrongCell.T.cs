@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 /// nothing is answered before the batch is committed.</para>
 /// <para>The pump runs in the turns of whoever enqueued first. Everything else may be called from any thread.</para>
 /// </remarks>
-internal sealed class StrongCell<T> : StrongCell where T : class, new()
+internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
 {
     /// <summary>Results of one batch; with the state it has to fit into an entry.</summary>
     private const int MaxBatchResultBytes = 32 << 10;
@@ -44,6 +44,8 @@ internal sealed class StrongCell<T> : StrongCell where T : class, new()
         }
 
         foreach (var result in results.Values.OrderBy(r => r.At)) Remember(result);
+        if (PreparedState.TryDecode(_state) is not { } prepared) return;
+        (_state, _participant) = (prepared.Before, new(this, engine.Transactions.Participants, prepared, isBeingWritten: false));
     }
 
     public override bool IsIdle
@@ -67,6 +69,26 @@ internal sealed class StrongCell<T> : StrongCell where T : class, new()
             if (Volatile.Read(ref _value) is { } value) return value;
             lock (_gate) return _value ??= Decode(_state);
         }
+    }
+
+    /// <summary>Writes a state.</summary>
+    /// <exception cref="StateNotKeptException">It could not be read again as it is.</exception>
+    public static byte[] Encode(IStrongStateCodec codec, T state, string name)
+    {
+        try
+        {
+            return codec.Encode(state);
+        }
+        catch (Exception error) when (error is not ActiveActiveException)
+        {
+            throw new StateNotKeptException($"{name} cannot be stored: {error.Message}");
+        }
+    }
+
+    /// <summary>The encoded result of a committed operation; null when none is remembered.</summary>
+    public ReadOnlyMemory<byte>? Recall(OperationId operation)
+    {
+        lock (_gate) return _results.TryGetValue(operation, out var known) ? known.Result : default(ReadOnlyMemory<byte>?);
     }
 
     public async Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
@@ -93,6 +115,7 @@ internal sealed class StrongCell<T> : StrongCell where T : class, new()
         while (true)
         {
             var batch = new List<StrongOperation<T>>();
+            Participant? participant;
             lock (_gate)
             {
                 var most = _oneByOne > 0 ? 1 : _engine.Options.MaxBatch;
@@ -104,17 +127,29 @@ internal sealed class StrongCell<T> : StrongCell where T : class, new()
                     _isPumping = false;
                     break;
                 }
+
+                (participant, _isWriting) = (_participant, true);
             }
 
+            var isStored = false;
             try
             {
-                await RunAsync(batch);
+                if (participant is not null)
+                {
+                    await participant.BeginWriteAsync();
+                    batch.RemoveAll(operation => operation.IsAbandoned);
+                }
+
+                isStored = await RunAsync(batch);
             }
             catch (Exception error)
             {
                 // An answer for everybody, whatever happened; those that have one keep it.
                 foreach (var operation in batch) operation.Fail(error);
             }
+
+            lock (_gate) (participant, _isWriting) = (_participant, false);
+            participant?.EndWrite(isStored);
         }
 
         _engine.With(Held, held => RemoveUnused(held));
@@ -126,14 +161,15 @@ internal sealed class StrongCell<T> : StrongCell where T : class, new()
         if (Users == 0 && IsIdle) held.RemoveCell(Name);
     }
 
-    private async Task RunAsync(List<StrongOperation<T>> batch)
+    /// <returns>Whether an entry was committed.</returns>
+    private async Task<bool> RunAsync(List<StrongOperation<T>> batch)
     {
         if (!_engine.Serves(Held) && !await _engine.WaitAsync(Held))
         {
             var refusal = _engine.Refusal(Held.Group);
             foreach (var operation in batch) operation.Fail(refusal);
             if (refusal is not NotOwnerException) _engine.Metrics.Refused(batch.Count);
-            return;
+            return false;
         }
 
         var work = new Batch(this);
@@ -153,12 +189,13 @@ internal sealed class StrongCell<T> : StrongCell where T : class, new()
         {
             // Only whose change it is may hear of it.
             Requeue(batch, oneByOne: true);
-            return;
+            return false;
         }
 
-        if (body is not null && !await CommitAsync(body, work, batch)) return;
+        if (body is not null && !await CommitAsync(body, work, batch)) return false;
         foreach (var answer in work.Answers) answer();
         _engine.Metrics.Applied(batch.Count);
+        return body is not null;
     }
 
     private async Task<bool> CommitAsync(CommitBody body, Batch work, List<StrongOperation<T>> batch)
@@ -295,26 +332,17 @@ internal sealed class StrongCell<T> : StrongCell where T : class, new()
         public void Finish(out CommitBody? body)
         {
             body = null;
-            if (!_hasChanged && _new.Count == 0) return;
+            var isDue = _new.Count > 0 || cell._participant is { IsStoredAsPrepared: true };
+            if (!_hasChanged && !isDue) return;
             var state = _encoded ?? Encode();
             if (state.Length > cell._engine.Options.MaxStateBytes)
                 throw new StrongStateTooLargeException(
                     $"{cell.Name} would have more than {cell._engine.Options.MaxStateBytes} bytes (Strong:MaxStateBytes).");
-            if (_new.Count == 0 && state.Span.SequenceEqual(cell._state.Span)) return;
+            if (!isDue && state.Span.SequenceEqual(cell._state.Span)) return;
             body = new CommitBody(cell.Name, [.. _new.Values], cell.Expired(), state);
         }
 
-        private byte[] Encode()
-        {
-            try
-            {
-                return cell._codec.Encode(_current!);
-            }
-            catch (Exception error) when (error is not ActiveActiveException)
-            {
-                throw new StateNotKeptException($"{cell.Name} cannot be stored: {error.Message}");
-            }
-        }
+        private byte[] Encode() => StrongCell<T>.Encode(cell._codec, _current!, cell.Name);
 
         private StoredResult? Known(OperationId id)
         {

@@ -2,6 +2,7 @@ using System.Reflection;
 using Orleans;
 using Orleans.Concurrency;
 using Orleans.Runtime;
+using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Arbitration;
 
@@ -48,7 +49,7 @@ internal static class StrongGrainClass
     {
         var type = parameter.ParameterType;
         var owner = parameter.Member.DeclaringType!;
-        if (!type.IsGenericType || (type.GetGenericTypeDefinition() != typeof(IStrongState<>) && !IsPersistent(parameter)))
+        if (FormOf(parameter) is null)
             throw Problem(owner,
                 $"parameter '{parameter.Name}' has [StrongState] and is a {type.Name}: declare it as IStrongState<TState>.");
         var state = type.GetGenericArguments()[0];
@@ -58,9 +59,14 @@ internal static class StrongGrainClass
         return state;
     }
 
-    /// <summary>Whether a parameter wants its state in Orleans' own words.</summary>
-    public static bool IsPersistent(ParameterInfo parameter) =>
-        parameter.ParameterType.IsGenericType && parameter.ParameterType.GetGenericTypeDefinition() == typeof(IPersistentState<>);
+    /// <summary>In whose words a parameter wants its state; null when it is none.</summary>
+    public static StrongStateForm? FormOf(ParameterInfo parameter)
+    {
+        var type = parameter.ParameterType.IsGenericType ? parameter.ParameterType.GetGenericTypeDefinition() : null;
+        return type == typeof(IStrongState<>) ? StrongStateForm.Strong
+            : type == typeof(IPersistentState<>) ? StrongStateForm.Persistent
+            : type == typeof(ITransactionalState<>) ? StrongStateForm.Transactional : null;
+    }
 
     private static bool IsLegal(string name) =>
         name.Length is > 0 and <= MaxNameLength && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
@@ -71,6 +77,19 @@ internal static class StrongGrainClass
     }
 
     private static StrongStateSetupException Problem(Type grainClass, string problem) => new($"{grainClass.FullName}: {problem}");
+}
+
+/// <summary>The interfaces that a grain can have its strong state behind.</summary>
+internal enum StrongStateForm
+{
+    /// <summary><see cref="IStrongState{T}"/>.</summary>
+    Strong,
+
+    /// <summary>Orleans' <see cref="IPersistentState{TState}"/>.</summary>
+    Persistent,
+
+    /// <summary>Orleans' <see cref="ITransactionalState{TState}"/>.</summary>
+    Transactional,
 }
 
 /// <summary>Strong state is used or set up in a way that cannot work: thrown at start-up, with the remedy.</summary>

@@ -1,5 +1,7 @@
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime;
+using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
 
@@ -14,6 +16,14 @@ internal interface IStrongFacet
 
     /// <summary>Makes the state ready for a call; throws, known not applied, when it is not owned here.</summary>
     ValueTask ReadyAsync();
+
+    string Name { get; }
+
+    /// <summary>Its part in transactions; throws, known not applied, when it is not owned here.</summary>
+    Participant Participant { get; }
+
+    /// <summary>Whether a call outside transactions has to wait before it can read <see cref="IStrongState{T}.Value"/>.</summary>
+    bool IsInDoubt { get; }
 }
 
 /// <summary>
@@ -29,6 +39,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     private StrongCell<T>? _cell;
     private Task? _attaching;
     private CancellationTokenRegistration _leaving;
+    private TransactionalAccess<T>? _access;
     private bool _isOver;
 
     public StrongStateFacet(OwnershipEngine engine, IStrongStateCodec codec, IGrainContext context, StrongStateAttribute state)
@@ -41,8 +52,32 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     /// <inheritdoc/>
     public bool IsReady => _cell is { Held.IsServing: true };
 
+    /// <summary>How the grain has declared it.</summary>
+    public StrongStateForm Form { get; init; }
+
     /// <inheritdoc/>
-    public T Value => Require().Value;
+    public string Name => _state.Name;
+
+    /// <inheritdoc/>
+    public Participant Participant => Require().Participant;
+
+    /// <inheritdoc/>
+    public bool IsInDoubt => Form != StrongStateForm.Transactional && _cell is { IsInDoubt: true };
+
+    /// <inheritdoc/>
+    public T Value
+    {
+        get
+        {
+            RefuseWithinTransaction();
+            var cell = Require();
+            return !cell.IsInDoubt ? cell.Value : throw new TransactionRefusedException(
+                TransactionRefusal.Interrupted,
+                $"a transaction has prepared '{Name}' of {_context.GrainId} since this call began. Read it with ReadAsync, which waits.");
+        }
+    }
+
+    private TransactionalAccess<T> Access => _access ??= new(_context, Name, _codec, _engine.Options);
 
     /// <summary>Whether it was never written.</summary>
     public bool IsNew => Require().IsNew;
@@ -54,11 +89,26 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     public CancellationToken OwnershipLost => _cell?.Held.OwnershipLost ?? throw _engine.Refusal(_group);
 
     /// <inheritdoc/>
+    public async Task<TResult> ReadAsync<TResult>(Func<T, TResult> read)
+    {
+        ArgumentNullException.ThrowIfNull(read);
+        if (_cell is not { IsServed: true }) await ReadyAsync();
+        if (TransactionContext.GetTransactionInfo() is { } attempt)
+            return await Access.RunAsync(Participant, attempt, writes: false, state => (state, read(state)));
+        while (IsInDoubt) await Participant.WhenCertainAsync();
+        return read(Value);
+    }
+
+    /// <summary>The remembered result of a committed operation; null when there is none.</summary>
+    public TResult? Recall<TResult>(OperationId operation) where TResult : class =>
+        Require().Recall(operation) is { } result ? _codec.DecodeResult<TResult>(result) : null;
+
+    /// <inheritdoc/>
     public Task<TResult> UpdateAsync<TResult>(
         Func<T, TResult> operation, OperationId id = default, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(operation);
-        return RunAsync(new StrongOperation<T, TResult>(id, state => (state, operation(state)), changesInPlace: true), cancellationToken);
+        return RunAsync(state => (state, operation(state)), id, changesInPlace: true, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -66,7 +116,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         Func<T, (T State, TResult Result)> operation, OperationId id = default, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(operation);
-        return RunAsync(new StrongOperation<T, TResult>(id, operation, changesInPlace: false), cancellationToken);
+        return RunAsync(operation, id, changesInPlace: false, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -101,6 +151,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         try
         {
             await ReadyAsync();
+            if (IsInDoubt) await Participant.WhenCertainAsync(); // OnActivateAsync may read it
         }
         catch (ActiveActiveException refusal)
         {
@@ -163,6 +214,30 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 
     private static void Leave(IGrainContext context) =>
         context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost"));
+
+    private Task<TResult> RunAsync<TResult>(
+        Func<T, (T, TResult)> operation, OperationId id, bool changesInPlace, CancellationToken cancellationToken) =>
+        TransactionContext.GetTransactionInfo() is { } attempt
+            ? JoinAsync(attempt, operation, id)
+            : RunAsync(new StrongOperation<T, TResult>(id, operation, changesInPlace), cancellationToken);
+
+    private async Task<TResult> JoinAsync<TResult>(TransactionInfo attempt, Func<T, (T, TResult)> operation, OperationId id)
+    {
+        if (Form == StrongStateForm.Persistent) RefuseWithinTransaction();
+        if (!id.IsNone)
+            TransactionFailures.RefuseWithin(
+                "an operation with an id on", Name, _context, "Give the id to the whole transaction: IStrongTransactions.RunAsync.");
+        if (_cell is not { IsServed: true }) await ReadyAsync();
+        return await Access.RunAsync(Participant, attempt, writes: true, operation);
+    }
+
+    private void RefuseWithinTransaction()
+    {
+        if (Form == StrongStateForm.Persistent)
+            TransactionFailures.RefuseWithin(
+                "the IPersistentState", Name, _context, "Its object cannot be undone: declare it as ITransactionalState or IStrongState.");
+        else TransactionFailures.RefuseWithin("the Value of", Name, _context, "It cannot wait for a lock: use ReadAsync.");
+    }
 
     private async Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
     {

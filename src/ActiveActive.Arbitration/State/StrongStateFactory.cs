@@ -13,19 +13,25 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
     /// <inheritdoc/>
     public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, StrongStateAttribute metadata)
     {
-        var make = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter)).CreateDelegate<Func<IGrainContext, StrongStateAttribute, bool, object>>();
-        var isPersistent = StrongGrainClass.IsPersistent(parameter);
-        return context => make(context, metadata, isPersistent);
+        var make = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter))
+            .CreateDelegate<Func<IGrainContext, StrongStateAttribute, StrongStateForm, object>>();
+        var form = StrongGrainClass.FormOf(parameter)!.Value;
+        return context => make(context, metadata, form);
     }
 
-    private static object Create<T>(IGrainContext context, StrongStateAttribute metadata, bool isPersistent) where T : class, new()
+    private static object Create<T>(IGrainContext context, StrongStateAttribute metadata, StrongStateForm form) where T : class, new()
     {
         var services = context.ActivationServices;
         var engine = services.GetRequiredService<StrongStateRuntime>().Engine;
         var codec = services.GetRequiredService<IStrongStateCodec>();
-        var facet = new StrongStateFacet<T>(engine, codec, context, metadata);
-        object state = isPersistent ? new StrongPersistentState<T>(facet, codec, () => facet.IsNew, () => context.Deactivate(
-            new DeactivationReason(DeactivationReasonCode.ApplicationError, "a write of its state has failed"))) : facet;
+        var facet = new StrongStateFacet<T>(engine, codec, context, metadata) { Form = form };
+        object state = form switch
+        {
+            StrongStateForm.Persistent => new StrongPersistentState<T>(facet, codec, () => facet.IsNew, () => context.Deactivate(
+                new DeactivationReason(DeactivationReasonCode.ApplicationError, "a write of its state has failed"))),
+            StrongStateForm.Transactional => new StrongTransactionalState<T>(facet),
+            _ => facet,
+        };
         // The activator has set it. What a relay is made with is there for the grain's other states.
         var activation = context.GetComponent<StrongActivation>()!;
         if (activation.IsRelay) return state;
@@ -53,12 +59,20 @@ internal sealed class StrongActivation(GroupId group, bool isRelay)
         {
             if (isRelay) return false;
             foreach (var facet in _facets)
-                if (!facet.IsReady) return false;
+                if (!facet.IsReady || facet.IsInDoubt) return false;
             return true;
         }
     }
 
     public void Add(IStrongFacet facet) => _facets.Add(facet);
+
+    public IStrongFacet? Find(string name) => _facets.Find(facet => facet.Name == name);
+
+    /// <summary>Waits until no transaction has any of them prepared; throws, known not applied, when that takes too long.</summary>
+    public async ValueTask WhenCertainAsync()
+    {
+        while (_facets.Find(static facet => facet.IsInDoubt) is { } facet) await facet.Participant.WhenCertainAsync();
+    }
 
     /// <summary>Makes them ready for a call; throws, known not applied, when they are not owned here.</summary>
     public async ValueTask ReadyAsync()

@@ -15,7 +15,7 @@ public static class ActiveActiveClient
     /// <summary>
     /// Gives the application an <see cref="IGrainFactory"/> whose calls are served by either site. It takes the place of
     /// <c>UseOrleansClient</c>: what injects <see cref="IGrainFactory"/> or <see cref="IClusterClient"/> stays as it is.
-    /// <see cref="IMultiClusterClient"/> is there, too.
+    /// <see cref="IMultiClusterClient"/> and Orleans' <see cref="ITransactionClient"/> are there, too.
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="configuration">The application's settings. The keys are those of a gateway, of which <c>Gateway:Site</c> and
@@ -42,6 +42,7 @@ public static class ActiveActiveClient
         services.AddHostedService<FirstSite>();
         services.AddSingleton<IClusterClient>(provider => provider.GetRequiredService<MultiClusterClient>());
         services.AddSingleton<IGrainFactory>(provider => provider.GetRequiredService<IMultiClusterClient>());
+        ClientTransactions.AddTo(services, configuration);
         return services;
     }
 

@@ -34,6 +34,7 @@ internal static class PublicListener
         builder.Services.AddSingleton(services => new CallMeter(settings.Sites.All, services.GetRequiredService<TimeProvider>()));
         var areTraced = OperationsTelemetry.AreTraced(builder.Configuration);
         builder.Services.AddMultiClusterClient(options => options.AddClusters(gateway, settings.Clusters, connect, areTraced));
+        ClientTransactions.AddTo(builder.Services, builder.Configuration);
         builder.Services.AddAdminServices(settings, files);
         builder.Services.AddLoadShedding("calls", gateway.MaxConcurrentRequests, gateway.MaxQueuedRequests);
         builder.Services.AddTraces(builder.Configuration).AddOperations("gateway", gateway.Name, metrics =>

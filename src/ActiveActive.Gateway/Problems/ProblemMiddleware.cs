@@ -1,5 +1,6 @@
 using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations;
+using ActiveActive.Transactions;
 
 namespace ActiveActive.Gateway.Problems;
 
@@ -27,7 +28,8 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger<Pr
         }
         catch (Exception error)
         {
-            var problem = ProblemMap.From(error, HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method));
+            var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
+            var problem = ProblemMap.From(TransactionFailures.Translate(error), isRead);
             if (problem.Status == StatusCodes.Status500InternalServerError)
                 LogBug(context.Request.Method, context.GetEndpoint()?.DisplayName ?? "-", context.TraceIdentifier, error);
             else if (problem.Status > StatusCodes.Status500InternalServerError)

@@ -34,6 +34,12 @@ internal static class TestEndpoints
             .WithSummary("Writes the register if it holds what is expected; a conflict otherwise")
             .Accepts<RegisterChange>("application/json").Produces<StrongRegister>();
 
+        var transaction = endpoints.MapGroup("/test/transaction").RouteCalls().WithTags("Testing");
+        transaction.Shed();
+        transaction.MapPost("", TransactionEndpoint.Run).WithName("RunTestTransaction")
+            .WithSummary("Reads, writes and adds to several registers in one transaction")
+            .Accepts<RegisterTransaction>("application/json").Produces<RegisterValues>();
+
         var plain = endpoints.MapGroup("/test/plain/{key}").RouteCalls().WithTags("Testing");
         plain.Shed();
         plain.MapGet("", GetPlain).WithName("GetTestPlain").WithSummary(

@@ -26,6 +26,7 @@ internal static class ProblemMap
         [ErrorSlugs.NotOwnerReachable] = (503, "The owner cannot be reached", CallOutcome.NotApplied),
         [ErrorSlugs.ArbiterUnreachable] = (503, "Ownership cannot be proven", CallOutcome.NotApplied),
         [ErrorSlugs.SiteUnavailable] = (503, "No site can take the call", CallOutcome.NotApplied),
+        [ErrorSlugs.TransactionAborted] = (503, "The transaction was aborted", CallOutcome.NotApplied),
         [ErrorSlugs.OutcomeUnknown] = (504, "The outcome is not known", CallOutcome.Unknown),
     };
 

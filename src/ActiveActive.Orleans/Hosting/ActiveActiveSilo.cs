@@ -2,6 +2,7 @@ using ActiveActive;
 using ActiveActive.Operations;
 using ActiveActive.Silo;
 using ActiveActive.Silo.InMemory;
+using ActiveActive.Transactions;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -50,7 +51,7 @@ public static class ActiveActiveSilo
             {
                 await next(context);
             }
-            catch (ActiveActiveException error) when (!context.Response.HasStarted)
+            catch (Exception thrown) when (!context.Response.HasStarted && TransactionFailures.Translate(thrown) is ActiveActiveException error)
             {
                 var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
                 await ProblemMap.From(error, isRead).WriteAsync(context);

@@ -5,6 +5,7 @@ using ActiveActive.Silo.InMemory;
 using ActiveActive.Silo.Trials;
 using ActiveActive.SiteLink;
 using ActiveActive.SiteLink.InMemory;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Configuration;
 
@@ -47,6 +48,7 @@ internal static class SiloSetup
     {
         if (configure is null) return;
         builder.UseOrleans(configure);
+        StrongTransactionAgent.Install(builder.Services); // an application that had transactions before says UseTransactions()
         StartupTasks.Postpone(builder.Services);
     }
 

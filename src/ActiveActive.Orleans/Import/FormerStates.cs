@@ -5,6 +5,7 @@ using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using Orleans.Metadata;
 using Orleans.Storage;
+using Orleans.Transactions;
 
 namespace ActiveActive.Silo.Import;
 
@@ -16,6 +17,10 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
 {
     /// <summary>Long enough for a slow database, and shorter than callers wait.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    /// <summary>It needs more of its type than other states have.</summary>
+    private static readonly MethodInfo ReadCommitted =
+        typeof(FormerStates).GetMethod(nameof(ReadCommittedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
     /// <summary>Made later than this: it is made with its handlers, one of which needs this.</summary>
     private ISiteLink Link => services.GetRequiredService<ISiteLink>();
@@ -41,7 +46,24 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
     }
 
     /// <summary>What this site's storage has of a grain.</summary>
-    public async Task<T?> ReadAsync<T>(IImportedState from, GrainId grain) where T : class
+    public Task<T?> ReadAsync<T>(IImportedState from, GrainId grain) where T : class =>
+        services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grain.Type, out var type)
+        && ImportedParameters.WasTransactional(type, from.Name)
+            ? (Task<T?>)ReadCommitted.MakeGenericMethod(typeof(T)).Invoke(this, [from, grain])!
+            : ReadStoredAsync<T>(from, grain);
+
+    private async Task<T?> ReadCommittedAsync<T>(IImportedState from, GrainId grain) where T : class, new()
+    {
+        if (await ReadStoredAsync<TransactionalStateRecord<T>>(from, grain) is not { } record) return null;
+        // Only the old application can find out whether such a transaction has committed.
+        if (record.PendingStates.Exists(pending => pending.SequenceId > record.CommittedSequenceId))
+            throw new SiteUnavailableException(
+                $"the storage '{from.ImportFrom}' has the state '{from.ImportState ?? from.Name}' of {grain} in the middle of a transaction. "
+                + "Start the former application, read this grain in a transaction, and stop it again. Nothing was changed.");
+        return record.CommittedSequenceId > 0 ? record.CommittedState : null;
+    }
+
+    private async Task<T?> ReadStoredAsync<T>(IImportedState from, GrainId grain) where T : class
     {
         if (services.GetKeyedService<IGrainStorage>(from.ImportFrom) is not { } storage) return null;
         var held = new GrainState<T>();

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
+using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Silo.Import;
 
@@ -27,12 +28,19 @@ internal static class ImportedParameters
 {
     /// <summary>Each with the type of its state.</summary>
     public static IEnumerable<(IImportedState From, Type Type)> Of(Type grainClass) =>
+        Declared(grainClass).Select(state => (state.From, state.As.GetGenericArguments()[0]));
+
+    /// <summary>Whether Orleans' transactions have stored a state, which wrap it in a record of theirs.</summary>
+    public static bool WasTransactional(Type grainClass, string name) =>
+        Declared(grainClass).Any(state => state.From.Name == name && state.As.GetGenericTypeDefinition() == typeof(ITransactionalState<>));
+
+    private static IEnumerable<(IImportedState From, Type As)> Declared(Type grainClass) =>
         from constructor in grainClass.GetConstructors(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)
         from parameter in constructor.GetParameters()
         where parameter.ParameterType.IsGenericType
         let state = parameter.GetCustomAttributes().OfType<IImportedState>().FirstOrDefault()
         where state?.ImportFrom is not null
-        select (state, parameter.ParameterType.GetGenericArguments()[0]);
+        select (state, parameter.ParameterType);
 }
 
 /// <summary>

@@ -22,6 +22,8 @@ internal static class StrongHosting
             options.MaxResultBytes = section.MaxResultBytes;
             options.MaxResultsPerState = section.MaxResultsPerState;
             options.MaxRemindersPerGroup = section.MaxRemindersPerGroup;
+            options.MaxTransactionStates = section.MaxTransactionStates;
+            options.TransactionTimeout = section.TransactionTimeout;
             options.ResultRetention = section.ResultRetention;
             // Part of what the host gives itself to stop in: connections and the site link want some of it too.
             options.HandOverTimeout = settings.Silo.ShutdownTimeout / 2;
@@ -83,6 +85,14 @@ public sealed class StrongSection
     [Description("how many reminders one ownership group may have")]
     public int MaxRemindersPerGroup { get; set; } = 100_000;
 
+    /// <summary>Most states that one transaction commits with: 1 to 1,000.</summary>
+    [Description("most states that one transaction commits with")]
+    public int MaxTransactionStates { get; set; } = 256;
+
+    /// <summary>How long a transaction may take until it commits, and anybody wait for a lock: 1 s to 10 min.</summary>
+    [Description("how long a transaction may take, and anybody wait for a lock")]
+    public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
     /// <summary>How long results are remembered by operation id; 1 min to 30 days.</summary>
     [Description("how long results of operations are remembered, so that a retry takes effect once")]
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromHours(24);
@@ -107,6 +117,10 @@ internal static class StrongSectionValidator
         problems.Require(
             section.MaxRemindersPerGroup is >= 1 and <= 1_000_000, "Strong:MaxRemindersPerGroup", section.MaxRemindersPerGroup,
             "1 to 1000000.");
+        problems.Require(
+            section.MaxTransactionStates is >= 1 and <= 1_000, "Strong:MaxTransactionStates", section.MaxTransactionStates, "1 to 1000.");
+        SiloSettings.ValidateDuration(
+            "Strong:TransactionTimeout", section.TransactionTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10), problems);
         SiloSettings.ValidateDuration(
             "Strong:LeaseDuration", section.LeaseDuration, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5), problems);
         SiloSettings.ValidateDuration(

@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Grains;
 using Shop.Contracts;
 
 namespace ActiveActive.Silo.Trials;
@@ -6,7 +7,7 @@ namespace ActiveActive.Silo.Trials;
 [GrainType("test.strong-register")]
 internal sealed class StrongRegisterGrain(
     [StrongState("register")] IStrongState<RegisterState> register, IGrainContext context, ISiteIdentity site)
-    : IGrainBase, IStrongRegisterGrain
+    : IGrainBase, IStrongRegisterGrain, ITransactionalRegister
 {
     public IGrainContext GrainContext => context;
 
@@ -17,6 +18,13 @@ internal sealed class StrongRegisterGrain(
 
     public Task<StrongRegister> CompareAndSet(long? from, long to, OperationId operation, CancellationToken cancellationToken) =>
         ChangeAsync(state => state.CompareAndSet(from, to), Operation.Of(operation, "cas", from ?? (object)"none", to), cancellationToken);
+
+    public Task<long?> Take(RegisterStep step) => step switch
+    {
+        { Write: { } value } => register.ChangeAsync(state => (state.Set(value), state.Value)),
+        { Add: { } delta } => register.ChangeAsync(state => (state.Add(delta), state.Value)),
+        _ => register.ReadAsync(state => state.Value),
+    };
 
     private Task<StrongRegister> ChangeAsync(
         Func<RegisterState, RegisterState> change, Operation operation, CancellationToken cancellationToken)
@@ -46,6 +54,11 @@ internal sealed record RegisterState
 
     /// <summary>Writes.</summary>
     public RegisterState Set(long value) => new() { Value = value, Version = Version + 1 };
+
+    /// <summary>Adds.</summary>
+    /// <exception cref="ConflictException">The sum has more than 64 bits.</exception>
+    public RegisterState Add(long delta) => (Int128)(Value ?? 0) + delta is var sum && sum >= long.MinValue && sum <= long.MaxValue
+        ? Set((long)sum) : throw new ConflictException($"the register holds {Value}, and cannot hold {delta} more.");
 
     /// <summary>Writes if the value is as expected.</summary>
     /// <exception cref="ConflictException">It is not.</exception>

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Replication;
@@ -75,6 +76,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     {
         using var span = StateTraces.Begin("replicated change", _context.GrainId, Name);
         ArgumentNullException.ThrowIfNull(mutation);
+        RefuseWithinTransaction();
         cancellationToken.ThrowIfCancellationRequested();
         EnvelopeCodec.RequireName(Key.AsSpan(_grainAt));
         var change = new Local(mutation, write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint);
@@ -208,8 +210,13 @@ internal sealed partial class ReplicatedStateFacet<T>
         _replica.Release(life, to);
     }
 
+    private void RefuseWithinTransaction() => TransactionFailures.RefuseWithin(
+        "replicated state", Name, _context,
+        "Both sites write it without a lock: use it in a method without [Transaction], or make it [StrongState].");
+
     private Causal<T> Visible()
     {
+        RefuseWithinTransaction();
         if (_failure is null) return _shown ?? _replica.State;
         // The next call gets a new activation, which reads again.
         _context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "its replicated state could not be read"));

@@ -26,7 +26,7 @@ internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopA
     public RouteGroupBuilder Customers(RouteGroupBuilder routes) =>
         settings.Callers.HasCredentials ? routes.MapGroup("").RequireCallerScope(Buy, Manage) : routes;
 
-    /// <summary>Whether a caller may use a cart, and see its orders.</summary>
+    /// <summary>Whether a caller may use a cart and see its orders, or the credit of the same id.</summary>
     public bool MayUse(ClaimsPrincipal user, string cart) =>
         !settings.Callers.HasCredentials || user.Subject() == cart || user.HasScope(Manage);
 

@@ -22,6 +22,7 @@ internal static class ShopEndpoints
         shop.MapCatalogue(access);
         access.Customers(shop).MapCarts(access);
         shop.MapStock(access);
+        shop.MapCredit(access);
         access.Customers(shop).MapOrders();
     }
 }

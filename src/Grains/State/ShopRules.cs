@@ -13,6 +13,13 @@ internal static class ShopRules
             throw new InvalidRequestException(field, $"{field} is {quantity}; {least} to {ShopLimits.Quantity} is legal.");
     }
 
+    /// <exception cref="InvalidRequestException">Not a legal amount of credit.</exception>
+    public static void CheckCents(long cents, long least)
+    {
+        if (cents < least || cents > ShopLimits.CreditCents)
+            throw new InvalidRequestException("cents", $"cents is {cents}; {least} to {ShopLimits.CreditCents} is legal.");
+    }
+
     /// <exception cref="InvalidRequestException">A detail is out of range.</exception>
     public static void Check(ProductDetails? details)
     {

@@ -1,0 +1,73 @@
+namespace ActiveActive.Arbitration;
+
+/// <content>The cell as transactions use it.</content>
+internal sealed partial class StrongCell<T> : IParticipantCell
+{
+    private volatile Participant? _participant;
+
+    /// <summary>Whether a batch is under way, which may have begun before there was a lock.</summary>
+    private bool _isWriting;
+
+    /// <summary>Made when it is first needed, so that a state without transactions pays nothing for them.</summary>
+    public Participant Participant
+    {
+        get
+        {
+            if (_participant is { } participant) return participant;
+            lock (_gate) return _participant ??= new(this, _engine.Transactions.Participants, found: null, _isWriting);
+        }
+    }
+
+    /// <inheritdoc cref="Participant.IsInDoubt"/>
+    public bool IsInDoubt => _participant is { IsInDoubt: true };
+
+    /// <inheritdoc/>
+    public ReadOnlyMemory<byte> Committed
+    {
+        get
+        {
+            lock (_gate) return _state;
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool IsServed => _engine.Serves(Held);
+
+    /// <inheritdoc/>
+    public CancellationToken OwnershipLost => Held.OwnershipLost;
+
+    /// <inheritdoc/>
+    public ActiveActiveException Refusal() => _engine.Refusal(Held.Group);
+
+    /// <inheritdoc/>
+    public void Adopt(ReadOnlyMemory<byte> state)
+    {
+        lock (_gate) (_state, _value) = (state, null);
+    }
+
+    /// <inheritdoc/>
+    public Task StoreAsync(PreparedState prepared) => RetainedAsync(() => prepared.Length > _engine.Options.MaxUncommittedBytes
+        ? throw new TransactionRefusedException(
+            TransactionRefusal.TooLarge,
+            $"{Name} has {prepared.Length} bytes before and after the transaction together, and {_engine.Options.MaxUncommittedBytes} "
+            + "are allowed.")
+        : _engine.Submit(Held, default, new CommitBody(Name, [], [], prepared.Encode()).Encode()) ?? throw Refusal());
+
+    /// <inheritdoc/>
+    public Task RewriteAsync() => RetainedAsync(
+        () => RunAsync(new StrongOperation<T, bool>(default, state => (state, true), changesInPlace: false), CancellationToken.None));
+
+    /// <summary>Writes may come after the activation has ended. A second cell of this name would know nothing of them.</summary>
+    private async Task RetainedAsync(Func<Task> write)
+    {
+        if (!_engine.Retain(this)) throw new OwnerUnreachableException($"the activation that had {Name} has ended.");
+        try
+        {
+            await write();
+        }
+        finally
+        {
+            _engine.Detach(this);
+        }
+    }
+}

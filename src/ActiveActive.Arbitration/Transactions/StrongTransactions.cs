@@ -1,0 +1,122 @@
+using System.Runtime.ExceptionServices;
+using ActiveActive.Transactions;
+using Microsoft.Extensions.Options;
+using Orleans.Serialization;
+using Orleans.Transactions;
+
+namespace ActiveActive.Arbitration;
+
+/// <inheritdoc cref="IStrongTransactions"/>
+internal sealed class StrongTransactions(
+    StrongTransactionAgent agent, IStrongStateCodec codec, Serializer<OrleansTransactionAbortedException> aborts,
+    IOptions<StrongStateOptions> options, TimeProvider time, IServiceProvider services) : IStrongTransactions
+{
+    /// <summary>Each keeps the age of the first, so it wins against all that began later.</summary>
+    private const int MostAttempts = 20;
+
+    /// <inheritdoc/>
+    public async Task<TResult> RunAsync<TResult>(Func<Task<TResult>> work, Operation operation, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        var (began, priority) = (time.GetTimestamp(), time.GetUtcNow().UtcDateTime);
+        var start = operation.Id.IsNone ? new(0, null) : await AskAsync(operation.Id, coordinator => coordinator.BeginAsync(operation.Id));
+        if (start.Committed is { } repeated) return Repeat<TResult>(repeated, operation);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await AttemptAsync(agent.Begin(priority), work, operation, start.Round, cancellationToken);
+            }
+            catch (TransactionRefusedException refusal) when (refusal.Reason == TransactionRefusal.Contention && attempt < MostAttempts
+                && time.GetElapsedTime(began) < options.Value.TransactionTimeout)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> SettleAsync(OperationId id) => await FindAsync(id) is not null;
+
+    /// <inheritdoc/>
+    public async Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id) =>
+        await FindAsync(id) is { } committed ? (true, ResultOf<TResult>(committed, id)) : (false, default);
+
+    private async Task<TResult> AttemptAsync<TResult>(
+        TransactionInfo attempt, Func<Task<TResult>> work, Operation operation, long round, CancellationToken cancellationToken)
+    {
+        var (result, encoded, failure) = (default(TResult)!, Array.Empty<byte>(), default(Exception));
+        await TransactionScope.RunAsync(services, attempt, async () =>
+        {
+            try
+            {
+                result = await work();
+                if (!operation.Id.IsNone) encoded = codec.Encode(result);
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+            catch (Exception error)
+            {
+                // Not left to Orleans, which would need a codec for it.
+                failure = error;
+            }
+
+            return null;
+        });
+        if ((failure ?? attempt.MustAbort(aborts)) is { } cause) return await AbortAsync<TResult>(attempt, cause, operation);
+
+        var record = new CommitRecord(attempt.TransactionId, operation.Digest, encoded);
+        try
+        {
+            var committed = await agent.CommitAsync(attempt, operation.Id.IsNone ? null : (operation.Id, round, record));
+            return committed is null || committed.Attempt == record.Attempt ? result : Repeat<TResult>(committed, operation);
+        }
+        catch (NotOwnerException redirect)
+        {
+            throw TransactionFailures.OfAborted(redirect);
+        }
+    }
+
+    private async Task<TResult> AbortAsync<TResult>(TransactionInfo attempt, Exception cause, Operation operation)
+    {
+        var (failure, doubt) = (TransactionFailures.OfAborted(cause), await agent.AbortAsync(attempt));
+        var isAnswer = failure is not (TransactionRefusedException or OwnerUnreachableException or ArbiterUnreachableException
+            or SiteUnavailableException or OverloadedException or OperationCanceledException);
+        // "Not enough" must have been true: it may rest on reads between which a lock was lost, or on the work of a twin that committed.
+        if (isAnswer && doubt is not null) throw doubt;
+        if (isAnswer && !operation.Id.IsNone && await FindAsync(operation.Id) is { } twin) return Repeat<TResult>(twin, operation);
+        ExceptionDispatchInfo.Throw(failure);
+        return default;
+    }
+
+    private Task<CommitRecord?> FindAsync(OperationId id) => id.IsNone
+        ? throw new ArgumentException("a transaction is asked for by its id.", nameof(id))
+        : AskAsync(id, coordinator => coordinator.SettleAsync(id, attempt: null));
+
+    private async Task<TAnswer> AskAsync<TAnswer>(OperationId id, Func<ITransactionCoordinator, Task<TAnswer>> question)
+    {
+        try
+        {
+            return await question(agent.Ending.CoordinatorOf(id));
+        }
+        catch (Exception error) when (error is not (OwnerUnreachableException or ArbiterUnreachableException))
+        {
+            throw new OwnerUnreachableException($"the coordinator of transaction '{id}' did not answer. Try again.", error);
+        }
+    }
+
+    private TResult Repeat<TResult>(CommitRecord committed, Operation operation) => committed.Digest == operation.Digest
+        ? ResultOf<TResult>(committed, operation.Id)
+        : throw new ConflictException($"operation '{operation.Id}' was used for another transaction.");
+
+    private TResult ResultOf<TResult>(CommitRecord committed, OperationId id)
+    {
+        try
+        {
+            return committed.Result.Length > 0 ? codec.DecodeResult<TResult>(committed.Result) : throw new FormatException();
+        }
+        catch (FormatException)
+        {
+            throw new ConflictException($"transaction '{id}' has committed with another kind of result, or with none.");
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using System.Security.Cryptography;
+using ActiveActive.Transactions;
+using Microsoft.Extensions.Logging;
+using Orleans;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>Gives the participants and coordinators of a silo its options, clock, grain calls, metrics and log.</summary>
+internal sealed partial class TransactionRuntime
+{
+    /// <summary>Longer than a transaction holds a lock in good times, and short enough for a deadlock that is not rare.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Begins anywhere in the lower half, so that those of two processes do not meet.</summary>
+    private long _lastGrant = (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> 2);
+    private int _waiting;
+    private int _unfinished;
+
+    /// <remarks>What makes grain calls is got with the first one: it is made of what this is part of.</remarks>
+    public TransactionRuntime(StrongStateOptions options, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics, ILogger logger)
+    {
+        var limits = new LockLimits(Patience, options.Timings.Duration, options.TransactionTimeout);
+        Participants = new(
+            limits, options.MaxQueuedOperations, time, () => Interlocked.Increment(ref _lastGrant),
+            (coordinator, attempt) => grains.Value.Coordinator(coordinator).HasCommittedAsync(attempt),
+            change => Interlocked.Add(ref _waiting, change));
+        Coordinators = new(
+            limits, options.MaxTransactionStates, options.MaxStateBytes, time, state => state.In(grains.Value),
+            change => Interlocked.Add(ref _unfinished, change),
+            (attempt, state, error) => LogNotFinished(
+                logger, error is ActiveActiveException { Outcome: CallOutcome.NotApplied } and not NotFoundException ? LogLevel.Debug : LogLevel.Warning,
+                attempt, state, error.Message));
+        metrics.Meter.CreateObservableGauge(
+            "activeactive.strong.locks.waiting", () => Volatile.Read(ref _waiting), "{call}", "Calls that wait for a transaction.");
+        metrics.Meter.CreateObservableGauge(
+            "activeactive.strong.transactions.unfinished", () => Volatile.Read(ref _unfinished), "{state}",
+            "States that a coordinator in this silo could not tell of a commit, and tries again.");
+    }
+
+    public ParticipantContext Participants { get; }
+
+    public CoordinatorContext Coordinators { get; }
+
+    [LoggerMessage(EventId = 20, Message = "transaction {Attempt} has committed, and {State} could not be told; it is tried again: {Reason}")]
+    private static partial void LogNotFinished(ILogger logger, LogLevel level, Guid attempt, StateAddress state, string reason);
+}

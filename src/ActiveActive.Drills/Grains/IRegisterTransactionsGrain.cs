@@ -1,0 +1,21 @@
+namespace ActiveActive.Drills.Grains;
+
+/// <summary>Transactions over the strong registers, for black-box tests. Keeps nothing: any key will do.</summary>
+[Alias("test.IRegisterTransactionsGrain")]
+internal interface IRegisterTransactionsGrain : IGrainWithIntegerKey
+{
+    /// <summary>Runs one transaction.</summary>
+    /// <param name="steps">What it does, in this order; each register once.</param>
+    /// <param name="operation">Same id and steps: same effect once, at either site, within 24 h.</param>
+    /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
+    /// <returns>For each step what the register held before it.</returns>
+    [Alias("Run")]
+    Task<long?[]> Run(RegisterStep[] steps, OperationId operation = default, CancellationToken cancellationToken = default);
+}
+
+/// <summary>What a transaction does with one register. With neither value it reads.</summary>
+/// <param name="Key">The register.</param>
+/// <param name="Write">Its new value.</param>
+/// <param name="Add">What to add to it; one that was never written counts as 0.</param>
+[GenerateSerializer, Immutable, Alias("test.RegisterStep")]
+internal sealed record RegisterStep([property: Id(0)] string Key, [property: Id(1)] long? Write, [property: Id(2)] long? Add);

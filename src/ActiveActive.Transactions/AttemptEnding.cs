@@ -1,0 +1,66 @@
+namespace ActiveActive.Transactions;
+
+/// <summary>Ends an attempt for whoever began it. Keeps nothing: the caller may die at any point, and others finish.</summary>
+/// <param name="coordinators">Finds a coordinator by its number.</param>
+/// <param name="participants">Finds the owner of a state.</param>
+/// <param name="time">The clock.</param>
+internal sealed class AttemptEnding(
+    Func<int, ITransactionCoordinator> coordinators, Func<StateAddress, ITransactionParticipant> participants, TimeProvider time)
+{
+    /// <summary>An owner that is silent for longer is not waited for when locks are dropped: they end by themselves.</summary>
+    private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(5);
+
+    public ITransactionCoordinator CoordinatorOf(OperationId id) => coordinators(Coordinators.NumberOf(id));
+
+    /// <summary>Commits.</summary>
+    /// <returns>The commit of this attempt, or that of another one under the same id.</returns>
+    /// <exception cref="ActiveActiveException">Its outcome is that of the attempt.</exception>
+    public async Task<CommitRecord> CommitAsync(CommitRequest request)
+    {
+        var (coordinator, attempt) = (CoordinatorOf(request.Id), request.Record.Attempt);
+        try
+        {
+            return await coordinator.CommitAsync(request);
+        }
+        catch (Exception error) when (error is not TransactionRefusedException)
+        {
+            // The coordinator may never have heard of these locks.
+            _ = ReleaseAsync(attempt, request.States);
+            if (error is ActiveActiveException { Outcome: CallOutcome.NotApplied }) throw;
+        }
+
+        CommitRecord? settled;
+        try
+        {
+            settled = await coordinator.SettleAsync(request.Id, attempt);
+        }
+        catch (Exception error)
+        {
+            throw new OutcomeUnknownException(
+                $"the coordinator of transaction '{request.Id}' was lost before it answered. Ask for the transaction by this id, or repeat "
+                + "it under the same operation id.", error);
+        }
+
+        return settled ?? throw new TransactionRefusedException(
+            TransactionRefusal.Contention, "the transaction's coordinator was lost before it had decided. Repeat the transaction.");
+    }
+
+    /// <summary>Drops the locks of an attempt, which aborts one that wrote and commits one that only read.</summary>
+    /// <returns>Why what it read may not be true any more; null when it is.</returns>
+    public async Task<TransactionRefusedException?> ReleaseAsync(Guid attempt, IEnumerable<Enlistment> states) =>
+        Array.Find(await Task.WhenAll(states.Select(state => ReleaseAsync(attempt, state))), refusal => refusal is not null);
+
+    private async Task<TransactionRefusedException?> ReleaseAsync(Guid attempt, Enlistment state)
+    {
+        try
+        {
+            var releasing = participants(state.Address).ReleaseAsync(attempt, state);
+            releasing.Ignore();
+            return await releasing.WaitAsync(ReleasePatience, time) ? null : TransactionFailures.LockLost(state.Address);
+        }
+        catch (Exception error)
+        {
+            return TransactionFailures.Unreachable(state.Address, error);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using Orleans.Concurrency;
+
+namespace ActiveActive.Transactions;
+
+/// <summary>
+/// Decides the transactions whose ids hash to it, and remembers what committed. A grain with strong state, so that its decisions survive a
+/// site.
+/// </summary>
+[Alias("aa.ITransactionCoordinator")]
+internal interface ITransactionCoordinator : IGrain
+{
+    /// <summary>Says whether the transaction has committed already, and else under which round it may.</summary>
+    [ReadOnly, Alias("Begin")]
+    Task<TransactionStart> BeginAsync(OperationId id);
+
+    /// <summary>Prepares the states of an attempt, and decides.</summary>
+    /// <returns>The commit of this attempt, or that of another one under the same id.</returns>
+    /// <exception cref="TransactionRefusedException">The attempt is aborted for good.</exception>
+    [Alias("Commit")]
+    Task<CommitRecord> CommitAsync(CommitRequest request);
+
+    /// <summary>Says whether a transaction has committed. If not, no attempt that has begun will.</summary>
+    /// <param name="id">The transaction.</param>
+    /// <param name="attempt">The only attempt that is to be ended; null: all.</param>
+    [Alias("Settle")]
+    Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt);
+
+    /// <summary>Tells a prepared state what became of its attempt. If it has not committed, it never will.</summary>
+    [Alias("HasCommitted")]
+    Task<bool> HasCommittedAsync(Guid attempt);
+}
+
+/// <summary>Which coordinator decides a transaction. The same in every process, for the life of the data.</summary>
+internal static class Coordinators
+{
+    public const string GrainType = "aa.transactions";
+
+    /// <summary>Each remembers <c>Strong:MaxResultsPerState</c> commits, and only those in use are in memory.</summary>
+    public const int Count = 1024;
+
+    public static int NumberOf(OperationId id) => StrongGroups.Of(GrainId.Create(GrainType, id.Value), Count).Value;
+
+    public static ITransactionCoordinator Coordinator(this IGrainFactory grains, int number) =>
+        grains.GetGrain<ITransactionCoordinator>(GrainId.Create(GrainType, number.ToString(CultureInfo.InvariantCulture)));
+}
+
+/// <summary>What a transaction finds when it begins.</summary>
+/// <param name="Round">The coordinator's round. A fence of a later round keeps the transaction from committing.</param>
+/// <param name="Committed">Its commit, when it is a repeat.</param>
+[GenerateSerializer, Immutable, Alias("aa.TransactionStart")]
+internal sealed record TransactionStart([property: Id(0)] long Round, [property: Id(1)] CommitRecord? Committed);
+
+/// <summary>An attempt that has done its work and wants to commit.</summary>
+/// <param name="Id">The transaction: the caller's name for it, or else the attempt as text.</param>
+/// <param name="Round">See <see cref="TransactionStart.Round"/>.</param>
+/// <param name="Record">What to remember.</param>
+/// <param name="Age">How long ago the attempt began.</param>
+/// <param name="States">The states that it has locked.</param>
+[GenerateSerializer, Immutable, Alias("aa.CommitRequest")]
+internal sealed record CommitRequest(
+    [property: Id(0)] OperationId Id,
+    [property: Id(1)] long Round,
+    [property: Id(2)] CommitRecord Record,
+    [property: Id(3)] TimeSpan Age,
+    [property: Id(4)] Enlistment[] States);
+
+/// <summary>What is remembered of a transaction that committed. Stored: names and types must stay.</summary>
+/// <param name="Attempt">The attempt that did. Orleans calls it the transaction's id.</param>
+/// <param name="Digest">See <see cref="Operation.Digest"/>.</param>
+/// <param name="Result">The encoded result; empty for a transaction without a name.</param>
+[GenerateSerializer, Immutable, Alias("aa.CommitRecord")]
+internal sealed record CommitRecord([property: Id(0)] Guid Attempt, [property: Id(1)] ulong Digest, [property: Id(2)] byte[] Result);

@@ -1,0 +1,158 @@
+using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Transactions;
+
+namespace ActiveActive.Transactions;
+
+/// <summary>
+/// Takes the place of Orleans' agent, which <c>[Transaction]</c> and <c>ITransactionClient</c> begin and end transactions with. Those over
+/// strong state go to our coordinators; those over Orleans' own transactional state stay with Orleans' agent, and within one site.
+/// </summary>
+internal sealed class StrongTransactionAgent : ITransactionAgent
+{
+    /// <summary>Key of Orleans' own agent among the services.</summary>
+    private const string OrleansAgent = "aa.orleans-transactions";
+
+    private readonly ConditionalWeakTable<TransactionInfo, StrongBox<long>> _began = [];
+    private readonly Lazy<ITransactionAgent> _orleans;
+    private readonly TimeProvider _time;
+    private readonly Counter<long> _ended;
+
+    /// <remarks>What makes grain calls is got with the first one: requests are made with this agent.</remarks>
+    public StrongTransactionAgent(IServiceProvider services, IMeterFactory meters)
+    {
+        _orleans = new(() => services.GetRequiredKeyedService<ITransactionAgent>(OrleansAgent));
+        _time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        var grains = new Lazy<IGrainFactory>(services.GetRequiredService<IGrainFactory>);
+        Ending = new(number => grains.Value.Coordinator(number), state => state.In(grains.Value), _time);
+        _ended = meters.Create("ActiveActive.Transactions").CreateCounter<long>(
+            "activeactive.transactions", "{attempt}", "Attempts at transactions over strong state that began here, by outcome.");
+    }
+
+    public AttemptEnding Ending { get; }
+
+    /// <summary>Puts this agent in the place of each that <c>UseTransactions</c> has registered so far. May be called again.</summary>
+    public static void Install(IServiceCollection services)
+    {
+        foreach (var orleans in services.Where(s => s.ServiceType == typeof(ITransactionAgent) && !s.IsKeyedService).ToArray())
+        {
+            if (orleans.ImplementationType is not { } type || type == typeof(StrongTransactionAgent)) continue;
+            services.Remove(orleans);
+            services.AddKeyedSingleton(typeof(ITransactionAgent), OrleansAgent, type);
+        }
+
+        if (services.Any(s => s.ServiceType == typeof(StrongTransactionAgent))) return;
+        services.AddSingleton<StrongTransactionAgent>();
+        services.AddSingleton<ITransactionAgent>(provider => provider.GetRequiredService<StrongTransactionAgent>());
+    }
+
+    /// <summary>Whether such an agent began a transaction. Orleans' own draws ids of version 4, and could not commit ours.</summary>
+    public static bool HasBegun(TransactionInfo attempt) => attempt.TransactionId.Version == 7;
+
+    /// <inheritdoc/>
+    public async Task<TransactionInfo> StartTransaction(bool readOnly, TimeSpan timeout) =>
+        Begin((await _orleans.Value.StartTransaction(readOnly, timeout)).Priority, readOnly);
+
+    /// <summary>Begins an attempt.</summary>
+    /// <param name="priority">When the transaction began. The older one wins a deadlock, so a repeat keeps it.</param>
+    /// <param name="readOnly">Whether it must not write.</param>
+    public TransactionInfo Begin(DateTime priority, bool readOnly = false)
+    {
+        var attempt = new TransactionInfo(Guid.CreateVersion7(), priority, priority, readOnly);
+        _began.Add(attempt, new(_time.GetTimestamp()));
+        return attempt;
+    }
+
+    /// <inheritdoc/>
+    public async Task<(TransactionalStatus Status, Exception? exception)> Resolve(TransactionInfo transactionInfo)
+    {
+        if (!transactionInfo.Participants.Keys.Any(Enlistment.IsStrong)) return await _orleans.Value.Resolve(transactionInfo);
+        try
+        {
+            await CommitAsync(transactionInfo, named: null);
+            return (TransactionalStatus.Ok, null);
+        }
+        catch (ActiveActiveException error)
+        {
+            // Orleans makes its own exceptions of these: in doubt, aborted, and aborted but worth repeating.
+            return (error.Outcome != CallOutcome.NotApplied ? TransactionalStatus.UnknownException
+                : error is TransactionRefusedException { IsTransient: false } ? TransactionalStatus.CommitFailure
+                : TransactionalStatus.BrokenLock, error);
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task Abort(TransactionInfo transactionInfo) => AbortAsync(transactionInfo);
+
+    /// <summary>Aborts an attempt.</summary>
+    /// <returns>Why what it read may not have been true at any one moment; null when it was.</returns>
+    public async Task<TransactionRefusedException?> AbortAsync(TransactionInfo attempt)
+    {
+        var states = Enlistment.Of(attempt);
+        foreach (var strong in attempt.Participants.Keys.Where(Enlistment.IsStrong).ToArray()) attempt.Participants.Remove(strong);
+        var releasing = Ending.ReleaseAsync(attempt.TransactionId, states);
+        if (states.Length > 0) Count("aborted");
+        await _orleans.Value.Abort(attempt);
+        return await releasing;
+    }
+
+    /// <summary>Commits an attempt.</summary>
+    /// <param name="attempt">The attempt.</param>
+    /// <param name="named">Of a transaction that its caller named: the name, its round, and what to remember.</param>
+    /// <returns>The commit that counts; null for a transaction without a name that only read.</returns>
+    /// <exception cref="ActiveActiveException">Its outcome is that of the attempt.</exception>
+    public async Task<CommitRecord?> CommitAsync(TransactionInfo attempt, (OperationId Id, long Round, CommitRecord Record)? named)
+    {
+        var states = Enlistment.Of(attempt);
+        if (states.Length < attempt.Participants.Count)
+        {
+            var local = attempt.Participants.Keys.First(p => !Enlistment.IsStrong(p));
+            await AbortAsync(attempt);
+            throw new TransactionRefusedException(
+                TransactionRefusal.CannotTakePart,
+                $"[TransactionalState(\"{local.Name}\")] of {local.Reference.GrainId} belongs to one site, and cannot take part in a "
+                + $"transaction over strong state. Write [StrongState(\"{local.Name}\")] in its place.");
+        }
+
+        try
+        {
+            CommitRecord? committed = null;
+            if (named is not null || Array.Exists(states, state => state.Writes))
+            {
+                var (id, round, record) = named ?? await NameAsync(attempt, states);
+                var age = _began.TryGetValue(attempt, out var began) ? _time.GetElapsedTime(began.Value) : TimeSpan.Zero;
+                committed = await Ending.CommitAsync(new CommitRequest(id, round, record, age, states));
+            }
+            else if (await Ending.ReleaseAsync(attempt.TransactionId, states) is { } refusal)
+            {
+                throw refusal;
+            }
+
+            Count("committed");
+            return committed;
+        }
+        catch (ActiveActiveException error)
+        {
+            Count(error.Outcome == CallOutcome.NotApplied ? "aborted" : "unknown");
+            throw;
+        }
+    }
+
+    /// <summary>A transaction without a name goes by the id that Orleans' exceptions tell.</summary>
+    private async Task<(OperationId, long, CommitRecord)> NameAsync(TransactionInfo attempt, Enlistment[] states)
+    {
+        var id = OperationId.Parse(attempt.Id);
+        try
+        {
+            return (id, (await Ending.CoordinatorOf(id).BeginAsync(id)).Round, new CommitRecord(attempt.TransactionId, 0, []));
+        }
+        catch (Exception error)
+        {
+            await Ending.ReleaseAsync(attempt.TransactionId, states);
+            throw TransactionFailures.Unreachable("the coordinator", error);
+        }
+    }
+
+    private void Count(string outcome) => _ended.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
+}

@@ -1,0 +1,52 @@
+using Orleans.Transactions;
+
+namespace ActiveActive.Transactions;
+
+/// <summary>How transactions fail, in our words and in Orleans'.</summary>
+internal static class TransactionFailures
+{
+    public static TransactionRefusedException LockLost(object state) => new(
+        TransactionRefusal.Contention,
+        $"the transaction lost its lock on {state}: an older one needed it, it was held for too long, or the state changed owners. "
+        + "Repeat the transaction.");
+
+    /// <summary>Orleans' own messages name silos and types, so they stay in the inner exception.</summary>
+    public static TransactionRefusedException Unreachable(object what, Exception cause) => new(
+        TransactionRefusal.Interrupted,
+        $"the transaction was aborted, because {what} did not answer. Repeat it."
+        + (cause is ActiveActiveException { Outcome: CallOutcome.NotApplied } ? $" The cause: {cause.Message}" : string.Empty), cause);
+
+    /// <summary>Refuses a state that no transaction can undo or lock, if this call is part of one.</summary>
+    /// <param name="kind">What it is, as it is declared.</param>
+    /// <param name="state">Its name.</param>
+    /// <param name="grain">Its grain.</param>
+    /// <param name="remedy">What to do instead.</param>
+    public static void RefuseWithin(string kind, string state, IGrainContext grain, string remedy)
+    {
+        if (TransactionContext.GetTransactionInfo() is null) return;
+        throw new TransactionRefusedException(
+            TransactionRefusal.CannotTakePart, $"{kind} '{state}' of {grain.GrainId} cannot take part in a transaction. {remedy}");
+    }
+
+    /// <summary>What a failure of Orleans' transactions means in our words; any other failure as it is.</summary>
+    public static Exception Translate(Exception error) => error switch
+    {
+        OrleansTransactionInDoubtException => error.InnerException as OutcomeUnknownException ?? new OutcomeUnknownException(error.Message),
+        OrleansTransactionTransientFailureException { InnerException: null } =>
+            new TransactionRefusedException(TransactionRefusal.Contention, error.Message, error),
+        OrleansTransactionAbortedException { InnerException: { } cause } => OfAborted(cause),
+        _ => error,
+    };
+
+    /// <summary>Why an attempt was aborted. Whatever its calls say of themselves, none of them has changed anything.</summary>
+    public static Exception OfAborted(Exception cause) => cause switch
+    {
+        // A redirect is about some other grain than the one that was called.
+        NotOwnerException => new OwnerUnreachableException($"a state of the transaction is changing owners: {cause.Message}", cause),
+        ActiveActiveException { Outcome: CallOutcome.NotApplied } => cause,
+        OrleansTransactionAbortedException => Translate(cause),
+        ActiveActiveException or TimeoutException or OrleansMessageRejectionException or SiloUnavailableException =>
+            Unreachable("one of its grains", cause),
+        _ => cause,
+    };
+}

@@ -1,0 +1,60 @@
+using ActiveActive;
+using Orleans.Concurrency;
+
+namespace Shop.Contracts;
+
+/// <summary>The store credit of one customer. Consistency: strong.</summary>
+[Alias("shop.ICreditGrain")]
+public interface ICreditGrain : IGrainWithStringKey
+{
+    /// <summary>The credit; null when it was never set and never got a transfer.</summary>
+    [ReadOnly, Alias("Get")]
+    Task<Credit?> Get(CancellationToken cancellationToken = default);
+
+    /// <summary>Sets it.</summary>
+    /// <param name="cents">0 to <see cref="ShopLimits.CreditCents"/>.</param>
+    /// <param name="operation">Same id and amount: same effect once, at either site, within 24 h.</param>
+    /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
+    /// <exception cref="ConflictException">The operation id was used for another change.</exception>
+    [Alias("Set")]
+    Task<Credit> Set(long cents, OperationId operation = default, CancellationToken cancellationToken = default);
+}
+
+/// <summary>Moves credit between customers, each time in one transaction. Keeps nothing: any key will do, and several spread the load.</summary>
+[Alias("shop.ICreditTransfersGrain")]
+public interface ICreditTransfersGrain : IGrainWithIntegerKey
+{
+    /// <summary>Takes from one and gives to the other, or does neither. The same transfer again, within 24 h, answers as the first time.</summary>
+    /// <returns>The transfer, and whether this call made it.</returns>
+    /// <exception cref="ConflictException">The sender has too little, the receiver would have too much, or the id was used for another
+    /// transfer.</exception>
+    [Alias("Transfer")]
+    Task<(CreditTransfer Transfer, bool IsNew)> Transfer(
+        string transferId, string from, string to, long cents, CancellationToken cancellationToken = default);
+
+    /// <summary>A transfer of the last 24 h; null when it has not happened. Attempts at it that are under way then fail.</summary>
+    [Alias("Settle")]
+    Task<CreditTransfer?> Settle(string transferId, CancellationToken cancellationToken = default);
+}
+
+/// <summary>Store credit as callers see it.</summary>
+/// <param name="Cents">How much; never below 0.</param>
+/// <param name="Version">Grows by one with every change.</param>
+[GenerateSerializer, Immutable, Alias("shop.Credit")]
+public sealed record Credit([property: Id(0)] long Cents, [property: Id(1)] long Version);
+
+/// <summary>A transfer that has happened. Stored: names and types must stay.</summary>
+/// <param name="TransferId">Its id, chosen by the caller.</param>
+/// <param name="From">Who gave.</param>
+/// <param name="To">Who got.</param>
+/// <param name="Cents">How much.</param>
+/// <param name="FromCredit">The sender's credit right after it.</param>
+/// <param name="ToCredit">The receiver's credit right after it. The gateway tells it to staff and to the receiver only.</param>
+[GenerateSerializer, Immutable, Alias("shop.CreditTransfer")]
+public sealed record CreditTransfer(
+    [property: Id(0)] string TransferId,
+    [property: Id(1)] string From,
+    [property: Id(2)] string To,
+    [property: Id(3)] long Cents,
+    [property: Id(4)] Credit? FromCredit,
+    [property: Id(5)] Credit? ToCredit);
