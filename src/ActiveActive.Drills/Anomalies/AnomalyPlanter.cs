@@ -21,6 +21,12 @@ public static class AnomalyPlanter
             Anomaly.Diverged => Diverge(run),
             Anomaly.StaleAnswer => AnswerStale(run),
             Anomaly.OldMemory => AnswerFromOldMemory(run),
+            Anomaly.WriteSkew => TransactionPlanter.SkewWrites(run),
+            Anomaly.FracturedRead => TransactionPlanter.FractureRead(run),
+            Anomaly.LostUpdate => TransactionPlanter.LoseUpdate(run),
+            Anomaly.AbortedRead => TransactionPlanter.ReadAborted(run),
+            Anomaly.HalfTransfer => TransactionPlanter.HalveTransfer(run),
+            Anomaly.DoubledTransfer => TransactionPlanter.DoubleTransfer(run),
             _ => throw new ArgumentOutOfRangeException(nameof(anomaly), anomaly, "is no anomaly."),
         };
     }
@@ -164,4 +170,22 @@ public enum Anomaly
 
     /// <summary>While clients work a silo answers without an element that its site had acknowledged long before.</summary>
     OldMemory = 6,
+
+    /// <summary>Two transactions each overwrite what the other one has read.</summary>
+    WriteSkew = 7,
+
+    /// <summary>A transaction sees one write of another, and not its other one.</summary>
+    FracturedRead = 8,
+
+    /// <summary>Two transactions read the same value, and both overwrite it.</summary>
+    LostUpdate = 9,
+
+    /// <summary>A write is read whose transaction was said not to be applied.</summary>
+    AbortedRead = 10,
+
+    /// <summary>An acknowledged transfer has left one account, and not reached the other.</summary>
+    HalfTransfer = 11,
+
+    /// <summary>An acknowledged transfer took effect twice.</summary>
+    DoubledTransfer = 12,
 }

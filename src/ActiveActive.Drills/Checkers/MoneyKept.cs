@@ -3,7 +3,7 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// Money is neither made nor lost: every audit of all accounts finds the sum of the beginning, and every balance is what transfers explain.
+/// Money is neither made nor lost: every audit of all accounts finds the sum of the beginning, and transfers explain every balance.
 /// </summary>
 /// <remarks>A transfer of unknown outcome may take effect at any time after it began, or never. No false alarm is raised.</remarks>
 internal static class MoneyKept
@@ -87,7 +87,8 @@ internal static class MoneyKept
     private static IReadOnlyList<string> Versions(RecordedLedger ledger, ILookup<string, Change> changes)
     {
         if (ledger.Opening.Values.Any(b => b.Version is null) || changes.SelectMany(c => c).Any(c => c.After?.Version is null)) return [];
-        string[] broken = [.. ledger.Opening.SelectMany(account => Steps(account.Key, account.Value, changes[account.Key], ledger.Audits))];
+        string[] broken =
+            [.. ledger.Opening.SelectMany(account => Steps(account.Key, account.Value, changes[account.Key], ledger.Audits))];
         if (broken.Length > 0) return broken;
         var transfers = changes.SelectMany(c => c).GroupBy(c => c.Transfer).Select(both => new RecordedTransaction
         {

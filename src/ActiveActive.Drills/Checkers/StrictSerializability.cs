@@ -89,7 +89,8 @@ internal sealed class StrictSerializability
     /// </summary>
     private void Order(IEnumerable<Version> register)
     {
-        var chains = register.Where(v => !v.Follows && (v.Writer is not { } writer || _doneBy[writer] is not null)).Select(Follow).ToList();
+        var chains = register.Where(v => !v.Follows && (v.Writer is not { } writer || _doneBy[writer] is not null))
+            .Select(Follow).ToList();
         var first = chains.Find(c => c.Head.Writer is null);
         var others = chains.Where(c => c != first).OrderBy(c => c.FirstDone).ToArray();
         if (first is not null)

@@ -47,4 +47,6 @@ public static class HistoryFile
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]
 [JsonSerializable(typeof(RecordedOperation))]
 [JsonSerializable(typeof(ReplicatedOperation))]
+[JsonSerializable(typeof(RecordedTransaction))]
+[JsonSerializable(typeof(RecordedLedger))]
 internal sealed partial class HistoryJson : JsonSerializerContext;

@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Runs;
 
@@ -25,6 +26,7 @@ internal static class DrillJudge
     private static readonly string[] OfData =
     [
         "StatesIdentical", "AddsKept", "RemovalsStay", "NothingInvented", "CountersExact", "AppliedOnce", "RegistersAnswer", "Linearizability",
+        nameof(MoneyKept), TransactionChecks.Answer,
     ];
 
     /// <summary>Judges.</summary>
@@ -63,6 +65,7 @@ internal static class DrillJudge
             new("calls that failed", calls.Length == 0 ? 0 : Math.Round(100.0 * calls.Count(c => !c.IsServed) / calls.Length, 2), "%",
                 objectives.FailedPercent),
         };
+        if (run.Ledgers.Count > 0) figures.Add(new("transfers acknowledged", TransactionChecks.Acknowledged(run), ""));
         if (unread.Count > 0) figures.Add(new("objects that could not be read", unread.Count, "", 0));
         if (noticed is { } seen) figures.Add(new("noticed after", Math.Round(seen.TotalSeconds, 1), "s"));
         foreach (var site in run.Strong.Select(o => o.Client).Concat(run.Replicated.Select(o => o.Client)).Where(c => c.Contains('/'))

@@ -44,6 +44,7 @@ public static class RunChecker
         new("RegistersAnswer", "after healing every register answers through every site", RegistersAnswer(run)),
         new("Linearizability", "S1, S2: one order of its operations explains every answer of a register; no "
             + "acknowledged write is lost", Linearizability(run)),
+        .. TransactionChecks.Check(run),
     ];
 
     private static CheckVerdict PerSite(
@@ -73,6 +74,7 @@ public static class RunChecker
         foreach (var key in run.Replicated.Where(o => o.Action is not (ReplicatedAction.AddNumber or ReplicatedAction.ReadNumber))
             .Select(o => o.Key).Distinct(StringComparer.Ordinal))
             missing.AddRange(run.States.Where(s => !s.Sets.ContainsKey(key)).Select(s => $"{s.Site} {key}: not read at the end."));
+        missing.AddRange(TransactionChecks.NotSeen(run));
         return missing;
     }
 
@@ -123,6 +125,12 @@ public sealed record RecordedRun(
     /// What was recorded of grains of another application in the same silos, under the same faults; null when there was none.
     /// </summary>
     public RecordedRun? Application { get; init; }
+
+    /// <summary>Every transaction over registers of their own; empty when none were made.</summary>
+    internal IReadOnlyList<RecordedTransaction> Transactions { get; init; } = [];
+
+    /// <summary>Accounts with their transfers; empty when there were none.</summary>
+    internal IReadOnlyList<RecordedLedger> Ledgers { get; init; } = [];
 
     /// <summary>Client of the reads after everything was healed, at a site.</summary>
     public static string FinalReader(string site) => $"final-{site}";

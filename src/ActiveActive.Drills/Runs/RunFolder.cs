@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Runs;
@@ -13,6 +14,8 @@ public static class RunFolder
     private const string States = "states.jsonl";
     private const string Faults = "faults.jsonl";
     private const string Answers = "answers.jsonl";
+    private const string Transactions = "transactions.jsonl";
+    private const string Ledgers = "ledgers.jsonl";
     private const string Application = "application";
 
     /// <summary>Writes a run, replacing what the folder has of an earlier one. The header comes last: a folder with one is whole.</summary>
@@ -32,6 +35,11 @@ public static class RunFolder
         await HistoryFile.WriteAsync(Path.Combine(folder, Faults), run.Faults, RunJson.Default.RecordedFault, cancellationToken)
             .ConfigureAwait(false);
         await HistoryFile.WriteAsync(Path.Combine(folder, Answers), run.Answers, RunJson.Default.SiteAnswer, cancellationToken)
+            .ConfigureAwait(false);
+        await HistoryFile.WriteAsync(
+            Path.Combine(folder, Transactions), run.Transactions, HistoryJson.Default.RecordedTransaction, cancellationToken)
+            .ConfigureAwait(false);
+        await HistoryFile.WriteAsync(Path.Combine(folder, Ledgers), run.Ledgers, HistoryJson.Default.RecordedLedger, cancellationToken)
             .ConfigureAwait(false);
         await File.WriteAllTextAsync(
             Path.Combine(folder, Header), JsonSerializer.Serialize(run.Header, RunJson.Default.RunHeader), cancellationToken)
@@ -56,14 +64,16 @@ public static class RunFolder
             await HistoryFile.ReadAsync(Path.Combine(folder, Faults), RunJson.Default.RecordedFault, cancellationToken)
             .ConfigureAwait(false))
         {
-            // A record of before they were kept has no such file.
-            Answers = File.Exists(Path.Combine(folder, Answers))
-                ? await HistoryFile.ReadAsync(Path.Combine(folder, Answers), RunJson.Default.SiteAnswer, cancellationToken)
-                .ConfigureAwait(false)
-                : [],
+            Answers = await IfKeptAsync(Answers, RunJson.Default.SiteAnswer).ConfigureAwait(false),
+            Transactions = await IfKeptAsync(Transactions, HistoryJson.Default.RecordedTransaction).ConfigureAwait(false),
+            Ledgers = await IfKeptAsync(Ledgers, HistoryJson.Default.RecordedLedger).ConfigureAwait(false),
             Application = File.Exists(Path.Combine(folder, Application, Header))
                 ? await ReadAsync(Path.Combine(folder, Application), cancellationToken).ConfigureAwait(false) : null,
         };
+
+        // A record of before they were kept has no such file.
+        async Task<IReadOnlyList<T>> IfKeptAsync<T>(string name, JsonTypeInfo<T> type) => File.Exists(Path.Combine(folder, name))
+            ? await HistoryFile.ReadAsync(Path.Combine(folder, name), type, cancellationToken).ConfigureAwait(false) : [];
     }
 }
 

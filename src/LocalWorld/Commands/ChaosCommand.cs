@@ -21,6 +21,12 @@ internal static class ChaosCommand
         ["diverged"] = Anomaly.Diverged,
         ["stale-answer"] = Anomaly.StaleAnswer,
         ["old-memory"] = Anomaly.OldMemory,
+        ["write-skew"] = Anomaly.WriteSkew,
+        ["fractured-read"] = Anomaly.FracturedRead,
+        ["lost-update"] = Anomaly.LostUpdate,
+        ["aborted-read"] = Anomaly.AbortedRead,
+        ["half-transfer"] = Anomaly.HalfTransfer,
+        ["double-transfer"] = Anomaly.DoubledTransfer,
     };
 
     private static readonly Dictionary<string, FaultArea> Areas =

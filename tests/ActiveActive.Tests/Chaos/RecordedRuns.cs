@@ -1,6 +1,7 @@
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Runs;
 using ActiveActive.Tests.ReplicatedHistories;
+using ActiveActive.Tests.TransactionHistories;
 
 namespace ActiveActive.Tests.Chaos;
 
@@ -34,6 +35,18 @@ internal static class RecordedRuns
             [new RecordedFault { Number = 1, Kind = "kill", Target = "a-1", BeganAt = 10, EndsAt = 10 }])
         {
             Answers = [.. replicated.Answers("a"), .. replicated.Answers("b")],
+        };
+    }
+
+    /// <summary>The same with transactions, and with transfers between accounts of both kinds.</summary>
+    public static RecordedRun WithTransactions(int seed)
+    {
+        var (run, random) = (Healthy(seed), new Random(seed));
+        return run with
+        {
+            Header = run.Header with { StoppedAt = Math.Max(run.Header.StoppedAt, SerialHistories.Rest - 1) },
+            Transactions = SerialHistories.Transactions(random, 100),
+            Ledgers = [SerialHistories.Ledger(random, 60, hasVersions: true), SerialHistories.Ledger(random, 60, hasVersions: false)],
         };
     }
 }

@@ -20,7 +20,7 @@ public sealed class RunCheckerTests
         for (var seed = 0; seed < Seeds; seed++)
             Assert.Equal("",
                 string.Join(" / ",
-                    RunChecker.Check(RecordedRuns.Healthy(seed)).Where(v => !v.Held)
+                    RunChecker.Check(RecordedRuns.WithTransactions(seed)).Where(v => !v.Held)
                     .Select(v => $"seed {seed}, {v.Name}: {string.Join(" ", v.Violations)}")));
     }
 
@@ -32,12 +32,18 @@ public sealed class RunCheckerTests
     [InlineData(Anomaly.Diverged, nameof(StatesIdentical))]
     [InlineData(Anomaly.StaleAnswer, nameof(AnswersStored))]
     [InlineData(Anomaly.OldMemory, nameof(ReadsRecent))]
+    [InlineData(Anomaly.WriteSkew, nameof(StrictSerializability))]
+    [InlineData(Anomaly.FracturedRead, nameof(StrictSerializability))]
+    [InlineData(Anomaly.LostUpdate, nameof(StrictSerializability))]
+    [InlineData(Anomaly.AbortedRead, nameof(StrictSerializability))]
+    [InlineData(Anomaly.HalfTransfer, nameof(MoneyKept))]
+    [InlineData(Anomaly.DoubledTransfer, nameof(MoneyKept))]
     public void Check_WithAnAnomalyPlanted_IsRedWhereItShouldBe(Anomaly anomaly, string check)
     {
         var planted = 0;
         for (var seed = 0; seed < Seeds; seed++)
         {
-            if (AnomalyPlanter.Plant(RecordedRuns.Healthy(seed), anomaly) is not { } run) continue;
+            if (AnomalyPlanter.Plant(RecordedRuns.WithTransactions(seed), anomaly) is not { } run) continue;
             planted++;
             var red = RunChecker.Check(run).Where(v => !v.Held).Select(v => v.Name).ToArray();
             Assert.True(red.Contains(check), $"seed {seed}: {anomaly} was planted, and what is red is [{string.Join(", ", red)}]");
@@ -64,6 +70,39 @@ public sealed class RunCheckerTests
         // Its callers were served, and not by it.
         var away = run with { Replicated = [.. run.Replicated.Select(o => o.IsRead ? o : o with { Site = "a" })] };
         Assert.Contains("b: no replicated write was acknowledged.", Verdict(away, "EnoughSeen").Violations);
+    }
+
+    [Fact]
+    public void Check_NoTransactionWasAcknowledged_IsRed()
+    {
+        var run = RecordedRuns.WithTransactions(1);
+        var idle = run with
+        {
+            Transactions = [.. run.Transactions.Select(t => t with { Outcome = RecordedOutcome.Unknown })],
+            Ledgers = [.. run.Ledgers.Select(l => l with { Transfers = [] })],
+        };
+
+        Assert.Equal(
+            ["no transaction that writes was acknowledged.", "no transfer was acknowledged."], Verdict(idle, "EnoughSeen").Violations);
+    }
+
+    [Fact]
+    public void Check_TransactionsDoNotAnswerAfterHealing_IsRed()
+    {
+        var run = RecordedRuns.WithTransactions(1);
+        var (credit, last) = (run.Ledgers[0], RecordedRun.FinalReader("b"));
+        var open = credit.Transfers[0] with { Found = new TransferAnswer(RecordedOutcome.Unknown, 0) };
+        var stuck = run with
+        {
+            Transactions = [.. run.Transactions.Where(t => t.Client != last)],
+            Ledgers = [credit with { Audits = [.. credit.Audits.Where(a => a.Client != last)], Transfers = [open] }],
+        };
+
+        var violations = Verdict(stuck, TransactionChecks.Answer).Violations;
+
+        Assert.Contains("b k0: no transaction could write it.", violations);
+        Assert.Contains("b credit: not every account could be read.", violations);
+        Assert.Contains($"credit: nobody says what became of {open}.", violations);
     }
 
     [Fact]

@@ -47,6 +47,29 @@ public sealed class RunFolderTests : IDisposable
     }
 
     [Fact]
+    public async Task ReadAsync_WithTransactions_IsJudgedAlike()
+    {
+        var run = AnomalyPlanter.Plant(AnomalyPlanter.Plant(RecordedRuns.WithTransactions(3), Anomaly.WriteSkew)!, Anomaly.HalfTransfer)!;
+        await RunFolder.WriteAsync(_folder, run, TestContext.Current.CancellationToken);
+        var read = await RunFolder.ReadAsync(_folder, TestContext.Current.CancellationToken);
+
+        Assert.Equal(run.Transactions.Select(t => t.ToString()), read.Transactions.Select(t => t.ToString()));
+        Assert.Equal(run.Ledgers.SelectMany(l => l.Transfers), read.Ledgers.SelectMany(l => l.Transfers));
+        Assert.Equal(Texts(RunChecker.Check(run)), Texts(RunChecker.Check(read)));
+    }
+
+    [Fact]
+    public async Task ReadAsync_ARecordOfBeforeTransactions_IsJudgedWithoutThem()
+    {
+        await RunFolder.WriteAsync(_folder, RecordedRuns.WithTransactions(3), TestContext.Current.CancellationToken);
+        File.Delete(Path.Combine(_folder, "transactions.jsonl"));
+        File.Delete(Path.Combine(_folder, "ledgers.jsonl"));
+        var read = await RunFolder.ReadAsync(_folder, TestContext.Current.CancellationToken);
+
+        Assert.Equal(Texts(RunChecker.Check(RecordedRuns.Healthy(3))), Texts(RunChecker.Check(read)));
+    }
+
+    [Fact]
     public async Task ReadAsync_WithAnApplication_JudgesItToo()
     {
         var run = RecordedRuns.Healthy(3) with { Application = AnomalyPlanter.Plant(RecordedRuns.Healthy(4), Anomaly.StaleRead) };

@@ -41,6 +41,22 @@ public sealed class DrillReportTests
         });
     }
 
+    [Theory]
+    [InlineData(Anomaly.HalfTransfer)]
+    [InlineData(Anomaly.DoubledTransfer)]
+    public void Judge_WithTransfers_HoldsTheMoneyAgainstThem(Anomaly anomaly)
+    {
+        var run = RecordedRuns.WithTransactions(1);
+        run = run with { Transactions = [], Ledgers = [.. run.Ledgers.Where(l => l.MayOverdraw)] };
+
+        var (figures, verdicts) = DrillJudge.Judge(run, new DrillObjectives(), null, null);
+        var (_, broken) = DrillJudge.Judge(AnomalyPlanter.Plant(run, anomaly)!, new DrillObjectives(), null, null);
+
+        Assert.Equal((10, 0), (verdicts.Count, verdicts.Sum(v => v.Violations)));
+        Assert.InRange(figures.Single(f => f.Name == "transfers acknowledged").Value, 1, 60);
+        Assert.Contains("money", Assert.Single(broken, v => v.Violations > 0).Promise, StringComparison.Ordinal);
+    }
+
     /// <summary>The callers of a site are told from those of another whose name begins like it, and a site without callers has no pause.</summary>
     [Fact]
     public void Judge_Pauses_AreThoseOfASitesOwnCallers()

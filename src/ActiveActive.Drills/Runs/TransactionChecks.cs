@@ -1,0 +1,61 @@
+using ActiveActive.Drills.Checkers;
+using ActiveActive.Drills.Histories;
+
+namespace ActiveActive.Drills.Runs;
+
+/// <summary>The verdicts over the transactions of a run. A run without any, such as one of an earlier release, has none.</summary>
+internal static class TransactionChecks
+{
+    /// <summary>Name of the check that everything could be read in the end.</summary>
+    public const string Answer = "TransactionsAnswer";
+
+    /// <summary>Checks.</summary>
+    public static IEnumerable<CheckVerdict> Check(RecordedRun run)
+    {
+        if (run.Transactions.Count > 0)
+            yield return new(
+                nameof(StrictSerializability),
+                "one order of whole transactions, each between its call and its answer, explains every answer",
+                StrictSerializability.Check(run.Transactions));
+        if (run.Ledgers.Count > 0)
+            yield return new(
+                nameof(MoneyKept), "a transfer happens at both accounts or at none, and once: money is neither made nor lost",
+                [.. run.Ledgers.SelectMany(ledger => MoneyKept.Check(ledger).Select(violation => $"{ledger.Name}: {violation}"))]);
+        if (run.Transactions.Count + run.Ledgers.Count > 0)
+            yield return new(Answer, "after healing no transaction is left in the way of another", [.. Unanswered(run)]);
+    }
+
+    /// <summary>What did not happen that the verdicts need. Any site will do: a short run may hurt one all along.</summary>
+    public static IEnumerable<string> NotSeen(RecordedRun run)
+    {
+        if (run.Transactions.Count > 0
+            && !run.Transactions.Any(
+                t => t is { Outcome: RecordedOutcome.Applied, Writes.Count: > 0 } && t.InvokedAt <= run.Header.StoppedAt))
+            yield return "no transaction that writes was acknowledged.";
+        if (run.Ledgers.Count > 0 && Acknowledged(run) == 0) yield return "no transfer was acknowledged.";
+    }
+
+    /// <summary>How many transfers were acknowledged.</summary>
+    public static int Acknowledged(RecordedRun run) =>
+        run.Ledgers.Sum(l => l.Transfers.Count(t => t.Told.Outcome == RecordedOutcome.Applied));
+
+    private static IEnumerable<string> Unanswered(RecordedRun run)
+    {
+        var keys = run.Transactions.SelectMany(t => t.Reads.Keys.Concat(t.Writes.Keys)).ToHashSet(StringComparer.Ordinal);
+        foreach (var site in run.Header.Sites)
+        {
+            var visited = run.Transactions.Where(t => t.Outcome == RecordedOutcome.Applied
+                && t.Client.EndsWith(RecordedRun.FinalReader(site), StringComparison.Ordinal)).SelectMany(t => t.Writes.Keys);
+            foreach (var key in keys.Except(visited).Order(StringComparer.Ordinal))
+                yield return $"{site} {key}: no transaction could write it.";
+            foreach (var ledger in run.Ledgers)
+                if (ledger.Opening.Keys.Except(ledger.Audits.Where(a => a.Client == RecordedRun.FinalReader(site))
+                    .SelectMany(a => a.Balances.Keys)).Any())
+                    yield return $"{site} {ledger.Name}: not every account could be read.";
+        }
+
+        foreach (var ledger in run.Ledgers)
+            foreach (var transfer in ledger.Transfers.Where(t => t.Found?.Outcome == RecordedOutcome.Unknown))
+                yield return $"{ledger.Name}: nobody says what became of {transfer}.";
+    }
+}
