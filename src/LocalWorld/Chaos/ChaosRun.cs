@@ -42,9 +42,11 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
         _application = options.Application is { } path ? new ApplicationClients(http, document.Silos, path, options, time) : null;
         var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), options.Areas);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        voice.Begin(options, schedule, (2 * options.Clients * _addresses.Sites.Count()) + (_application?.Count ?? 0));
+        var transactions = new TransactionClients(http, _addresses, options, time);
+        await transactions.OpenAsync(world.Plan.Options is not { SiloProgram: null, GatewayProgram: null }, voice, cancellationToken);
+        voice.Begin(options, schedule, (2 * options.Clients * _addresses.Sites.Count()) + transactions.Count + (_application?.Count ?? 0));
         var began = time.GetTimestamp();
-        var clients = StartClients(stop.Token, cancellationToken);
+        Task[] clients = [.. StartClients(stop.Token, cancellationToken), .. transactions.Start(stop.Token, cancellationToken)];
         IReadOnlyList<RecordedFault> faults;
         TimeSpan whole;
         try
@@ -67,7 +69,7 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
         await Task.WhenAll(clients);
         var stopped = time.GetTimestamp();
         voice.Say($"clients have ended; every process is back. Waiting for both sites to agree");
-        return await SettleAsync(began, stopped, whole, faults, cancellationToken);
+        return await transactions.SettleAsync(await SettleAsync(began, stopped, whole, faults, cancellationToken), cancellationToken);
     }
 
     private async Task<RecordedRun> SettleAsync(

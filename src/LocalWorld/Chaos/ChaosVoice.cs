@@ -39,6 +39,13 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
     {
         Outcomes("registers", run.Strong.Select(o => (o.Key, o.Outcome)));
         Outcomes("sets and counters", run.Replicated.Select(o => (o.Key, o.Outcome)));
+        if (run.Transactions.Count > 0)
+            Outcomes(
+                "transactions", [.. run.Transactions.Select(t => t.Outcome)],
+                run.Transactions.SelectMany(t => t.Writes.Keys).Distinct().Count());
+        foreach (var ledger in run.Ledgers)
+            Outcomes($"transfers of {ledger.Name}", [.. ledger.Transfers.Select(t => t.Told.Outcome)], ledger.Opening.Count);
+        if (run.Transactions.Count + run.Ledgers.Count == 0) Say("transactions were not checked: the record has none");
         var made = run.Faults.Where(f => f.Withheld is null).ToArray();
         var kinds = string.Join(", ", made.CountBy(KindOf).OrderBy(k => k.Key, StringComparer.Ordinal).Select(k => $"{k.Value} × {k.Key}"));
         Tell(
@@ -145,8 +152,12 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
     private void Outcomes(string what, IEnumerable<(string Key, RecordedOutcome Outcome)> operations)
     {
         var all = operations.ToArray();
-        var by = RunFigures.ByOutcome(all.Select(o => o.Outcome));
-        var keys = all.Select(o => o.Key).Distinct(StringComparer.Ordinal).Count();
+        Outcomes(what, [.. all.Select(o => o.Outcome)], all.Select(o => o.Key).Distinct(StringComparer.Ordinal).Count());
+    }
+
+    private void Outcomes(string what, RecordedOutcome[] all, int keys)
+    {
+        var by = RunFigures.ByOutcome(all);
         Tell(
             "operations",
             $"{what}: {all.Length} operations on {keys} keys: {by[RecordedOutcome.Applied]} acknowledged, "

@@ -30,7 +30,8 @@ internal sealed record SeedResult
     public IReadOnlyList<RecordedFault> Faults => [.. Run?.Faults.Where(f => f.Withheld is null) ?? []];
 
     /// <summary>Operations of clients.</summary>
-    public int Operations => (Run?.Strong.Count + Run?.Replicated.Count) ?? 0;
+    public int Operations => Run is { } run
+        ? run.Strong.Count + run.Replicated.Count + run.Transactions.Count + run.Ledgers.Sum(l => l.Transfers.Count + l.Audits.Count) : 0;
 
     /// <summary>The longest time without an acknowledged write.</summary>
     public TimeSpan Pause => Longest.Pause;

@@ -1,0 +1,102 @@
+using ActiveActive.Drills.Histories;
+using ActiveActive.Drills.Runs;
+using ActiveActive.LocalWorld.Demo.Calls;
+using ActiveActive.LocalWorld.Launch;
+
+namespace ActiveActive.LocalWorld.Chaos;
+
+/// <summary>
+/// The clients of transactions, three in each site: one reads and writes several registers at once, one moves amounts between registers
+/// and audits them, and one sends store credit. All share few keys, so that they meet although they are few.
+/// </summary>
+/// <param name="http">The connections.</param>
+/// <param name="addresses">Of the gateways.</param>
+/// <param name="options">Of the run.</param>
+/// <param name="time">The clock.</param>
+internal sealed class TransactionClients(HttpClient http, ShopAddresses addresses, ChaosOptions options, TimeProvider time)
+{
+    private const int Registers = 5;
+
+    /// <summary>How long programs that may have no transactions get to show that they do.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly List<TransactionClient> _clients = [];
+    private RegisterBank? _registers;
+    private CreditBank? _credit;
+    private long _lastValue;
+    private int _paces;
+
+    /// <summary>How many work; known once it is open.</summary>
+    public int Count => addresses.Sites.Count() * ((_registers is null ? 0 : 2) + (_credit is null ? 0 : 1));
+
+    /// <summary>Opens the accounts, before any fault. Clients whose routes are not served are left out, which is said.</summary>
+    /// <param name="mayLack">Whether the world runs programs that may be of an earlier release, or have no shop.</param>
+    /// <param name="voice">Says what is left out.</param>
+    /// <param name="abort">Ends the run.</param>
+    /// <exception cref="WorldException">The world's own programs do not serve them.</exception>
+    public async Task OpenAsync(bool mayLack, ChaosVoice voice, CancellationToken abort)
+    {
+        var (site, within) = (addresses.Sites.First(), mayLack ? Patience : options.SettleWithin);
+        var (registers, credit) = (new RegisterBank($"{options.KeyPrefix}m"), new CreditBank($"{options.KeyPrefix}k"));
+        _registers = IsServed("transactions over registers", await registers.OpenAsync(At(site), within, abort)) ? registers : null;
+        _credit = IsServed("transfers of store credit", await credit.OpenAsync(At(site), within, abort)) ? credit : null;
+
+        bool IsServed(string what, TestAnswer answer)
+        {
+            if (answer.IsSuccess) return true;
+            var why = $"{what} are not served: {answer.Status} {answer.Body?.ToJsonString()}";
+            if (!mayLack) throw new WorldException($"before any fault (seed {options.Seed}), {why}");
+            voice.Say($"not checked, since {why}");
+            return false;
+        }
+    }
+
+    /// <summary>Begins.</summary>
+    /// <param name="stop">Ends the clients; calls under way are finished.</param>
+    /// <param name="abort">Ends the run.</param>
+    public IEnumerable<Task> Start(CancellationToken stop, CancellationToken abort)
+    {
+        foreach (var site in addresses.Sites)
+        {
+            if (_credit is not null) yield return _credit.RunAsync($"{site}-k", At(site), stop, abort);
+            if (_registers is null) continue;
+            yield return _registers.RunAsync($"{site}-m", At(site), stop, abort);
+            yield return NewClient($"{site}-t", site).RunAsync(stop, abort);
+        }
+    }
+
+    /// <summary>Settles every transfer and reads everything through every site, when the clients have ended and all is healed.</summary>
+    /// <returns>The run with what was recorded here.</returns>
+    public async Task<RecordedRun> SettleAsync(RecordedRun run, CancellationToken abort)
+    {
+        var (sites, within) = (addresses.Sites.ToArray(), options.SettleWithin);
+        string[] keys = [.. _clients.SelectMany(c => c.History).SelectMany(t => t.Reads.Keys.Concat(t.Writes.Keys)).Distinct()];
+        if (_credit is not null) await _credit.SettleAsync(n => At(sites[n % sites.Length]), within, abort);
+        foreach (var site in sites)
+        {
+            if (_credit is not null) await _credit.CloseAsync(site, At(site), within, abort);
+            if (_registers is null) continue;
+            await _registers.CloseAsync(site, At(site), within, abort);
+            await NewClient(RecordedRun.FinalReader(site), site).VisitAsync(keys, within, abort);
+        }
+
+        return run with
+        {
+            Transactions = [.. _clients.SelectMany(c => c.History).OrderBy(t => t.ReturnedAt)],
+            Ledgers = [.. new[] { _credit?.Ledger, _registers?.Ledger }.OfType<RecordedLedger>()],
+        };
+    }
+
+    private TransactionClient NewClient(string name, string site)
+    {
+        var (attempts, keys) = (At(site), new KeyWindow($"{options.KeyPrefix}t", Registers));
+        _clients.Add(new TransactionClient(
+            options.KeyPrefix + name, attempts, () => keys.Next(attempts.Pace.Random, attempts.Pace.Elapsed),
+            () => Interlocked.Increment(ref _lastValue)));
+        return _clients[^1];
+    }
+
+    private Attempts At(string site) => new(
+        new TestCaller(http, addresses.From(site), site, time),
+        new Pace(new Random(unchecked((options.Seed * 1000) + 700 + _paces++)), time, options.Length), time);
+}
