@@ -239,6 +239,7 @@ internal sealed class DrillExecution(
             }
 
             var run = await load.EndAsync(sites, Settling, stop.Token);
+            if (load.WithoutTransfers is { } why) journal.Note(DrillEventKind.Seen, $"transactions were not checked: {why}");
             var (figures, verdicts) = DrillJudge.Judge(run, plan.Objectives, _noticed, _whole);
             var (seconds, calls) = DrillJudge.CallsOverTime(run);
             if (figures.FirstOrDefault(f => !f.IsMet) is { } missed) Fail($"{missed.Name}: {missed.Value} {missed.Unit}".TrimEnd());

@@ -22,6 +22,9 @@ internal sealed class DrillLoad : IAsyncDisposable
     /// <summary>How long callers work at full speed: what they were told is kept in memory.</summary>
     private static readonly TimeSpan Busy = TimeSpan.FromMinutes(10);
 
+    /// <summary>How long a caller tries its first transaction: well within the time for which a drill waits for its callers.</summary>
+    private static readonly TimeSpan Opening = TimeSpan.FromSeconds(20);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly CancellationTokenSource _abort = new();
     private readonly HttpClient _http;
@@ -32,7 +35,9 @@ internal sealed class DrillLoad : IAsyncDisposable
     private readonly HistoryRecorder _strong;
     private readonly ReplicatedRecorder _replicated;
     private readonly SemaphoreSlim _turns = new(int.MaxValue);
+    private readonly RegisterBank _bank;
     private readonly long _began;
+    private Task<TestAnswer>[] _openings = [];
     private Task[] _clients = [];
     private long _lastValue;
 
@@ -45,8 +50,13 @@ internal sealed class DrillLoad : IAsyncDisposable
     {
         (_clusters, _gateways, _id, _time, _began) = (clusters, gateways, id, time, time.GetTimestamp());
         (_strong, _replicated) = (new HistoryRecorder(time), new ReplicatedRecorder(time));
-        _http = new HttpClient(peers);
+        (_http, _bank) = (new HttpClient(peers), new RegisterBank($"drill-{id}-m"));
     }
+
+    /// <summary>Why no transfers were made, for instance because silos are of an earlier release; null when they were.</summary>
+    public string? WithoutTransfers => ServedTransactions().Length > 0 ? null
+        : _openings.FirstOrDefault(o => o.IsCompletedSuccessfully)?.Result is { Status: > 0 } refusal
+        ? $"the first one was answered with status {refusal.Status}" : "the first one was not answered";
 
     /// <summary>Begins the work.</summary>
     public void Begin()
@@ -70,10 +80,17 @@ internal sealed class DrillLoad : IAsyncDisposable
             }
         }
 
-        _clients = [.. tasks];
+        var tellers = _gateways.Select(AttemptsAt).ToArray();
+        _openings = [.. tellers.Select(teller => _bank.OpenAsync(teller, Opening, _abort.Token))];
+        _clients = [.. tasks, .. tellers.Select(async (teller, n) =>
+        {
+            if ((await _openings[n]).IsSuccess)
+                await _bank.RunAsync($"{_gateways[n].Site}/{_gateways[n].Name}/m", teller, _stop.Token, _abort.Token);
+        })];
     }
 
     /// <summary>Whose writes have not been acknowledged since a moment; null when everybody's have.</summary>
+    /// <remarks>Transfers count neither here nor among the calls that fail: some silos may have no transactions yet.</remarks>
     public string? Unserved(long since)
     {
         var strong = _strong.Operations.Where(o => o.ReturnedAt > since && o is { Kind: not OperationKind.Read, Outcome: RecordedOutcome.Applied })
@@ -88,7 +105,7 @@ internal sealed class DrillLoad : IAsyncDisposable
                 return $"replicated writes of the callers of {gateway.Name} are not taken";
         }
 
-        return null;
+        return _openings.All(o => o.IsCompleted) ? null : "it is not known yet whether transactions are served";
     }
 
     /// <summary>Percent of the calls that ended since a moment and failed; null when there were too few to say.</summary>
@@ -115,12 +132,19 @@ internal sealed class DrillLoad : IAsyncDisposable
         }
         while (_time.GetElapsedTime(stopped) < within);
         await ReadRegistersAsync(sites, stopped, within, stop);
+        var served = ServedTransactions();
+        if (served.Length > 0)
+            await Task.WhenAll(sites.Select(site => _bank.CloseAsync(
+                site, AttemptsAt(served.FirstOrDefault(g => g.Site == site) ?? served[0]), within - _time.GetElapsedTime(stopped), stop)));
         var header = new RunHeader
         {
             Seed = 0, Seconds = _time.GetElapsedTime(_began, stopped).TotalSeconds, Profile = "deployed", Sites = sites, BeganAt = _began,
             StoppedAt = stopped, UnitsPerSecond = _time.TimestampFrequency, WholeAfterSeconds = 0,
         };
-        return new RecordedRun(header, _strong.Operations, _replicated.Operations, states, []);
+        return new RecordedRun(header, _strong.Operations, _replicated.Operations, states, [])
+        {
+            Ledgers = served.Length > 0 ? [_bank.Ledger] : [],
+        };
     }
 
     /// <inheritdoc/>
@@ -186,6 +210,14 @@ internal sealed class DrillLoad : IAsyncDisposable
                     await Task.Delay(Pause, _time, cancel);
             });
     }
+
+    /// <summary>The gateways through which a transaction was made at the beginning.</summary>
+    private DrillGateway[] ServedTransactions() =>
+        [.. _gateways.Zip(_openings).Where(g => g.Second is { IsCompletedSuccessfully: true, Result.IsSuccess: true })
+            .Select(g => g.First)];
+
+    private Attempts AttemptsAt(DrillGateway gateway) =>
+        new(CallerAt(gateway), new Pace(new Random(HashCode.Combine(_id, gateway.Name)), _time, Busy), _time);
 
     /// <summary>A caller as a name service would lead it: to a gateway, and elsewhere when that is away.</summary>
     private TestCaller CallerAt(DrillGateway gateway) =>
