@@ -8,7 +8,7 @@ using Spectre.Console;
 namespace ActiveActive.Client.Commands;
 
 /// <summary><c>shop …</c>: one call of the contract a command, showing which site served it and why.</summary>
-internal sealed class ShopCommands
+internal sealed partial class ShopCommands
 {
     private readonly CommonOptions _common;
     private readonly Option<string?> _prefer = new("--prefer-site")
@@ -27,7 +27,7 @@ internal sealed class ShopCommands
     public static Command Create(CommonOptions common)
     {
         var shop = new ShopCommands(common);
-        var command = new Command("shop", "Shop: products, carts, stock and orders.");
+        var command = new Command("shop", "Shop: products, carts, stock, orders and store credit.");
         foreach (var option in new Option[] { shop._prefer, shop._key, shop._session, shop._staleness, shop._duplicate })
             command.Options.Add(option);
         foreach (var sub in shop.Commands()) command.Subcommands.Add(sub);
@@ -58,6 +58,7 @@ internal sealed class ShopCommands
         yield return Make(
             "order", "Show an order.", [order], (
                 p, client, call, stop) => Run(p, client.GetOrderAsync(Value(p, order), call, stop), ShowOrder));
+        yield return Credit();
         yield return Make("best-sellers", "Show what sold best today, in the orders of all sites.", [], (p, client, call, stop) =>
             Run(p, client.GetBestSellersAsync(call, stop), ShowBestSellers));
         yield return Make("view", "Look at a product page: counts one view.", [sku], (p, client, call, stop) =>

@@ -133,6 +133,29 @@ public sealed class ShopHttpClient : IDisposable
         string orderId, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
         Get($"shop/orders/{Key(orderId)}", ShopJson.Default.Order, call, cancellationToken);
 
+    /// <summary>The store credit of one customer; not found when it was never touched.</summary>
+    public Task<ShopAnswer<CustomerCredit>> GetCreditAsync(
+        string customer, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
+        Get($"shop/credit/{Key(customer)}", ShopJson.Default.CustomerCredit, call, cancellationToken);
+
+    /// <summary>Sets the store credit of one customer.</summary>
+    public Task<ShopAnswer<CustomerCredit>> SetCreditAsync(
+        string customer, long cents, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
+        Write(HttpMethod.Put, $"shop/credit/{Key(customer)}", new CreditCents(cents), ShopJson.Default.CreditCents,
+            ShopJson.Default.CustomerCredit, true, call, cancellationToken);
+
+    /// <summary>Moves store credit, at both customers or not at all; the transfer's id makes it idempotent.</summary>
+    public Task<ShopAnswer<CompletedTransfer>> TransferCreditAsync(
+        string transferId, string from, string to, long cents, ShopCallOptions? call = null,
+        CancellationToken cancellationToken = default) =>
+        Write(HttpMethod.Post, "shop/credit/transfers", new TransferBody(transferId, from, to, cents), ShopJson.Default.TransferBody,
+            ShopJson.Default.CompletedTransfer, true, call, cancellationToken);
+
+    /// <summary>One transfer. When it is not found it has not happened, and no attempt that had begun will: asking ends them.</summary>
+    public Task<ShopAnswer<CompletedTransfer>> GetTransferAsync(
+        string transferId, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
+        Get($"shop/credit/transfers/{Key(transferId)}", ShopJson.Default.CompletedTransfer, call, cancellationToken);
+
     /// <inheritdoc/>
     public void Dispose() => _caller.Dispose();
 
@@ -234,6 +257,10 @@ public sealed record ShopCallOptions
 [JsonSerializable(typeof(ReservationResult))]
 [JsonSerializable(typeof(Order))]
 [JsonSerializable(typeof(OrderRequest))]
+[JsonSerializable(typeof(CustomerCredit))]
+[JsonSerializable(typeof(CreditCents))]
+[JsonSerializable(typeof(CompletedTransfer))]
+[JsonSerializable(typeof(TransferBody))]
 [JsonSerializable(typeof(ProblemDocument))]
 internal sealed partial class ShopJson : JsonSerializerContext;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using ActiveActive.Client.Shop;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -31,6 +32,10 @@ internal sealed class StubShop : IAsyncDisposable
         public ConcurrentDictionary<string, (long OnHand, long Reserved, long Version)> Stock { get; } = new();
 
         public ConcurrentDictionary<string, Order> Orders { get; } = new();
+
+        public ConcurrentDictionary<string, CustomerCredit> Credit { get; } = new();
+
+        public ConcurrentDictionary<string, CompletedTransfer> Transfers { get; } = new();
 
         public ConcurrentDictionary<string, byte> Applied { get; } = new();
 
@@ -176,5 +181,20 @@ internal sealed class StubShop : IAsyncDisposable
             }
         });
         app.MapGet("/shop/orders/{id}", (string id) => state.Orders.TryGetValue(id, out var order) ? Results.Ok(order) : NotFound());
+        app.MapGet("/shop/credit/{customer}", (string customer) =>
+            state.Credit.TryGetValue(customer, out var c) ? Results.Ok(c) : NotFound());
+        app.MapPut("/shop/credit/{customer}", (string customer, CreditCents body) => state.Credit[customer] = new(body.Cents, 1));
+        app.MapGet("/shop/credit/transfers/{id}", (string id) => state.Transfers.TryGetValue(id, out var t) ? Results.Ok(t) : NotFound());
+        app.MapPost("/shop/credit/transfers", (TransferBody body) =>
+        {
+            if (state.Transfers.TryGetValue(body.TransferId, out var before)) return Results.Ok(before);
+            if (state.Credit[body.From].Cents < body.Cents)
+                return Results.Problem(type: "conflict", statusCode: 409, detail: "too little");
+            return Results.Created((string?)null, state.Transfers[body.TransferId] =
+                new(body.TransferId, body.From, body.To, body.Cents, Add(body.From, -body.Cents), Add(body.To, body.Cents)));
+
+            CustomerCredit Add(string customer, long cents) =>
+                state.Credit.AddOrUpdate(customer, new CustomerCredit(cents, 1), (_, had) => new(had.Cents + cents, had.Version + 1));
+        });
     }
 }
