@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
 
@@ -18,12 +19,12 @@ internal sealed class TransactionClient(string name, Attempts attempts, Func<str
 
     private const int MostAttempts = 3;
     private const int KeysAtTheEnd = 16;
-    private readonly List<RecordedTransaction> _history = [];
+    private readonly ConcurrentQueue<RecordedTransaction> _history = new();
     private readonly Dictionary<string, long?> _seen = [];
     private int _count;
 
-    /// <summary>What it was told. Not to be read while it works.</summary>
-    public IReadOnlyList<RecordedTransaction> History => _history;
+    /// <summary>What it was told. May be read while it works.</summary>
+    public IReadOnlyList<RecordedTransaction> History => [.. _history];
 
     /// <summary>A transaction that only reads.</summary>
     public static GatewayCall Reading(IEnumerable<string> keys) =>
@@ -92,7 +93,7 @@ internal sealed class TransactionClient(string name, Attempts attempts, Func<str
         var invokedAt = attempts.Now;
         var (outcome, body, _) = await attempts.WhileInDoubtAsync(call, writes.Count > 0 ? MostAttempts : 1, stop, abort);
         var reads = body is null ? [] : readsOf(body);
-        _history.Add(new RecordedTransaction
+        _history.Enqueue(new RecordedTransaction
         {
             Client = name, Reads = reads, Writes = writes, Outcome = outcome, InvokedAt = invokedAt, ReturnedAt = attempts.Now,
         });

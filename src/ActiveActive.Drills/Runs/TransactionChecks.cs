@@ -28,12 +28,17 @@ internal static class TransactionChecks
     /// <summary>What did not happen that the verdicts need. Any site will do: a short run may hurt one all along.</summary>
     public static IEnumerable<string> NotSeen(RecordedRun run)
     {
-        if (run.Transactions.Count > 0
-            && !run.Transactions.Any(
-                t => t is { Outcome: RecordedOutcome.Applied, Writes.Count: > 0 } && t.InvokedAt <= run.Header.StoppedAt))
-            yield return "no transaction that writes was acknowledged.";
-        if (run.Ledgers.Count > 0 && Acknowledged(run) == 0) yield return "no transfer was acknowledged.";
+        if (run.Transactions.Count > 0 && !run.Transactions.Any(t => HasWrittenSeveral(t) && t.InvokedAt <= run.Header.StoppedAt))
+            yield return "no transaction that writes several registers was acknowledged.";
+        foreach (var ledger in run.Ledgers.Where(l => !HasMoved(l))) yield return $"{ledger.Name}: no transfer was acknowledged.";
     }
+
+    /// <summary>Whether it was acknowledged, and is more than a plain write could be.</summary>
+    public static bool HasWrittenSeveral(RecordedTransaction transaction) =>
+        transaction is { Outcome: RecordedOutcome.Applied, Writes.Count: > 1 };
+
+    /// <summary>Whether a transfer was acknowledged.</summary>
+    public static bool HasMoved(RecordedLedger ledger) => ledger.Transfers.Any(t => t.Told.Outcome == RecordedOutcome.Applied);
 
     /// <summary>How many transfers were acknowledged.</summary>
     public static int Acknowledged(RecordedRun run) =>

@@ -46,7 +46,7 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
         await transactions.OpenAsync(world.Plan.Options is not { SiloProgram: null, GatewayProgram: null }, voice, cancellationToken);
         voice.Begin(options, schedule, (2 * options.Clients * _addresses.Sites.Count()) + transactions.Count + (_application?.Count ?? 0));
         var began = time.GetTimestamp();
-        Task[] clients = [.. StartClients(stop.Token, cancellationToken), .. transactions.Start(stop.Token, cancellationToken)];
+        Task[] clients = [.. StartClients(stop.Token, cancellationToken), transactions.RunAsync(stop.Token, cancellationToken)];
         IReadOnlyList<RecordedFault> faults;
         TimeSpan whole;
         try

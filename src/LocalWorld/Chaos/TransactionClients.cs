@@ -17,8 +17,9 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
 {
     private const int Registers = 5;
 
-    /// <summary>How long programs that may have no transactions get to show that they do.</summary>
+    /// <summary>How long programs that may have no transactions get to show that they do, and clients to have a write taken.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     private readonly List<TransactionClient> _clients = [];
     private RegisterBank? _registers;
@@ -51,18 +52,22 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
         }
     }
 
-    /// <summary>Begins.</summary>
+    /// <summary>
+    /// Lets the clients work. They are few and slow, and faults may cover all of a short run: then they go on a little, until a write was
+    /// acknowledged, so that a busy machine does not make the run red.
+    /// </summary>
     /// <param name="stop">Ends the clients; calls under way are finished.</param>
     /// <param name="abort">Ends the run.</param>
-    public IEnumerable<Task> Start(CancellationToken stop, CancellationToken abort)
+    public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {
-        foreach (var site in addresses.Sites)
-        {
-            if (_credit is not null) yield return _credit.RunAsync($"{site}-k", At(site), stop, abort);
-            if (_registers is null) continue;
-            yield return _registers.RunAsync($"{site}-m", At(site), stop, abort);
-            yield return NewClient($"{site}-t", site).RunAsync(stop, abort);
-        }
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        var clients = Task.WhenAll(Start(end.Token, abort));
+        await clients.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var stopped = time.GetTimestamp();
+        while (!clients.IsCompleted && !HaveWritten() && time.GetElapsedTime(stopped) < Patience)
+            await Task.Delay(Pause, time, CancellationToken.None);
+        await end.CancelAsync();
+        await clients;
     }
 
     /// <summary>Settles every transfer and reads everything through every site, when the clients have ended and all is healed.</summary>
@@ -80,12 +85,24 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
             await NewClient(RecordedRun.FinalReader(site), site).VisitAsync(keys, within, abort);
         }
 
-        return run with
-        {
-            Transactions = [.. _clients.SelectMany(c => c.History).OrderBy(t => t.ReturnedAt)],
-            Ledgers = [.. new[] { _credit?.Ledger, _registers?.Ledger }.OfType<RecordedLedger>()],
-        };
+        return run with { Transactions = [.. _clients.SelectMany(c => c.History).OrderBy(t => t.ReturnedAt)], Ledgers = Ledgers() };
     }
+
+    private IEnumerable<Task> Start(CancellationToken stop, CancellationToken abort)
+    {
+        foreach (var site in addresses.Sites)
+        {
+            if (_credit is not null) yield return _credit.RunAsync($"{site}-k", At(site), stop, abort);
+            if (_registers is null) continue;
+            yield return _registers.RunAsync($"{site}-m", At(site), stop, abort);
+            yield return NewClient($"{site}-t", site).RunAsync(stop, abort);
+        }
+    }
+
+    private RecordedLedger[] Ledgers() => [.. new[] { _credit?.Ledger, _registers?.Ledger }.OfType<RecordedLedger>()];
+
+    private bool HaveWritten() => Ledgers().All(TransactionChecks.HasMoved)
+        && (_registers is null || _clients.SelectMany(c => c.History).Any(TransactionChecks.HasWrittenSeveral));
 
     private TransactionClient NewClient(string name, string site)
     {

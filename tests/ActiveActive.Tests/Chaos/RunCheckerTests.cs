@@ -83,7 +83,11 @@ public sealed class RunCheckerTests
         };
 
         Assert.Equal(
-            ["no transaction that writes was acknowledged.", "no transfer was acknowledged."], Verdict(idle, "EnoughSeen").Violations);
+            [
+                "no transaction that writes several registers was acknowledged.", "credit: no transfer was acknowledged.",
+                "registers: no transfer was acknowledged.",
+            ],
+            Verdict(idle, "EnoughSeen").Violations);
     }
 
     [Fact]
