@@ -63,6 +63,8 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("b14", "pause of strong writes when the owner's site is killed, and when it hands over as planned", FailOverBenchmark.RunAsync),
     ("b16", "replicated and strong writes over plain [PersistentState] writes through the gateway of a "
         + "whole world, on both profiles", WorldWriteBenchmark.RunAsync),
+    ("b17", "a transfer in one transaction over two strong writes in a whole world, beside Orleans' own transactions",
+        TransactionBenchmark.RunAsync),
     ("tls", "replicated writes in a whole world with mutual TLS on Orleans' ports over one without", TlsBenchmark.RunAsync),
     ("traffic", "what callers notice of a shift between the sites and of a site's death; how soon gateways follow, and answer DNS",
         TrafficBenchmark.RunAsync),
@@ -123,6 +125,11 @@ replica.Hidden = true;
 replica.SetAction(
     (parsed, stop) => ReplicatedSilo.ServeAsync(parsed.GetValue(redis)!, parsed.GetValue(hub)!, parsed.GetValue(otherHub)!, stop));
 root.Add(replica);
+
+var bank = new Command("orleans-bank", "Orleans' own transactions in a benchmark") { redis };
+bank.Hidden = true;
+bank.SetAction((parsed, stop) => OrleansBank.ServeAsync(parsed.GetValue(redis)!, stop));
+root.Add(bank);
 
 var strongSite = new Option<string>("--site") { Required = true };
 var link = new Option<string>("--link") { Required = true };

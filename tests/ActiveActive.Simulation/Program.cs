@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActiveActive.Simulation.Replicated;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.Simulation.Strong;
+using ActiveActive.Simulation.Transactions;
 
 var root = new RootCommand(
     "Seeded simulation of the protocols. A schedule follows from its seed alone; a failing one is repeated with --seed "
@@ -9,6 +10,7 @@ var root = new RootCommand(
 {
     StrongCommand.Create(),
     ReplicatedCommand.Create(),
+    TransactionsCommand.Create(),
     SitesCommand.Create(),
 };
 return root.Parse(args).Invoke();

@@ -18,7 +18,17 @@ tests:
       - { series: 'activeactive_strong_store_failures_total{site="a",instance="a-1"}', values: '0+60x40' }
       - { series: 'activeactive_strong_operations_total{site="b",instance="b-1",outcome="refused"}', values: '0+30x60' }
       - { series: 'activeactive_strong_operations_total{site="a",instance="a-1",outcome="applied"}', values: '0+3000x60' }
+      - { series: 'activeactive_strong_transactions_unfinished{site="a",instance="a-1"}', values: '2x40' }
+      - { series: 'activeactive_strong_transactions_unfinished{site="b",instance="b-1"}', values: '9x8 0x32' }
     alert_rule_test:
+      - eval_time: 6m
+        alertname: TransactionsUnfinished
+        exp_alerts:
+          - exp_labels: { site: a, severity: warning }
+            exp_annotations:
+              runbook: docs/alerts.md#transactionsunfinished
+              summary: '2 states cannot be told of a commit by coordinators in site a'
+              description: Nothing is lost. Their group has no owner, or their grain cannot be activated; the log of the coordinator's silo names them.
       - { eval_time: 45s, alertname: OwnershipGroupsUnowned, exp_alerts: [] }
       - eval_time: 75s
         alertname: OwnershipGroupsUnowned

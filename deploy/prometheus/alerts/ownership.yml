@@ -20,6 +20,15 @@ groups:
           summary: '{{ $value }} groups of site {{ $labels.site }} are in its store only'
           description: Another loss would stop them, or lose what is acknowledged. The other site's store or the site link is away; the set is made whole by itself when it is back.
 
+      - alert: TransactionsUnfinished
+        expr: sum by (site) (activeactive_strong_transactions_unfinished) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#transactionsunfinished
+          summary: '{{ $value }} states cannot be told of a commit by coordinators in site {{ $labels.site }}'
+          description: Nothing is lost. Their group has no owner, or their grain cannot be activated; the log of the coordinator's silo names them.
+
       - alert: OwnershipLeaseNearlyOver
         expr: sum by (site, instance) (increase(activeactive_strong_lease_late_total[10m])) > 2
         labels: { severity: warning }

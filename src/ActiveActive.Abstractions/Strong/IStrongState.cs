@@ -24,8 +24,8 @@ public interface IStrongState<T> where T : class, new()
     T Value { get; }
 
     /// <summary>
-    /// Reads the state. Within a transaction that locks it, and shows the transaction's own changes. Outside it waits for the outcome of one
-    /// that has prepared the state.
+    /// Reads the state. Within a transaction that locks it, and shows the transaction's own changes. Outside it waits for the outcome of
+    /// one that has prepared the state.
     /// </summary>
     /// <param name="read">Gets the state, and leaves it alone.</param>
     Task<TResult> ReadAsync<TResult>(Func<T, TResult> read)

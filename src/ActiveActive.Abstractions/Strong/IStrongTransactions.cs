@@ -38,7 +38,8 @@ public interface IStrongTransactions
 [GenerateSerializer, Alias("aa.TransactionRefused")]
 public sealed class TransactionRefusedException(TransactionRefusal reason, string message, Exception? inner = null)
     : ActiveActiveException(
-        reason is TransactionRefusal.TooLarge or TransactionRefusal.CannotTakePart ? ErrorSlugs.InvalidRequest : ErrorSlugs.TransactionAborted,
+        reason is TransactionRefusal.TooLarge or TransactionRefusal.CannotTakePart
+            ? ErrorSlugs.InvalidRequest : ErrorSlugs.TransactionAborted,
         CallOutcome.NotApplied, message, inner)
 {
     /// <summary>Why.</summary>

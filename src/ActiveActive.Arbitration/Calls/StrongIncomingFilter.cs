@@ -76,7 +76,7 @@ internal sealed class StrongIncomingFilter(
             }
 
             if (context.Request is not TransactionRequestBase { TransactionInfo: { } attempt }) throw refusal.ForCallers();
-            // Orleans takes a call that is answered without its transaction for one that still runs, and aborts: no redirect could be followed.
+            // An answer without its transaction counts as a call that still runs. Orleans would abort, redirect or not.
             context.Response = TransactionResponse.Create(Response.FromException(refusal.ForCallers()), attempt);
             return;
         }

@@ -51,7 +51,8 @@ public sealed class StrongStateOptions
     public int MaxTransactionStates { get; set; } = 256;
 
     /// <summary>How long a transaction may take until it commits, and anybody wait for a lock: 1 s to 10 min, default 10 s.</summary>
-    /// <remarks>A lock that somebody waits for is lost earlier, after <see cref="LeaseTimings.Duration"/>: its caller may have died.</remarks>
+    /// <remarks>A lock that somebody waits for is lost earlier, after <see cref="LeaseTimings.Duration"/>: its caller may have
+    /// died.</remarks>
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>

@@ -4,7 +4,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Strong state of a silo that has none: every use is refused, known not applied.</summary>
-internal sealed class RefusedStrongState(string reason) : IAttributeToFactoryMapper<StrongStateAttribute>, IStrongReminders, IStrongTransactions
+internal sealed class RefusedStrongState(string reason)
+    : IAttributeToFactoryMapper<StrongStateAttribute>, IStrongReminders, IStrongTransactions
 {
     private static readonly MethodInfo Make = typeof(RefusedStrongState).GetMethod(
         nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;

@@ -3,7 +3,8 @@ using ActiveActive.Transactions;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Two-phase commit with presumed abort, whose decision is one write of strong state. Used from one activation's turns.</summary>
-/// <remarks>Safety rests on the ledger alone. What is in memory here only keeps a question from aborting an attempt that is doing well.</remarks>
+/// <remarks>Safety rests on the ledger alone. What is in memory here only keeps a question from aborting an attempt that is doing
+/// well.</remarks>
 /// <param name="number">Which coordinator this is.</param>
 /// <param name="ledger">Its decisions. A commit is an operation under the transaction's id, so it happens once (S5).</param>
 /// <param name="recall">What the ledger remembers under an id.</param>
@@ -129,8 +130,8 @@ internal sealed class Coordinator(
     }
 
     /// <summary>
-    /// A write even when nothing is being decided here: an earlier owner's decision may lie uncommitted in one store, and come back with the
-    /// next take-over. Any entry of this hold puts an end to that.
+    /// A write even when nothing is being decided here: an earlier owner's decision may lie uncommitted in one store, and come back with
+    /// the next take-over. Any entry of this hold puts an end to that.
     /// </summary>
     private Task<TransactionLedger> FenceAsync(string name) => ChangeAsync(now => (now.Fence(name), now), default);
 
@@ -150,7 +151,8 @@ internal sealed class Coordinator(
 
     private async Task FinishAsync(Guid attempt, IEnumerable<StateAddress> states)
     {
-        if (Array.TrueForAll(await Task.WhenAll(states.Select(state => FinishAsync(attempt, state))), isDone => isDone)) _finished.Add(attempt);
+        var areDone = await Task.WhenAll(states.Select(state => FinishAsync(attempt, state)));
+        if (!areDone.Contains(false)) _finished.Add(attempt);
     }
 
     private async Task<bool> FinishAsync(Guid attempt, StateAddress state)

@@ -6,8 +6,8 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Puts a <see cref="Coordinator"/> where its ledger is owned, in whichever site.</summary>
 [GrainType(Coordinators.GrainType)]
-internal sealed class CoordinatorGrain(
-    [StrongState("ledger")] IStrongState<TransactionLedger> ledger, StrongStateRuntime runtime) : Grain, ITransactionCoordinator, IDisposable
+internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<TransactionLedger> ledger, StrongStateRuntime runtime)
+    : Grain, ITransactionCoordinator, IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 

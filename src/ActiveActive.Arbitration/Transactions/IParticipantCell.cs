@@ -23,7 +23,9 @@ internal interface IParticipantCell
     /// <summary>Commits a prepared state to the group's log.</summary>
     Task StoreAsync(PreparedState prepared);
 
-    /// <summary>Runs an ordinary operation that changes nothing, which stores the state if <see cref="Participant.IsStoredAsPrepared"/>.</summary>
+    /// <summary>
+    /// Runs an ordinary operation that changes nothing, which stores the state if <see cref="Participant.IsStoredAsPrepared"/>.
+    /// </summary>
     Task RewriteAsync();
 }
 
@@ -35,4 +37,5 @@ internal interface IParticipantCell
 /// <param name="HasCommitted">Asks a coordinator what became of an attempt.</param>
 /// <param name="Waiting">Is told by how many the number of those who wait has changed.</param>
 internal sealed record ParticipantContext(
-    LockLimits Limits, int MostWaiting, TimeProvider Time, Func<long> NextGrant, Func<int, Guid, Task<bool>> HasCommitted, Action<int> Waiting);
+    LockLimits Limits, int MostWaiting, TimeProvider Time, Func<long> NextGrant, Func<int, Guid, Task<bool>> HasCommitted,
+    Action<int> Waiting);

@@ -279,7 +279,8 @@ internal sealed class Participant
         }
     }
 
-    private sealed class Request(Guid attempt, long priority, LockMode mode, MonotonicTime since) : LockRequest(attempt, priority, mode, since)
+    private sealed class Request(Guid attempt, long priority, LockMode mode, MonotonicTime since)
+        : LockRequest(attempt, priority, mode, since)
     {
         public TaskCompletionSource<LockHolder> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

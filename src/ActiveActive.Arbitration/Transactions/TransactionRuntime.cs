@@ -17,7 +17,8 @@ internal sealed partial class TransactionRuntime
     private int _unfinished;
 
     /// <remarks>What makes grain calls is got with the first one: it is made of what this is part of.</remarks>
-    public TransactionRuntime(StrongStateOptions options, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics, ILogger logger)
+    public TransactionRuntime(
+        StrongStateOptions options, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics, ILogger logger)
     {
         var limits = new LockLimits(Patience, options.Timings.Duration, options.TransactionTimeout);
         Participants = new(
@@ -27,9 +28,7 @@ internal sealed partial class TransactionRuntime
         Coordinators = new(
             limits, options.MaxTransactionStates, options.MaxStateBytes, time, state => state.In(grains.Value),
             change => Interlocked.Add(ref _unfinished, change),
-            (attempt, state, error) => LogNotFinished(
-                logger, error is ActiveActiveException { Outcome: CallOutcome.NotApplied } and not NotFoundException ? LogLevel.Debug : LogLevel.Warning,
-                attempt, state, error.Message));
+            (attempt, state, error) => LogNotFinished(logger, LevelOf(error), attempt, state, error.Message));
         metrics.Meter.CreateObservableGauge(
             "activeactive.strong.locks.waiting", () => Volatile.Read(ref _waiting), "{call}", "Calls that wait for a transaction.");
         metrics.Meter.CreateObservableGauge(
@@ -41,6 +40,11 @@ internal sealed partial class TransactionRuntime
 
     public CoordinatorContext Coordinators { get; }
 
-    [LoggerMessage(EventId = 20, Message = "transaction {Attempt} has committed, and {State} could not be told; it is tried again: {Reason}")]
+    /// <summary>A group without an owner is told of elsewhere, once, and not for each of its transactions.</summary>
+    private static LogLevel LevelOf(Exception error) =>
+        error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException ? LogLevel.Debug : LogLevel.Warning;
+
+    [LoggerMessage(
+        EventId = 20, Message = "transaction {Attempt} has committed, and {State} could not be told; it is tried again: {Reason}")]
     private static partial void LogNotFinished(ILogger logger, LogLevel level, Guid attempt, StateAddress state, string reason);
 }

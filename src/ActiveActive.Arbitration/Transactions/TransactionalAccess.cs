@@ -5,7 +5,8 @@ using Orleans.Transactions;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Reads and changes one state of one activation within transactions. Used from the activation's turns.</summary>
-/// <remarks>Each access gets an object of its own, so what it throws leaves nothing behind, and its result shares nothing with the state.</remarks>
+/// <remarks>Each access gets an object of its own, so what it throws leaves nothing behind, and its result shares nothing with the
+/// state.</remarks>
 internal sealed class TransactionalAccess<T>(IGrainContext grain, string name, IStrongStateCodec codec, StrongStateOptions options)
     where T : class, new()
 {

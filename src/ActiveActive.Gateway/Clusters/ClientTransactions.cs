@@ -6,7 +6,8 @@ using Orleans.Serialization;
 namespace ActiveActive.Gateway.Clusters;
 
 /// <summary>Gives an application that calls both sites Orleans' <see cref="ITransactionClient"/>.</summary>
-/// <remarks>Its parts have a container of their own, as each cluster's client has: the application's gets nothing else of Orleans.</remarks>
+/// <remarks>Its parts have a container of their own, as each cluster's client has: the application's gets nothing else of
+/// Orleans.</remarks>
 internal sealed class ClientTransactions : IClientBuilder, IDisposable
 {
     private readonly ServiceProvider _provider;
@@ -28,7 +29,8 @@ internal sealed class ClientTransactions : IClientBuilder, IDisposable
     public static void AddTo(IServiceCollection services, IConfiguration configuration)
     {
         services.TryAddSingleton(provider => ActivatorUtilities.CreateInstance<ClientTransactions>(provider, configuration));
-        services.TryAddSingleton(provider => provider.GetRequiredService<ClientTransactions>()._provider.GetRequiredService<ITransactionClient>());
+        services.TryAddSingleton(
+            provider => provider.GetRequiredService<ClientTransactions>()._provider.GetRequiredService<ITransactionClient>());
     }
 
     /// <inheritdoc/>

@@ -26,7 +26,8 @@ internal static class TransactionEndpoint
             .. reads.Concat(writes.Keys).Concat(adds.Keys).Distinct(StringComparer.Ordinal).Select(key => new RegisterStep(
                 key, writes.TryGetValue(key, out var value) ? value : null, adds.TryGetValue(key, out var delta) ? delta : null)),
         ];
-        if (steps.Length > MostKeys) throw new InvalidRequestException(JsonBody.Field, $"{steps.Length} keys are named; {MostKeys} may be.");
+        if (steps.Length > MostKeys)
+            throw new InvalidRequestException(JsonBody.Field, $"{steps.Length} keys are named; {MostKeys} may be.");
         var any = (uint)request.HttpContext.TraceIdentifier.GetHashCode(StringComparison.Ordinal) % Grains;
         var before = await grains.GetGrain<IRegisterTransactionsGrain>(any).Run(steps, call.Operation, call.Aborted);
         return Results.Ok(new RegisterValues(

@@ -51,7 +51,8 @@ public static class ActiveActiveSilo
             {
                 await next(context);
             }
-            catch (Exception thrown) when (!context.Response.HasStarted && TransactionFailures.Translate(thrown) is ActiveActiveException error)
+            catch (Exception thrown) when (!context.Response.HasStarted
+                && TransactionFailures.Translate(thrown) is ActiveActiveException error)
             {
                 var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
                 await ProblemMap.From(error, isRead).WriteAsync(context);

@@ -58,7 +58,7 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
         // Only the old application can find out whether such a transaction has committed.
         if (record.PendingStates.Exists(pending => pending.SequenceId > record.CommittedSequenceId))
             throw new SiteUnavailableException(
-                $"the storage '{from.ImportFrom}' has the state '{from.ImportState ?? from.Name}' of {grain} in the middle of a transaction. "
+                $"'{from.ImportFrom}' has the state '{from.ImportState ?? from.Name}' of {grain} in the middle of a transaction. "
                 + "Start the former application, read this grain in a transaction, and stop it again. Nothing was changed.");
         return record.CommittedSequenceId > 0 ? record.CommittedState : null;
     }

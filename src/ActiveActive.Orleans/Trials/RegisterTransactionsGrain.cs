@@ -17,7 +17,8 @@ internal sealed class RegisterTransactionsGrain(IStrongTransactions transactions
             async () =>
             {
                 var before = new long?[steps.Length];
-                foreach (var (i, step) in steps.Index()) before[i] = await GrainFactory.GetGrain<ITransactionalRegister>(step.Key).Take(step);
+                foreach (var (i, step) in steps.Index())
+                    before[i] = await GrainFactory.GetGrain<ITransactionalRegister>(step.Key).Take(step);
                 return before;
             },
             operation.IsNone ? default : Operation.Of(Names.Step(operation.Value), "run", values), cancellationToken);

@@ -11,6 +11,7 @@ internal sealed class ContractSchemaTransformer : IOpenApiSchemaTransformer
 {
     private static readonly Type[] Bodies =
         [typeof(ProductDetails), typeof(CartLine), typeof(StockQuantity), typeof(ReservationRequest), typeof(OrderRequest),
+            typeof(CreditAmount), typeof(TransferRequest),
             typeof(SetChange), typeof(CounterChange), typeof(RegisterValue), typeof(RegisterChange)];
 
     public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
@@ -36,6 +37,10 @@ internal sealed class ContractSchemaTransformer : IOpenApiSchemaTransformer
                     break;
                 case "priceCents":
                     (concrete.Minimum, concrete.Maximum) = ("0", $"{ShopLimits.PriceCents}");
+                    break;
+                case "cents":
+                    concrete.Minimum = context.JsonTypeInfo.Type == typeof(TransferRequest) ? "1" : "0";
+                    concrete.Maximum = $"{ShopLimits.CreditCents}";
                     break;
                 case "name":
                     (concrete.MinLength, concrete.MaxLength) = (1, ShopLimits.NameLength);

@@ -32,7 +32,8 @@ internal static class CreditEndpoints
             .IdempotentById().Produces<CreditTransfer>();
     }
 
-    private static async Task<IResult> Get(string customer, ClaimsPrincipal user, ShopAccess access, CallHeaders call, IMultiClusterClient grains)
+    private static async Task<IResult> Get(
+        string customer, ClaimsPrincipal user, ShopAccess access, CallHeaders call, IMultiClusterClient grains)
     {
         var key = PathKeys.Read(nameof(customer), customer);
         if (!access.MayUse(user, key)) return NotYourCredit;

@@ -20,11 +20,15 @@ public interface ICreditGrain : IGrainWithStringKey
     Task<Credit> Set(long cents, OperationId operation = default, CancellationToken cancellationToken = default);
 }
 
-/// <summary>Moves credit between customers, each time in one transaction. Keeps nothing: any key will do, and several spread the load.</summary>
+/// <summary>
+/// Moves credit between customers, each time in one transaction. Keeps nothing: any key will do, and several spread the load.
+/// </summary>
 [Alias("shop.ICreditTransfersGrain")]
 public interface ICreditTransfersGrain : IGrainWithIntegerKey
 {
-    /// <summary>Takes from one and gives to the other, or does neither. The same transfer again, within 24 h, answers as the first time.</summary>
+    /// <summary>
+    /// Takes from one and gives to the other, or does neither. The same transfer again, within 24 h, answers as the first time.
+    /// </summary>
     /// <returns>The transfer, and whether this call made it.</returns>
     /// <exception cref="ConflictException">The sender has too little, the receiver would have too much, or the id was used for another
     /// transfer.</exception>

@@ -49,7 +49,7 @@ internal sealed class BenchmarkSilo : IDisposable
 
     public void Dispose() => _process.Dispose();
 
-    private static (int, int) FreePorts()
+    public static (int, int) FreePorts()
     {
         using var one = new TcpListener(IPAddress.Loopback, 0);
         using var two = new TcpListener(IPAddress.Loopback, 0);

@@ -18,7 +18,7 @@ internal sealed class BenchmarkWorld : IDisposable
     {
         (_launcher, _folder, Admin) = (launcher, folder, admin);
         Gateways = [.. world.Gateways.Select(g => new Uri(g.Endpoint))];
-        Home = world.Gateways[0].Site;
+        (Home, Store) = (world.Gateways[0].Site, world.Stores[0].Endpoint);
         Processes = [.. world.Silos.Concat(world.Gateways).Concat(world.Stores).Concat(world.Arbiters).Select(p => p.Pid).OfType<int>()
             .Select(Process.GetProcessById)];
     }
@@ -30,6 +30,9 @@ internal sealed class BenchmarkWorld : IDisposable
     public IReadOnlyList<Uri> Gateways { get; }
 
     public string Home { get; }
+
+    /// <summary>Address of the first site's Redis.</summary>
+    public string Store { get; }
 
     public AdminClient Admin { get; }
 

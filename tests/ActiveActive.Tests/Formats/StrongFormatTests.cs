@@ -5,6 +5,7 @@ using System.Text.Json;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Transactions;
 using Shop.Contracts;
 using Shop.Grains;
 
@@ -13,6 +14,7 @@ namespace ActiveActive.Tests.Formats;
 /// <summary>What strong state sends to the other site's store, writes into the logs, and records at the arbiter (S2, S3, F21).</summary>
 public sealed class StrongFormatTests
 {
+    private static readonly Guid Attempt = Guid.Parse("01940000-0000-7000-8000-000000000001");
     private static readonly LogEntry[] Entries =
         [new(new(7), 41, OperationId.Parse("op-ä"), "body"u8.ToArray()), new(new(7), 42, default, ReadOnlyMemory<byte>.Empty)];
 
@@ -113,6 +115,31 @@ public sealed class StrongFormatTests
     [Fact]
     public void ReminderIndex() => HoldsState(
         "state-reminder-index", new ReminderIndex { Last = 12, CrowdedSince = 1_700_000_000_000 }, i => $"{i.Last} {i.CrowdedSince}");
+
+    [Fact]
+    public void Prepared() => Holds(
+        "prepared-state", new PreparedState(Attempt, 513, "before"u8.ToArray(), "after"u8.ToArray()).Encode(),
+        bytes => PreparedState.TryDecode(bytes) is { } p
+            ? $"{p.Attempt} {p.Coordinator} {Text(p.Before)} {Text(p.After)}" : throw new FormatException());
+
+    [Fact]
+    public void TransactionLedger() => HoldsState(
+        "state-transactions", new TransactionLedger { Unfinished = [new(Attempt, [new("shop.credit", "ann", "credit")])] }.Fence("t1"),
+        l => $"{l.Round} {l.Fences.Single()} {l.Unfinished.Single().Attempt} {l.Unfinished.Single().States.Single()}");
+
+    /// <summary>With the coordinator of an id, which has to stay the same as well.</summary>
+    [Fact]
+    public void CommitRecord()
+    {
+        var transfer = new CreditTransfer("t1", "ann", "bob", 7, new(3, 2), new(7, 1));
+        var codec = new JsonStrongStateCodec();
+        HoldsState(
+            "transaction-commit", new CommitRecord(Attempt, (ulong)Coordinators.NumberOf(OperationId.Parse("t1")), codec.Encode(transfer)),
+            c => $"{c.Attempt} {c.Digest} {codec.DecodeResult<CreditTransfer>(c.Result)}");
+    }
+
+    [Fact]
+    public void CreditState() => HoldsState("state-credit", new CreditState { Cents = 70, Version = 2 }, c => $"{c.Shown()}");
 
     [Fact]
     public void GroupRecord() =>

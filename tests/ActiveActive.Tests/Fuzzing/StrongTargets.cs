@@ -17,6 +17,7 @@ internal static class StrongTargets
         Binary("store-cells", b => StoreCodec.DecodeReceive(b), r => StoreCodec.EncodeReceive(r.Group, r.Holder, r.Attempt, r.Cells)),
         Binary("store-prepare", b => StoreCodec.DecodePrepare(b), StoreCodec.EncodePrepare),
         Binary("log-entry-body", b => CommitBody.Decode(b), body => body.Encode()),
+        Binary("prepared-state", b => PreparedState.TryDecode(b) ?? throw new FormatException(), prepared => prepared.Encode()),
         new("log-entry", Utf8("7:\u0004\0op-1body", "12:\0\0"), b => GroupLogStore.Decode(b, 1), typeof(FormatException)),
         Json("arbiter-group", b => OwnershipRecords.DecodeGroup(b), OwnershipRecords.Encode) with { KeepsUnknownMembers = true },
         Json("arbiter-session", b => OwnershipRecords.DecodeSession(b), OwnershipRecords.Encode),

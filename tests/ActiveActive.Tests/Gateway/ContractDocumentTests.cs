@@ -44,6 +44,10 @@ public sealed class ContractDocumentTests(ShopGateway gateway)
             ("/shop/stock/{sku}", "put", [200, 400, 403, 409, 429, 500, 503, 504]),
             ("/shop/stock/{sku}/reservations", "post", [200, 201, 400, 403, 404, 409, 429, 500, 503, 504]),
             ("/shop/stock/{sku}/reservations/{id}", "delete", [200, 400, 403, 404, 409, 429, 500, 503, 504]),
+            ("/shop/credit/{customer}", "get", [200, 400, 404, 429, 500, 503]),
+            ("/shop/credit/{customer}", "put", [200, 400, 403, 409, 429, 500, 503, 504]),
+            ("/shop/credit/transfers", "post", [200, 201, 400, 403, 409, 429, 500, 503, 504]),
+            ("/shop/credit/transfers/{transferId}", "get", [200, 400, 404, 429, 500, 503]),
             ("/shop/orders", "post", [200, 201, 400, 403, 409, 429, 500, 503, 504]),
             ("/shop/orders/{orderId}", "get", [200, 400, 404, 429, 500, 503]),
         };

@@ -1,5 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Tests.Shop;
+using ActiveActive.Tests.Strong;
 using Orleans.Configuration;
 using Orleans.Providers;
 using Orleans.Storage;
@@ -27,6 +28,9 @@ internal sealed class ShopSite : IAsyncDisposable
 
     public SiteId Site { get; }
 
+    /// <summary>Whether its strong state is the product's, with the arbiter that it was given, and not a stand-in.</summary>
+    public bool OwnsStrongState { get; init; }
+
     public string ClusterId => $"test-{Site}";
 
     public VolatileGrainStorage Storage { get; } = new();
@@ -48,7 +52,8 @@ internal sealed class ShopSite : IAsyncDisposable
             silo.Configure<Orleans.Configuration.SiloOptions>(o => o.SiloName = $"{Site}-1");
             silo.AddShopGrains();
             silo.UseVolatileReplicatedState(Replicated);
-            silo.UseVolatileStrongState(Reminders);
+            if (OwnsStrongState) UseStrongState(silo);
+            else silo.UseVolatileStrongState(Reminders);
             silo.Services.AddSingleton<ISiteIdentity>(new Identity(Site));
             if (_arbiter is not null) silo.Services.AddSingleton(_arbiter);
             silo.Services.AddSingleton<IGrainStorage>(Storage);
@@ -56,6 +61,10 @@ internal sealed class ShopSite : IAsyncDisposable
         });
         _host = builder.Build();
         await _host.StartAsync();
+        if (!OwnsStrongState) return;
+        await Retry.UntilOwnedAsync(() => Grains.GetGrain<IStrongOwnershipGrain>(0).CreateGroupsAsync([Site]));
+        await Until.HoldsAsync("the group to be served", () => Task.FromResult(
+            _host.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { IsServedHere: true } ? null : "it is not"));
     }
 
     public async Task StopAsync()
@@ -67,6 +76,13 @@ internal sealed class ShopSite : IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await StopAsync();
+
+    private void UseStrongState(ISiloBuilder silo) => silo.UseStrongState(options =>
+    {
+        options.Sites.Add(Site);
+        (options.Groups, options.Timings, options.TransactionTimeout) = (1, StrongWorld.Patient, LastResort.Limit);
+    }).Configure<SiloMessagingOptions>(o => o.ResponseTimeout = LastResort.Limit)
+        .Services.AddSingleton<IStrongStore>(new VolatileStrongStore(Site));
 
     private sealed record Identity(SiteId Site) : ISiteIdentity;
 }

@@ -1,8 +1,12 @@
 using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
 using ActiveActive.Testing;
+using ActiveActive.Tests.Strong;
+using ActiveActive.Tests.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
+using Orleans.Transactions;
+using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Tests.Merging;
 
@@ -101,6 +105,21 @@ public sealed class ImportTests
         Assert.Equal(6, await sites.A.Grains.GetGrain<IMovedSeatsGrain>("joe").Take());
     }
 
+    [Fact]
+    public async Task State_OfOrleansTransactions_IsWhatTheyCommittedUnlessOneIsInDoubt()
+    {
+        await using var sites = await StartAsync();
+        var (ann, bob) = (sites.A.Grains.GetGrain<IMovedAccount>("ann"), sites.A.Grains.GetGrain<IMovedAccount>("bob"));
+        B["balance", ann.GetGrainId()] =
+            new TransactionalStateRecord<Balance> { CommittedState = new() { Value = 7 }, CommittedSequenceId = 2 };
+        A["balance", bob.GetGrainId()] =
+            new TransactionalStateRecord<Balance> { CommittedSequenceId = 2, PendingStates = [new() { SequenceId = 3 }] };
+
+        Assert.Equal(7, await Retry.UntilOwnedAsync(ann.Get));
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(bob.Get);
+        Assert.Contains("in the middle of a transaction", refusal.ToString(), StringComparison.Ordinal);
+    }
+
     private Task<TwoSites> StartAsync() => TwoSites.StartAsync(
         silo => silo.Services.AddKeyedSingleton<IGrainStorage>("former", (provider, _) => _former[provider.GetRequiredService<ISiteIdentity>().Site]),
         cancellationToken: TestContext.Current.CancellationToken);
@@ -147,3 +166,10 @@ internal sealed class MovedSeatsGrain([StrongState("seats", ImportFrom = "former
 {
     public Task<int> Take() => seats.UpdateAsync(now => --now.Free);
 }
+
+[Alias("test.IMovedAccount")]
+public interface IMovedAccount : IAccount;
+
+[GrainType("moved-account")]
+public sealed class MovedAccount([StrongState("balance", ImportFrom = "former")] ITransactionalState<Balance> balance)
+    : Account(balance), IMovedAccount;

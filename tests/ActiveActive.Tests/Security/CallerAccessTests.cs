@@ -14,6 +14,8 @@ public sealed class CallerAccessTests(GuardedGateway guarded, ShopGateway shop) 
     [InlineData("PUT", "/shop/stock/x")]
     [InlineData("POST", "/shop/stock/x/reservations")]
     [InlineData("DELETE", "/shop/stock/x/reservations/r")]
+    [InlineData("PUT", "/shop/credit/ann")]
+    [InlineData("GET", "/shop/credit/bob")]
     [InlineData("GET", "/shop/carts/bob")]
     [InlineData("HEAD", "/SHOP/carts/Ann")]
     [InlineData("POST", "/shop/carts/bob/items")]

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>The lock of one state, shared or exclusive. In memory only: whoever loses it finds out when he commits.</summary>
+/// <summary>The lock of one state, shared or exclusive. In memory only: whoever loses it finds out at the commit.</summary>
 /// <remarks>
 /// Deadlocks end by wound-wait (Rosenkrantz, Stearns and Lewis 1978), with some patience so that an ordinary queue aborts nobody: the older
 /// of two transactions takes the lock from the younger one, and the younger waits for the older. A holder that is pinned waits for no lock,
@@ -21,8 +21,11 @@ internal sealed class StateLock(LockLimits limits)
     public void AddPinned(Guid attempt) => _holders.Add(new(attempt, 0, MonotonicTime.Never) { IsExclusive = true, IsPinned = true });
 
     /// <summary>Puts a request into the queue, behind those that are older. <see cref="Advance"/> answers it.</summary>
-    public void Enqueue(LockRequest request) =>
+    public void Enqueue(LockRequest request)
+    {
+        request.IsUpgrade = Find(request.Attempt) is not null;
         _waiting.Insert(_waiting.FindLastIndex(other => !IsOlder(request.Age, other.Age)) + 1, request);
+    }
 
     public void Release(LockHolder holder) => _holders.Remove(holder);
 
@@ -52,7 +55,7 @@ internal sealed class StateLock(LockLimits limits)
             else if (isFree) answers.Add((request, Grant(own, request, now)));
             else
             {
-                (isBehindAnother, request.IsUpgrade) = (true, own is not null);
+                isBehindAnother = true;
                 continue;
             }
 
@@ -72,9 +75,9 @@ internal sealed class StateLock(LockLimits limits)
         if (holder.IsPinned) return false;
         if (now - holder.Since >= limits.Abandoned) return true;
         if (!IsOlder(request.Age, (holder.Priority, holder.Attempt))) return false;
+        if (now - request.Since >= limits.Patience && now - holder.Since >= limits.Patience) return true;
         // Two readers that both want to write are a deadlock for certain.
-        return (now - request.Since >= limits.Patience && now - holder.Since >= limits.Patience)
-            || _waiting.Exists(other => other.Attempt == holder.Attempt && other.Mode != LockMode.Shared && Find(request.Attempt) is not null);
+        return request.IsUpgrade && _waiting.Exists(other => other.Attempt == holder.Attempt && other.Mode != LockMode.Shared);
     }
 
     private LockHolder Grant(LockHolder? own, LockRequest request, MonotonicTime now)
@@ -121,7 +124,7 @@ internal class LockRequest(Guid attempt, long priority, LockMode mode, Monotonic
 
     public MonotonicTime Since => since;
 
-    /// <summary>Whether it began to wait as a reader. Without that lock it has nothing to wait for.</summary>
+    /// <summary>Whether its attempt had the lock when it asked. Without that lock it has nothing to wait for.</summary>
     public bool IsUpgrade { get; set; }
 }
 

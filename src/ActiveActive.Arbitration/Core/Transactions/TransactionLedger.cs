@@ -48,13 +48,14 @@ internal sealed record TransactionLedger
     {
         var (attempt, since) = (request.Record.Attempt, Round - request.Round);
         var fences = since >= 0 && since <= Fences.Length ? Fences.TakeLast((int)since).ToArray() : null;
-        if (fences?.Contains(DigestOf(attempt.ToString())) == true)
+        // An attempt is never repeated, so its fence counts even when it is older than the round.
+        if (Fences.Contains(DigestOf(attempt.ToString())))
             throw new TransactionRefusedException(
                 TransactionRefusal.Contention, "the transaction was aborted while it was being prepared. Repeat it.");
         if (fences is null || fences.Contains(DigestOf(request.Id.Value)))
             throw new TransactionRefusedException(
                 TransactionRefusal.Interrupted,
-                $"somebody asked for the outcome of a transaction such as '{request.Id}' while it was under way, which ends it. Repeat it.");
+                $"transaction '{request.Id}' was ended by a question for its outcome, or by many for those of others. Repeat it.");
 
         var commit = new UnfinishedCommit(attempt, [.. request.States.Where(state => state.Writes).Select(state => state.Address)]);
         if (commit.States.IsEmpty) return this;

@@ -1,0 +1,108 @@
+using ActiveActive.Replication;
+using Orleans.Concurrency;
+using Orleans.Transactions;
+using Orleans.Transactions.Abstractions;
+
+namespace ActiveActive.Tests.Transactions;
+
+[GenerateSerializer, Alias("test.Balance")]
+public sealed class Balance
+{
+    [Id(0)]
+    public long Value { get; set; }
+
+    [Id(1)]
+    public string Note { get; set; } = "";
+}
+
+/// <summary>An account as the documentation of Orleans' transactions has one.</summary>
+[Alias("test.IAccount")]
+public interface IAccount : IGrainWithStringKey
+{
+    [Transaction(TransactionOption.CreateOrJoin), Alias("Add")]
+    Task Add(long amount);
+
+    [Transaction(TransactionOption.CreateOrJoin), Alias("Get")]
+    Task<long> Get();
+
+    [Transaction(TransactionOption.CreateOrJoin), Alias("Note")]
+    Task Note(int length);
+
+    [Transaction(TransactionOption.CreateOrJoin), ReadOnly, Alias("Cheat")]
+    Task Cheat();
+
+    /// <returns>The transaction's id.</returns>
+    [Transaction(TransactionOption.Create), Alias("Pay")]
+    Task<string> Pay(IAccount receiver, long amount);
+}
+
+public abstract class Account(ITransactionalState<Balance> balance) : Grain, IAccount
+{
+    public Task Add(long amount) => balance.PerformUpdate(state =>
+    {
+        state.Value += amount; // before it is checked: what is thrown has to undo it
+        if (state.Value < 0) throw new ConflictException("not enough.");
+    });
+
+    public Task<long> Get() => balance.PerformRead(state => state.Value);
+
+    public Task Note(int length) => balance.PerformUpdate(state => state.Note = new string('x', length));
+
+    public Task Cheat() => Add(1);
+
+    public async Task<string> Pay(IAccount receiver, long amount)
+    {
+        await receiver.Add(amount);
+        await Add(-amount);
+        return TransactionContext.CurrentTransactionId;
+    }
+}
+
+[Alias("test.IStrongAccount")]
+public interface IStrongAccount : IAccount;
+
+[GrainType("test.strong-account")]
+public sealed class StrongAccount([StrongState("balance")] ITransactionalState<Balance> balance) : Account(balance), IStrongAccount;
+
+/// <summary>The same grain before it moved in.</summary>
+[Alias("test.ILocalAccount")]
+public interface ILocalAccount : IAccount;
+
+[GrainType("test.local-account"), Reentrant, SiteLocal]
+public sealed class LocalAccount([TransactionalState("balance", "accounts")] ITransactionalState<Balance> balance)
+    : Account(balance), ILocalAccount;
+
+/// <summary>A grain with states of every other kind.</summary>
+[Alias("test.IMixed")]
+public interface IMixed : IGrainWithStringKey
+{
+    [Transaction(TransactionOption.Supported), Alias("Use")]
+    Task<long> Use(string how);
+
+    [Alias("Peek")]
+    Task<long> Peek();
+}
+
+[GrainType("test.mixed")]
+public sealed class Mixed(
+    [StrongState("strong")] IStrongState<Balance> strong, [StrongState("persistent")] IPersistentState<Balance> persistent,
+    [ReplicatedState("replicated")] IPersistentState<Balance> replicated) : Grain, IMixed
+{
+    public Task<long> Peek() => Task.FromResult(strong.Value.Value);
+
+    public async Task<long> Use(string how)
+    {
+        if (how == "replicated write") await replicated.ClearStateAsync();
+        if (how == "persistent write") await persistent.ClearStateAsync();
+        return how switch
+        {
+            "add" => await strong.UpdateAsync(state => ++state.Value),
+            "add once" => await strong.UpdateAsync(state => ++state.Value, OperationId.Parse("once")),
+            "read" => await strong.ReadAsync(state => state.Value),
+            "value" => strong.Value.Value,
+            "persistent" => persistent.State.Value,
+            "replicated" => replicated.State.Value,
+            _ => 0,
+        };
+    }
+}
