@@ -7,14 +7,18 @@ internal static class TransactionFailures
 {
     public static TransactionRefusedException LockLost(object state) => new(
         TransactionRefusal.Contention,
-        $"the transaction lost its lock on {state}: an older one needed it, it was held for too long, or the state changed owners. "
-        + "Repeat the transaction.");
+        $"the transaction has no lock on {state} any more: an older one needed it, it took too long or has ended, or the state changed "
+        + "owners. Repeat the transaction.");
 
     /// <summary>Orleans' own messages name silos and types, so they stay in the inner exception.</summary>
     public static TransactionRefusedException Unreachable(object what, Exception cause) => new(
         TransactionRefusal.Interrupted,
         $"the transaction was aborted, because {what} did not answer. Repeat it."
         + (cause is ActiveActiveException { Outcome: CallOutcome.NotApplied } ? $" The cause: {cause.Message}" : string.Empty), cause);
+
+    /// <summary>A refusal that may pass, as what programs for Orleans repeat a transaction on.</summary>
+    public static OrleansTransactionTransientFailureException Transient(TransactionInfo attempt, ActiveActiveException refusal) =>
+        new(attempt.Id, refusal.Message, refusal);
 
     /// <summary>Refuses a state that no transaction can undo or lock, if this call is part of one.</summary>
     /// <param name="kind">What it is, as it is declared.</param>
@@ -34,6 +38,9 @@ internal static class TransactionFailures
         OrleansTransactionInDoubtException => error.InnerException as OutcomeUnknownException ?? new OutcomeUnknownException(error.Message),
         OrleansTransactionTransientFailureException { InnerException: null } =>
             new TransactionRefusedException(TransactionRefusal.Contention, error.Message, error),
+        // Also of a call that was repeated after an attempt without an answer.
+        OrleansOrphanCallException => new TransactionRefusedException(
+            TransactionRefusal.Interrupted, "the transaction was aborted: one of its calls was not answered, or not awaited.", error),
         OrleansTransactionAbortedException { InnerException: { } cause } => OfAborted(cause),
         _ => error,
     };

@@ -31,6 +31,10 @@ public interface IStrongTransactions
     /// <exception cref="ConflictException">It has another kind of result, or none.</exception>
     /// <inheritdoc cref="SettleAsync(OperationId)"/>
     Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id);
+
+    /// <summary>Only looks: it writes nothing and ends nothing, so a transaction that has not committed still may.</summary>
+    /// <inheritdoc cref="SettleAsync{TResult}(OperationId)"/>
+    Task<(bool IsCommitted, TResult? Result)> FindAsync<TResult>(OperationId id);
 }
 
 /// <summary>A transaction was aborted. Nothing changed.</summary>

@@ -48,9 +48,9 @@ internal sealed class StrongIncomingFilter(
         || request.GetTarget() is ITransactionParticipant;
 
     /// <summary>Whether callers take a failure as leave to send the call again.</summary>
-    private static bool IsRepeated(ActiveActiveException error) =>
+    private static bool IsRepeated(Exception error) =>
         error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException
-        or OverloadedException;
+        or OverloadedException or TransactionRefusedException { IsTransient: true };
 
     private async Task InvokeAsync(IIncomingGrainCallContext context, StrongActivation activation)
     {
@@ -77,7 +77,8 @@ internal sealed class StrongIncomingFilter(
 
             if (context.Request is not TransactionRequestBase { TransactionInfo: { } attempt }) throw refusal.ForCallers();
             // An answer without its transaction counts as a call that still runs. Orleans would abort, redirect or not.
-            context.Response = TransactionResponse.Create(Response.FromException(refusal.ForCallers()), attempt);
+            Exception told = refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt, refusal.ForCallers());
+            context.Response = TransactionResponse.Create(Response.FromException(told), attempt);
             return;
         }
 
@@ -92,7 +93,7 @@ internal sealed class StrongIncomingFilter(
         {
             await context.Invoke();
         }
-        catch (ActiveActiveException error) when (scope.MayBeApplied && IsRepeated(error))
+        catch (Exception error) when (scope.MayBeApplied && IsRepeated(TransactionFailures.Translate(error)))
         {
             throw new OutcomeUnknownException(
                 $"the call failed after a part of it may have been applied; retry with the same operation id. {error.Message}", error);

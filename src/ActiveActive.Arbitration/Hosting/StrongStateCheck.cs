@@ -11,7 +11,8 @@ internal sealed class StrongStateCheck(IOptions<GrainTypeOptions> grains, IStron
     /// <inheritdoc/>
     public void ValidateConfiguration()
     {
-        var problems = grains.Value.Classes.Where(c => !c.IsAbstract).SelectMany(Problems).ToArray();
+        // An application's codec need not know the ledger, as long as the application has no transactions.
+        var problems = grains.Value.Classes.Where(c => !c.IsAbstract && c != typeof(CoordinatorGrain)).SelectMany(Problems).ToArray();
         if (problems.Length > 0) throw new OrleansConfigurationException(string.Join(Environment.NewLine, problems));
     }
 

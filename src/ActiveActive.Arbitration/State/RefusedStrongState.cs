@@ -42,6 +42,9 @@ internal sealed class RefusedStrongState(string reason)
     /// <inheritdoc/>
     public Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id) => throw new ArbiterUnreachableException(reason);
 
+    /// <inheritdoc/>
+    public Task<(bool IsCommitted, TResult? Result)> FindAsync<TResult>(OperationId id) => throw new ArbiterUnreachableException(reason);
+
     private static object Create<T>(string reason, StrongStateForm form) where T : class, new() => form switch
     {
         StrongStateForm.Persistent => new StrongPersistentState<T>(

@@ -158,7 +158,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
     /// <summary>Within the engine.</summary>
     public void RemoveUnused(HeldGroup held)
     {
-        if (Users == 0 && IsIdle) held.RemoveCell(Name);
+        if (Users == 0 && IsIdle && held.FindCell(Name) == this) held.RemoveCell(Name);
     }
 
     /// <returns>Whether an entry was committed.</returns>

@@ -3,6 +3,8 @@ namespace ActiveActive.Arbitration;
 /// <content>The cell as transactions use it.</content>
 internal sealed partial class StrongCell<T> : IParticipantCell
 {
+    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
+
     private volatile Participant? _participant;
 
     /// <summary>Whether a batch is under way, which may have begun before there was a lock.</summary>
@@ -46,16 +48,34 @@ internal sealed partial class StrongCell<T> : IParticipantCell
     }
 
     /// <inheritdoc/>
-    public Task StoreAsync(PreparedState prepared) => RetainedAsync(() => prepared.Length > _engine.Options.MaxUncommittedBytes
-        ? throw new TransactionRefusedException(
+    public Task StoreAsync(PreparedState prepared) => prepared.Length <= _engine.Options.MaxUncommittedBytes
+        ? RetainedAsync(() => SubmitAsync(new CommitBody(Name, [], [], prepared.Encode()).Encode()))
+        : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,
             $"{Name} has {prepared.Length} bytes before and after the transaction together, and {_engine.Options.MaxUncommittedBytes} "
-            + "are allowed.")
-        : _engine.Submit(Held, default, new CommitBody(Name, [], [], prepared.Encode()).Encode()) ?? throw Refusal());
+            + "are allowed.");
 
     /// <inheritdoc/>
     public Task RewriteAsync() => RetainedAsync(
         () => RunAsync(new StrongOperation<T, bool>(default, state => (state, true), changesInPlace: false), CancellationToken.None));
+
+    /// <summary>Waits for room in the log: what fills it may be the same transaction, which would be refused each time.</summary>
+    private async Task SubmitAsync(byte[] body)
+    {
+        var began = _engine.Clock.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                await (_engine.Submit(Held, default, body) ?? throw Refusal());
+                return;
+            }
+            catch (OverloadedException) when (_engine.Clock.GetElapsedTime(began) < _engine.Options.Timings.Duration)
+            {
+                await Task.Delay(RoomPause, _engine.Clock, CancellationToken.None);
+            }
+        }
+    }
 
     /// <summary>Writes may come after the activation has ended. A second cell of this name would know nothing of them.</summary>
     private async Task RetainedAsync(Func<Task> write)

@@ -77,7 +77,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
     }
 
-    private TransactionalAccess<T> Access => _access ??= new(_context, Name, _codec, _engine.Options);
+    private TransactionalAccess<T> Access => _access ??= new(_context, this, _codec, _engine.Options);
 
     /// <summary>Whether it was never written.</summary>
     public bool IsNew => Require().IsNew;
@@ -92,9 +92,9 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     public async Task<TResult> ReadAsync<TResult>(Func<T, TResult> read)
     {
         ArgumentNullException.ThrowIfNull(read);
-        if (_cell is not { IsServed: true }) await ReadyAsync();
         if (TransactionContext.GetTransactionInfo() is { } attempt)
-            return await Access.RunAsync(Participant, attempt, writes: false, state => (state, read(state)));
+            return await Access.RunAsync(attempt, writes: false, state => (state, read(state)));
+        await ReadyAsync();
         while (IsInDoubt) await Participant.WhenCertainAsync();
         return read(Value);
     }
@@ -227,8 +227,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         if (!id.IsNone)
             TransactionFailures.RefuseWithin(
                 "an operation with an id on", Name, _context, "Give the id to the whole transaction: IStrongTransactions.RunAsync.");
-        if (_cell is not { IsServed: true }) await ReadyAsync();
-        return await Access.RunAsync(Participant, attempt, writes: true, operation);
+        return await Access.RunAsync(attempt, writes: true, operation);
     }
 
     private void RefuseWithinTransaction()

@@ -96,14 +96,19 @@ internal sealed class Coordinator(
         : null;
 
     /// <returns>Why a state has not voted yes; null when all have.</returns>
+    /// <remarks>What was only read votes last, and unlocks with that. Ordinary reads wait for prepared states and not for locks, so the
+    /// transaction takes effect only when all its writes are prepared, and what it read has to be true until then.</remarks>
     private async Task<TransactionRefusedException?> PrepareAsync(CommitRequest request) =>
-        Array.Find(await Task.WhenAll(request.States.Select(state => VoteAsync(request.Record.Attempt, state))), no => no is not null);
+        await VoteAsync(request, writes: true) ?? await VoteAsync(request, writes: false);
+
+    private async Task<TransactionRefusedException?> VoteAsync(CommitRequest request, bool writes) => Array.Find(
+        await Task.WhenAll(request.States.Where(state => state.Writes == writes).Select(state => VoteAsync(request.Record.Attempt, state))),
+        no => no is not null);
 
     private async Task<TransactionRefusedException?> VoteAsync(Guid attempt, Enlistment state)
     {
         try
         {
-            // What was only read needs no second phase: the transaction has all its locks.
             var participant = context.Participants(state.Address);
             var vote = state.Writes ? participant.PrepareAsync(attempt, state, number) : participant.ReleaseAsync(attempt, state);
             vote.Ignore();

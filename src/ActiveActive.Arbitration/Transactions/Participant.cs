@@ -219,7 +219,7 @@ internal sealed class Participant
         foreach (var (request, holder) in _lock.Advance(now))
         {
             if (holder is not null) ((Request)request).Done.SetResult(holder);
-            else ((Request)request).Done.SetException(request.IsUpgrade ? TransactionFailures.LockLost(_cell.Name) : NotInTime());
+            else ((Request)request).Done.SetException(Refusal(request));
         }
 
         _readers.RemoveAll(reader =>
@@ -231,6 +231,8 @@ internal sealed class Participant
         if (waiting != _waiting) _context.Waiting(waiting - _waiting);
         _waiting = waiting;
         if (waiting == 0) return;
+        // What begins here serves all who wait, and must not be part of the first one's transaction.
+        using var apart = ExecutionContext.SuppressFlow();
         if (_prepared is { } prepared && _storing is null && now >= _askAt)
         {
             _askAt = now + AskAgainAfter;
@@ -241,6 +243,10 @@ internal sealed class Participant
         _isWatched = true;
         _ = WatchAsync();
     }
+
+    private ActiveActiveException Refusal(LockRequest request) =>
+        _lock.HasEnded(request.Attempt) || _lock.Find(request.Attempt) is { IsPinned: true }
+            ? TransactionFailures.LockLost(_cell.Name) : NotInTime();
 
     private ActiveActiveException NotInTime() => _prepared is { } prepared
         ? new OwnerUnreachableException(

@@ -18,8 +18,37 @@ internal sealed class StrongTransactions(
     public async Task<TResult> RunAsync<TResult>(Func<Task<TResult>> work, Operation operation, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
+        // For the call of a strong grain that runs it, a transaction is one write, whatever calls it makes.
+        var call = StrongCallScope.Current;
+        StrongCallScope.Begin();
+        try
+        {
+            var result = await RunAttemptsAsync(work, operation, cancellationToken);
+            call?.MarkApplied();
+            return result;
+        }
+        catch (OutcomeUnknownException)
+        {
+            call?.MarkApplied();
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> SettleAsync(OperationId id) => await FenceAsync(id) is not null;
+
+    /// <inheritdoc/>
+    public async Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id) => Told<TResult>(await FenceAsync(id), id);
+
+    /// <inheritdoc/>
+    public async Task<(bool IsCommitted, TResult? Result)> FindAsync<TResult>(OperationId id) =>
+        Told<TResult>((await BeginAsync(id)).Committed, id);
+
+    private async Task<TResult> RunAttemptsAsync<TResult>(
+        Func<Task<TResult>> work, Operation operation, CancellationToken cancellationToken)
+    {
         var (began, priority) = (time.GetTimestamp(), time.GetUtcNow().UtcDateTime);
-        var start = operation.Id.IsNone ? new(0, null) : await AskAsync(operation.Id, coordinator => coordinator.BeginAsync(operation.Id));
+        var start = operation.Id.IsNone ? new(0, null) : await BeginAsync(operation.Id);
         if (start.Committed is { } repeated) return Repeat<TResult>(repeated, operation);
         for (var attempt = 1; ; attempt++)
         {
@@ -34,13 +63,6 @@ internal sealed class StrongTransactions(
             }
         }
     }
-
-    /// <inheritdoc/>
-    public async Task<bool> SettleAsync(OperationId id) => await FindAsync(id) is not null;
-
-    /// <inheritdoc/>
-    public async Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id) =>
-        await FindAsync(id) is { } committed ? (true, ResultOf<TResult>(committed, id)) : (false, default);
 
     private async Task<TResult> AttemptAsync<TResult>(
         TransactionInfo attempt, Func<Task<TResult>> work, Operation operation, long round, CancellationToken cancellationToken)
@@ -83,17 +105,18 @@ internal sealed class StrongTransactions(
             or SiteUnavailableException or OverloadedException or OperationCanceledException);
         // "Not enough" must have been true: it may rest on reads between which a lock was lost, or on the work of a twin that committed.
         if (isAnswer && doubt is not null) throw doubt;
-        if (isAnswer && !operation.Id.IsNone && await FindAsync(operation.Id) is { } twin) return Repeat<TResult>(twin, operation);
+        if (isAnswer && !operation.Id.IsNone && await FenceAsync(operation.Id) is { } twin) return Repeat<TResult>(twin, operation);
         ExceptionDispatchInfo.Throw(failure);
         return default;
     }
 
-    private Task<CommitRecord?> FindAsync(OperationId id) => id.IsNone
-        ? throw new ArgumentException("a transaction is asked for by its id.", nameof(id))
-        : AskAsync(id, coordinator => coordinator.SettleAsync(id, attempt: null));
+    private Task<TransactionStart> BeginAsync(OperationId id) => AskAsync(id, coordinator => coordinator.BeginAsync(id));
+
+    private Task<CommitRecord?> FenceAsync(OperationId id) => AskAsync(id, coordinator => coordinator.SettleAsync(id, attempt: null));
 
     private async Task<TAnswer> AskAsync<TAnswer>(OperationId id, Func<ITransactionCoordinator, Task<TAnswer>> question)
     {
+        if (id.IsNone) throw new ArgumentException("a transaction is asked for by its id.", nameof(id));
         try
         {
             return await question(agent.Ending.CoordinatorOf(id));
@@ -103,6 +126,9 @@ internal sealed class StrongTransactions(
             throw new OwnerUnreachableException($"the coordinator of transaction '{id}' did not answer. Try again.", error);
         }
     }
+
+    private (bool, TResult?) Told<TResult>(CommitRecord? committed, OperationId id) =>
+        committed is null ? (false, default) : (true, ResultOf<TResult>(committed, id));
 
     private TResult Repeat<TResult>(CommitRecord committed, Operation operation) => committed.Digest == operation.Digest
         ? ResultOf<TResult>(committed, operation.Id)

@@ -151,7 +151,7 @@ public sealed class ShopHttpClient : IDisposable
         Write(HttpMethod.Post, "shop/credit/transfers", new TransferBody(transferId, from, to, cents), ShopJson.Default.TransferBody,
             ShopJson.Default.CompletedTransfer, true, call, cancellationToken);
 
-    /// <summary>One transfer. When it is not found it has not happened, and no attempt that had begun will: asking ends them.</summary>
+    /// <summary>One transfer. When staff do not find it, no attempt that had begun will take effect: asking ends them.</summary>
     public Task<ShopAnswer<CompletedTransfer>> GetTransferAsync(
         string transferId, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
         Get($"shop/credit/transfers/{Key(transferId)}", ShopJson.Default.CompletedTransfer, call, cancellationToken);

@@ -28,7 +28,7 @@ internal static class CreditEndpoints
             .IdempotentById().Accepts<TransferRequest>("application/json").Produces<CreditTransfer>(StatusCodes.Status201Created)
             .Produces<CreditTransfer>();
         customers.MapGet("/transfers/{transferId}", Settle).WithName("GetTransfer").WithSummary("A transfer of the last 24 hours")
-            .WithDescription("After a 404 no attempt that had begun takes effect: asking ends them.")
+            .WithDescription("When staff get a 404, no attempt that had begun takes effect. A customer makes sure by repeating it.")
             .IdempotentById().Produces<CreditTransfer>();
     }
 
@@ -64,7 +64,9 @@ internal static class CreditEndpoints
         string transferId, ClaimsPrincipal user, ShopAccess access, CallHeaders call, IMultiClusterClient grains)
     {
         var key = PathKeys.Read(nameof(transferId), transferId);
-        if (await GrainOf(grains, key).Settle(key, call.Aborted) is not { } transfer)
+        var transfers = GrainOf(grains, key);
+        // Whose it is shows only when it has happened, and a customer must not end another one's.
+        if (await (access.IsStaff(user) ? transfers.Settle(key, call.Aborted) : transfers.Find(key, call.Aborted)) is not { } transfer)
             return ProblemMap.Of(ErrorSlugs.NotFound, $"No transfer '{key}' has happened within the last 24 hours.").ToResult();
         return access.MayUse(user, transfer.From) || access.MayUse(user, transfer.To)
             ? Results.Ok(ShownTo(user, access, transfer)) : NotYourCredit;

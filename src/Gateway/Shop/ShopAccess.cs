@@ -27,8 +27,10 @@ internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopA
         settings.Callers.HasCredentials ? routes.MapGroup("").RequireCallerScope(Buy, Manage) : routes;
 
     /// <summary>Whether a caller may use a cart and see its orders, or the credit of the same id.</summary>
-    public bool MayUse(ClaimsPrincipal user, string cart) =>
-        !settings.Callers.HasCredentials || user.Subject() == cart || user.HasScope(Manage);
+    public bool MayUse(ClaimsPrincipal user, string cart) => IsStaff(user) || user.Subject() == cart;
+
+    /// <summary>Whether a caller may do everything, as all may in an open shop.</summary>
+    public bool IsStaff(ClaimsPrincipal user) => !settings.Callers.HasCredentials || user.HasScope(Manage);
 
     /// <summary>Says at each start what strangers can do.</summary>
     public void WarnIfOpen()

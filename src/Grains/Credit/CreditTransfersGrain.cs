@@ -34,6 +34,9 @@ internal sealed class CreditTransfersGrain(IStrongTransactions transactions) : G
     public async Task<CreditTransfer?> Settle(string transferId, CancellationToken cancellationToken) =>
         (await transactions.SettleAsync<CreditTransfer>(IdOf(transferId))).Result;
 
+    public async Task<CreditTransfer?> Find(string transferId, CancellationToken cancellationToken) =>
+        (await transactions.FindAsync<CreditTransfer>(IdOf(transferId))).Result;
+
     private static OperationId IdOf(string transferId)
     {
         KeyText.Check("transferId", transferId);

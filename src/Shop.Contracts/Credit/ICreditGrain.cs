@@ -39,6 +39,10 @@ public interface ICreditTransfersGrain : IGrainWithIntegerKey
     /// <summary>A transfer of the last 24 h; null when it has not happened. Attempts at it that are under way then fail.</summary>
     [Alias("Settle")]
     Task<CreditTransfer?> Settle(string transferId, CancellationToken cancellationToken = default);
+
+    /// <summary>The same, but attempts that are under way go on.</summary>
+    [ReadOnly, Alias("Find")]
+    Task<CreditTransfer?> Find(string transferId, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Store credit as callers see it.</summary>

@@ -22,7 +22,13 @@ internal sealed class SimulatedCoordinator(TransactionSimulation run, int number
 
     public Task<TransactionStart> BeginAsync(OperationId id) => Group.CallAsync(owner => owner.BeginAsync(id));
 
-    public Task<CommitRecord> CommitAsync(CommitRequest request) => Group.CallAsync(owner => owner.CommitAsync(request));
+    public Task<CommitRecord> CommitAsync(CommitRequest request) => Group.CallAsync(async owner =>
+    {
+        if (run.Mutant != TransactionMutant.ReadsReleasedEarly) return await owner.CommitAsync(request);
+        if (await run.Ending.ReleaseAsync(request.Record.Attempt, request.States.Where(state => !state.Writes)) is not null)
+            return await owner.CommitAsync(request); // which finds the locks gone
+        return await owner.CommitAsync(request with { States = [.. request.States.Where(state => state.Writes)] });
+    });
 
     public Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt) => Group.CallAsync(owner => owner.SettleAsync(id, attempt));
 

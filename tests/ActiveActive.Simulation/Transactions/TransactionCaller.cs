@@ -8,7 +8,10 @@ namespace ActiveActive.Simulation.Transactions;
 /// Runs transactions, ordinary reads and ordinary writes, one after the other. One whose outcome it does not know it repeats, asks for, or
 /// leaves; and now and then it dies in the middle of one.
 /// </summary>
-internal sealed class TransactionCaller(TransactionSimulation run, string name)
+/// <param name="run">The schedule.</param>
+/// <param name="name">Its name.</param>
+/// <param name="transactions">The share of its calls that are transactions.</param>
+internal sealed class TransactionCaller(TransactionSimulation run, string name, double transactions)
 {
     private const int MostAttempts = 20;
 
@@ -21,8 +24,9 @@ internal sealed class TransactionCaller(TransactionSimulation run, string name)
     {
         for (var number = 1; World.Now < until; number++)
         {
-            var (began, roll) = (World.Now, World.Random.Next(100));
-            var told = roll < 70 ? await TransactAsync(OperationId.Parse($"{name}-{number}")) : await UseOneAsync(writes: roll < 80);
+            var began = World.Now;
+            var told = World.Chance(transactions)
+                ? await TransactAsync(OperationId.Parse($"{name}-{number}")) : await UseOneAsync(writes: World.Chance(0.35));
             run.Record(told with { InvokedAt = began, ReturnedAt = World.Now });
             await run.Time.PassAsync(told.Outcome == RecordedOutcome.Applied ? World.Between(0, 60) : World.Between(20, 300));
         }

@@ -26,6 +26,9 @@ public enum TransactionMutant
     /// <summary>Nobody checks that the lock of a state that was only read has held.</summary>
     ReadsNotChecked,
 
+    /// <summary>What was only read is unlocked before what was written is prepared, which an ordinary read does not wait for.</summary>
+    ReadsReleasedEarly,
+
     /// <summary>A state takes the caller's word for which lock it had, and how often it was used.</summary>
     LockNotCompared,
 

@@ -100,7 +100,7 @@ public sealed class TransactionSimulation
 
     private IEnumerable<string> Violations()
     {
-        _running.AddRange(Enumerable.Range(0, 6).Select(n => new TransactionCaller(this, $"c{n}").RunAsync(Work)));
+        _running.AddRange(Enumerable.Range(0, 8).Select(n => new TransactionCaller(this, $"c{n}", n < 4 ? 0.8 : 0).RunAsync(Work)));
         if (!_isCalm)
             for (var loss = 0; loss < 12; loss++)
                 World.At(

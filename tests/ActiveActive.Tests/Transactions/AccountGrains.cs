@@ -81,6 +81,21 @@ public interface IMixed : IGrainWithStringKey
 
     [Alias("Peek")]
     Task<long> Peek();
+
+    /// <summary>Outside a transaction: writes, calls the other, and looks.</summary>
+    [Alias("AddAndPeek")]
+    Task<long> AddAndPeek(IMixed other);
+
+    /// <summary>Outside a transaction: runs one that is refused.</summary>
+    [Alias("RunRefused")]
+    Task RunRefused(IMixed other);
+
+    /// <summary>Leaves a change behind that is made when the test says so.</summary>
+    [Transaction(TransactionOption.Create), Alias("AddLater")]
+    Task AddLater();
+
+    [Alias("Later")]
+    Task Later();
 }
 
 [GrainType("test.mixed")]
@@ -88,7 +103,41 @@ public sealed class Mixed(
     [StrongState("strong")] IStrongState<Balance> strong, [StrongState("persistent")] IPersistentState<Balance> persistent,
     [ReplicatedState("replicated")] IPersistentState<Balance> replicated) : Grain, IMixed
 {
+    private readonly TaskCompletionSource _later = new();
+    private Task? _late;
+
     public Task<long> Peek() => Task.FromResult(strong.Value.Value);
+
+    public async Task<long> AddAndPeek(IMixed other)
+    {
+        await Use("add");
+        await other.Peek();
+        return await Peek();
+    }
+
+    public Task RunRefused(IMixed other) => ServiceProvider.GetRequiredService<IStrongTransactions>().RunAsync<long>(async () =>
+    {
+        await other.Use("add");
+        throw new TransactionRefusedException(TransactionRefusal.Interrupted, "by the test.");
+    });
+
+    public async Task AddLater()
+    {
+        await Use("add");
+        _late = AddAsync();
+
+        async Task AddAsync()
+        {
+            await _later.Task;
+            await Use("add");
+        }
+    }
+
+    public Task Later()
+    {
+        _later.SetResult();
+        return _late!;
+    }
 
     public async Task<long> Use(string how)
     {

@@ -1,6 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Testing;
 using ActiveActive.Transactions;
+using Orleans.Configuration;
 
 namespace ActiveActive.Tests.Transactions;
 
@@ -35,7 +36,9 @@ public sealed class Bank : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Sites = await TwoSites.StartAsync(
-            silo => silo.UseTransactions().AddMemoryGrainStorage("accounts").AddIncomingGrainCallFilter(InvokeAsync), _options);
+            silo => silo.UseTransactions().AddMemoryGrainStorage("accounts").AddIncomingGrainCallFilter(InvokeAsync)
+                .Configure<TransactionalStateOptions>(o => o.LockTimeout = o.LockAcquireTimeout = o.PrepareTimeout = LastResort.Limit),
+            _options);
         await MoveAsync(group => group % 2 == 0 ? Sites.A : Sites.B);
     }
 
@@ -49,7 +52,8 @@ public sealed class Bank : IAsyncLifetime
 
     internal static IAccount Account(TestSite site, string key) => site.Grains.GetGrain<IStrongAccount>(key);
 
-    internal static Task<long> TransferAsync(TestSite site, string from, string to, long amount, OperationId id = default) =>
+    internal static Task<long> TransferAsync(
+        TestSite site, string from, string to, long amount, OperationId id = default, Stop? until = null) =>
         TransactionsOf(site).RunAsync(
             async () =>
             {
@@ -57,7 +61,7 @@ public sealed class Bank : IAsyncLifetime
                 await Account(site, to).Add(amount);
                 return await Account(site, from).Get();
             },
-            Operation.Of(id, "transfer", from, to, amount));
+            Operation.Of(id, "transfer", from, to, amount), until?.Token ?? default);
 
     internal static Task<(long, long)> BalancesAsync(TestSite site, string one, string other) =>
         TransactionsOf(site).RunAsync(async () => (await Account(site, one).Get(), await Account(site, other).Get()));
@@ -109,13 +113,17 @@ public sealed class Bank : IAsyncLifetime
         if (stop is { IsAfter: true }) await stop.WaitAsync();
     }
 
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Its source of cancellation has no timer.")]
     internal sealed class Stop(string method, string? key, bool isAfter)
     {
         private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private bool _isTaken;
+        private readonly CancellationTokenSource _taken = new();
 
         public bool IsAfter => isAfter;
+
+        /// <summary>Cancelled when the call has come.</summary>
+        public CancellationToken Token => _taken.Token;
 
         public Task Reached => _reached.Task.WaitAsync(LastResort.Limit);
 
@@ -124,8 +132,14 @@ public sealed class Bank : IAsyncLifetime
         /// <summary>Its caller hears that the connection broke.</summary>
         public void Break() => _released.TrySetException(new TimeoutException("the test has broken this call."));
 
-        public bool Takes(IIncomingGrainCallContext call) =>
-            !_isTaken && (_isTaken = call.MethodName == method && (key is null || call.TargetId.Key.ToString() == key));
+        public bool Takes(IIncomingGrainCallContext call)
+        {
+            if (_taken.IsCancellationRequested || call.MethodName != method || (key is not null && call.TargetId.Key.ToString() != key))
+                return false;
+            if (method == "FinishAsync" && call.Request.GetArgument(2) is false) return false; // of an attempt that was aborted
+            _taken.Cancel();
+            return true;
+        }
 
         public Task WaitAsync()
         {

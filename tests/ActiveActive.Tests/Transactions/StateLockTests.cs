@@ -25,7 +25,18 @@ public sealed class StateLockTests
     {
         Ask(2, LockMode.Exclusive, 0);
         Assert.Equal(("", "", "1 granted"), (Ask(1, LockMode.Exclusive, 10), At(109), At(110)));
-        Assert.Null(_lock.Find(Id(2)));
+        Release(1);
+        // With a new lock it would go on without its own changes.
+        Assert.Equal("2 refused", Ask(2, LockMode.Exclusive, 120));
+    }
+
+    [Fact]
+    public void Callers_ThatDiedWhileTheyWaited_DoNotEachCostALease()
+    {
+        for (var dead = 1; dead <= 3; dead++) Ask(dead, LockMode.Exclusive, 0);
+        Ask(4, LockMode.Exclusive, 10);
+
+        Assert.Equal(("2 granted", "", "3 granted", "4 granted"), (At(5_000), At(5_099), At(5_100), At(5_200)));
     }
 
     [Fact]

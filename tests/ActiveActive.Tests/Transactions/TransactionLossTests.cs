@@ -16,7 +16,6 @@ public sealed class TransactionLossTests
         await using var bank = await StartAsync(("Strong:LeaseDuration", "00:00:05"));
         var (a, b) = (bank.Sites.A, bank.Sites.B);
         var (ann, bob, id) = (bank.KeyAt(a), bank.KeyAt(b), bank.IdAt(a));
-        await Retry.UntilOwnedAsync(() => TransferAsync(a, bob, ann, 0, OperationId.Parse("warm")));
         await Retry.UntilOwnedAsync(() => TransactionsOf(a).RunAsync(
             async () =>
             {
@@ -25,10 +24,8 @@ public sealed class TransactionLossTests
             },
             OperationId.Parse("first")));
         var stop = bank.StopAt(step, step == "CommitAsync" ? null : bob, isAfter: step == "PrepareAsync");
-        using var killed = new CancellationTokenSource();
-        Retry.WhileAsync(() => TransferAsync(a, ann, bob, 7, id), _ => !killed.IsCancellationRequested).Ignore();
+        Retry.WhileAsync(() => TransferAsync(a, ann, bob, 7, id, stop), _ => !stop.Token.IsCancellationRequested).Ignore();
         await stop.Reached;
-        await killed.CancelAsync();
 
         await a.KillAsync();
 

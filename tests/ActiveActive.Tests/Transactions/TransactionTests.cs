@@ -70,6 +70,7 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         var transfer = TransferAsync(A, ann, bob, 7, id);
         await stop.Reached;
 
+        Assert.Equal((false, 0), await TransactionsOf(B).FindAsync<long>(id));
         Assert.False(await TransactionsOf(B).SettleAsync(id));
         stop.GoOn();
 
@@ -130,6 +131,77 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         stop.GoOn();
         await mixed.EndActivationAsync();
         Assert.Equal(2, await mixed.Peek());
+    }
+
+    /// <summary>
+    /// An ordinary read does not see what is not prepared yet. Were the read state free by then, a write of it could come after the
+    /// transaction, and a read after that write before it.
+    /// </summary>
+    [Fact]
+    public async Task State_ThatWasOnlyRead_StaysLockedUntilTheOthersArePrepared()
+    {
+        var (read, written) = (bank.KeyAt(A, "test.mixed"), bank.KeyAt(B, "test.mixed"));
+        var (release, prepare) = (bank.StopAt("ReleaseAsync", read), bank.StopAt("PrepareAsync", written, isAfter: true));
+        var transaction = TransactionsOf(A).RunAsync(
+            async () => await A.Grains.GetGrain<IMixed>(read).Use("read") + await A.Grains.GetGrain<IMixed>(written).Use("add"),
+            bank.IdAt(A), TestContext.Current.CancellationToken);
+
+        await prepare.Reached;
+        var wasReleased = release.Token.IsCancellationRequested;
+        release.GoOn();
+        prepare.GoOn();
+
+        Assert.Equal((false, 1), (wasReleased, await transaction));
+    }
+
+    [Fact]
+    public async Task OrdinaryCall_ThatHasWrittenAndIsThenRefused_IsUnknown()
+    {
+        var (key, other) = (bank.KeyAt(A, "test.mixed"), bank.KeyAt(A, "test.mixed"));
+        var mixed = A.Grains.GetGrain<IMixed>(key);
+        var (between, prepare) = (bank.StopAt(nameof(IMixed.Peek), other), bank.StopAt("PrepareAsync", key, isAfter: true));
+        var ordinary = mixed.AddAndPeek(A.Grains.GetGrain<IMixed>(other));
+        await between.Reached;
+        var transaction = TransactionsOf(A).RunAsync(() => mixed.Use("add"), cancellationToken: TestContext.Current.CancellationToken);
+        await prepare.Reached;
+
+        between.GoOn();
+        var failure = await Record.ExceptionAsync(() => ordinary);
+        prepare.GoOn();
+
+        Assert.Equal(2, await transaction);
+        Assert.IsType<OutcomeUnknownException>(failure);
+        // The calls of a transaction that was aborted have applied nothing.
+        await Assert.ThrowsAsync<TransactionRefusedException>(() => mixed.RunRefused(A.Grains.GetGrain<IMixed>(other)));
+    }
+
+    [Fact]
+    public async Task Change_AfterItsTransactionHasEnded_IsRefusedAndNotSwallowed()
+    {
+        var mixed = A.Grains.GetGrain<IMixed>(bank.KeyAt(A, "test.mixed"));
+        await mixed.AddLater();
+
+        await Assert.ThrowsAnyAsync<Exception>(mixed.Later);
+
+        Assert.Equal(1, await mixed.Peek());
+    }
+
+    /// <summary>Together they are several times what a group takes at once.</summary>
+    [Fact]
+    public async Task States_LargeAndOfFewGroups_AreAllPrepared()
+    {
+        string[] many = [.. Enumerable.Range(0, MostStates).Select(_ => bank.KeyAt(A))];
+        foreach (var key in many) await Account(A, key).Note(60_000);
+
+        await TransactionsOf(A).RunAsync(
+            async () =>
+            {
+                foreach (var key in many) await Account(A, key).Add(1);
+                return 0;
+            },
+            bank.IdAt(A), TestContext.Current.CancellationToken);
+
+        Assert.Equal((1, 1), await BalancesAsync(B, many[0], many[^1]));
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -259,7 +331,8 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         await using var app = builder.Build();
         await app.StartAsync(TestContext.Current.CancellationToken);
         var grains = app.Services.GetRequiredService<IMultiClusterClient>();
-        foreach (var site in new[] { A, B }) await grains.WaitForSiteAsync(site.Id, LastResort.Limit, TestContext.Current.CancellationToken);
+        foreach (var site in new[] { A, B })
+            await grains.WaitForSiteAsync(site.Id, LastResort.Limit, TestContext.Current.CancellationToken);
 
         await app.Services.GetRequiredService<ITransactionClient>().RunTransaction(TransactionOption.Create, async () =>
         {

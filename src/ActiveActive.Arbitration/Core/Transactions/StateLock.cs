@@ -13,21 +13,33 @@ internal sealed class StateLock(LockLimits limits)
     private readonly List<LockHolder> _holders = [];
     private readonly List<LockRequest> _waiting = [];
 
+    /// <summary>
+    /// Attempts whose lock has ended lately. With a new one they would go on without their own changes, or after their end.
+    /// </summary>
+    private readonly HashSet<Guid> _ended = [];
+    private readonly Queue<(Guid Attempt, MonotonicTime At)> _endedByAge = [];
+    private MonotonicTime _now = MonotonicTime.Never;
+
     public int Waiting => _waiting.Count;
 
     public LockHolder? Find(Guid attempt) => _holders.Find(holder => holder.Attempt == attempt);
 
+    /// <summary>Whether an attempt has had the lock, and gets it no more.</summary>
+    public bool HasEnded(Guid attempt) => _ended.Contains(attempt);
+
     /// <summary>Adds a holder that there was before the lock: a write under way, or a prepared state that was found in the store.</summary>
-    public void AddPinned(Guid attempt) => _holders.Add(new(attempt, 0, MonotonicTime.Never) { IsExclusive = true, IsPinned = true });
+    public void AddPinned(Guid attempt) =>
+        _holders.Add(new(new(attempt, 0, LockMode.Pinned, MonotonicTime.Never), MonotonicTime.Never) { IsExclusive = true });
 
     /// <summary>Puts a request into the queue, behind those that are older. <see cref="Advance"/> answers it.</summary>
-    public void Enqueue(LockRequest request)
-    {
-        request.IsUpgrade = Find(request.Attempt) is not null;
-        _waiting.Insert(_waiting.FindLastIndex(other => !IsOlder(request.Age, other.Age)) + 1, request);
-    }
+    public void Enqueue(LockRequest request) => _waiting.Insert(_waiting.FindLastIndex(other => !request.IsOlderThan(other)) + 1, request);
 
-    public void Release(LockHolder holder) => _holders.Remove(holder);
+    public void Release(LockHolder holder)
+    {
+        _holders.Remove(holder);
+        // Ordinary writes all go by one name.
+        if (holder.First.Mode != LockMode.Pinned && _ended.Add(holder.Attempt)) _endedByAge.Enqueue((holder.Attempt, _now));
+    }
 
     /// <summary>Takes all requests out of the queue.</summary>
     public LockRequest[] Clear()
@@ -41,18 +53,20 @@ internal sealed class StateLock(LockLimits limits)
     /// <returns>The requests that are answered, each with its lock, or with none when it is refused.</returns>
     public List<(LockRequest Request, LockHolder? Holder)> Advance(MonotonicTime now)
     {
+        _now = now;
+        while (_endedByAge.TryPeek(out var oldest) && now - oldest.At >= limits.Longest) _ended.Remove(_endedByAge.Dequeue().Attempt);
+        _holders.FindAll(holder => !holder.IsPinned && now - holder.Since >= limits.Longest).ForEach(Release);
         var answers = new List<(LockRequest, LockHolder?)>();
-        _holders.RemoveAll(holder => !holder.IsPinned && now - holder.Since >= limits.Longest);
         var isBehindAnother = false;
         foreach (var request in _waiting.ToArray())
         {
-            _holders.RemoveAll(holder => IsInTheWay(holder, request) && GivesWay(holder, request, now));
             var own = Find(request.Attempt);
+            var isOver = own is { IsPinned: true } || HasEnded(request.Attempt);
+            if (!isOver) _holders.FindAll(holder => IsInTheWay(holder, request) && GivesWay(holder, request)).ForEach(Release);
             // A holder that asks again must not queue behind those who wait for it.
             var isFree = !_holders.Exists(holder => IsInTheWay(holder, request)) && (own is not null || !isBehindAnother);
-            var isLost = own is { IsPinned: true } || (own is null && request.IsUpgrade);
-            if (isLost || (!isFree && now - request.Since >= limits.Longest)) answers.Add((request, null));
-            else if (isFree) answers.Add((request, Grant(own, request, now)));
+            if (isOver || (!isFree && now - request.Since >= limits.Longest)) answers.Add((request, null));
+            else if (isFree) answers.Add((request, Grant(own, request)));
             else
             {
                 isBehindAnother = true;
@@ -65,24 +79,25 @@ internal sealed class StateLock(LockLimits limits)
         return answers;
     }
 
-    private static bool IsOlder((long Priority, Guid Attempt) one, (long Priority, Guid Attempt) other) => one.CompareTo(other) < 0;
-
     private static bool IsInTheWay(LockHolder holder, LockRequest request) =>
         holder.Attempt != request.Attempt && (holder.IsExclusive || request.Mode != LockMode.Shared);
 
-    private bool GivesWay(LockHolder holder, LockRequest request, MonotonicTime now)
+    private bool GivesWay(LockHolder holder, LockRequest request)
     {
         if (holder.IsPinned) return false;
-        if (now - holder.Since >= limits.Abandoned) return true;
-        if (!IsOlder(request.Age, (holder.Priority, holder.Attempt))) return false;
-        if (now - request.Since >= limits.Patience && now - holder.Since >= limits.Patience) return true;
+        var hadItsTurn = _now - holder.Since >= limits.Patience;
+        // Counted from when it asked: callers that died together are then waited for together.
+        if (hadItsTurn && _now - holder.First.Since >= limits.Abandoned) return true;
+        if (!request.IsOlderThan(holder.First)) return false;
+        if (hadItsTurn && _now - request.Since >= limits.Patience) return true;
         // Two readers that both want to write are a deadlock for certain.
-        return request.IsUpgrade && _waiting.Exists(other => other.Attempt == holder.Attempt && other.Mode != LockMode.Shared);
+        return Find(request.Attempt) is not null
+            && _waiting.Exists(other => other.Attempt == holder.Attempt && other.Mode != LockMode.Shared);
     }
 
-    private LockHolder Grant(LockHolder? own, LockRequest request, MonotonicTime now)
+    private LockHolder Grant(LockHolder? own, LockRequest request)
     {
-        if (own is null) _holders.Add(own = new(request.Attempt, request.Priority, now) { IsPinned = request.Mode == LockMode.Pinned });
+        if (own is null) _holders.Add(own = new(request, _now));
         own.IsExclusive |= request.Mode != LockMode.Shared;
         return own;
     }
@@ -118,29 +133,28 @@ internal class LockRequest(Guid attempt, long priority, LockMode mode, Monotonic
 
     public long Priority => priority;
 
-    public (long Priority, Guid Attempt) Age => (priority, attempt);
-
     public LockMode Mode => mode;
 
     public MonotonicTime Since => since;
 
-    /// <summary>Whether its attempt had the lock when it asked. Without that lock it has nothing to wait for.</summary>
-    public bool IsUpgrade { get; set; }
+    public bool IsOlderThan(LockRequest other) => (priority, attempt).CompareTo((other.Priority, other.Attempt)) < 0;
 }
 
 /// <summary>A lock that is held, and what was done under it.</summary>
-internal sealed class LockHolder(Guid attempt, long priority, MonotonicTime since)
+/// <param name="first">The request that got it.</param>
+/// <param name="since">When it did.</param>
+internal sealed class LockHolder(LockRequest first, MonotonicTime since)
 {
-    public Guid Attempt => attempt;
+    public LockRequest First { get; } = first;
 
-    public long Priority => priority;
+    public Guid Attempt => First.Attempt;
 
     public MonotonicTime Since => since;
 
     public bool IsExclusive { get; set; }
 
     /// <summary>Whether something is in the stores, or on its way there, so that only the holder can end the lock.</summary>
-    public bool IsPinned { get; set; }
+    public bool IsPinned { get; set; } = first.Mode == LockMode.Pinned;
 
     /// <summary>Tells it from every other lock that this state has had; 0 before its first use.</summary>
     public long Grant { get; set; }
