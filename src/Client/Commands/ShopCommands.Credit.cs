@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using ActiveActive.Client.Shop;
+using global::Shop.Contracts;
 using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
@@ -8,9 +9,7 @@ namespace ActiveActive.Client.Commands;
 /// <summary><c>shop credit …</c>: store credit, and transfers of it.</summary>
 internal sealed partial class ShopCommands
 {
-    private const long MostCreditCents = 1_000_000_000_000_000;
-
-    private Command Credit()
+    private Command StoreCredit()
     {
         var (customer, amount, id) = (Key("CUSTOMER", "id of the customer"), Amount(leastCents: 0), Key("ID", "id of the transfer"));
         return new Command("credit", "Store credit: show it, set it, send it to another customer.")
@@ -22,7 +21,7 @@ internal sealed partial class ShopCommands
                 p, client.SetCreditAsync(Value(p, customer), p.GetValue(amount), call, stop),
                 (console, has) => ShowCredit(console, Value(p, customer), has))),
             Transfer(),
-            Make("transfer-status", "Show a transfer. If staff do not find it, attempts under way are ended.", [id],
+            Make("transfer-status", "Show a transfer of the last 24 hours. If it has not happened, attempts under way are ended.", [id],
                 (p, client, call, stop) => Run(p, client.GetTransferAsync(Value(p, id), call, stop), ShowTransfer)),
         };
     }
@@ -63,22 +62,23 @@ internal sealed partial class ShopCommands
         {
             var text = result.Tokens.Single().Value;
             if (decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var amount)
-                && amount >= leastCents / 100m && amount <= MostCreditCents / 100m && decimal.Round(amount, 2) == amount)
+                && amount >= leastCents / 100m && amount <= ShopLimits.CreditCents / 100m && decimal.Round(amount, 2) == amount)
                 return (long)(amount * 100);
             result.AddError(
-                $"AMOUNT takes {Cents(leastCents)} to {MostCreditCents / 100} with at most two decimals; '{text}' is not that.");
+                $"AMOUNT takes {Cents(leastCents)} to {ShopLimits.CreditCents / 100} with at most two decimals; "
+                + $"'{text}' is not that.");
             return 0;
         },
     };
 
-    private static void ShowCredit(IAnsiConsole console, string customer, CustomerCredit credit) =>
+    private static void ShowCredit(IAnsiConsole console, string customer, Credit credit) =>
         console.WriteLine($"{customer} has {Cents(credit.Cents)}, version {credit.Version}");
 
-    private static void ShowTransfer(IAnsiConsole console, CompletedTransfer transfer)
+    private static void ShowTransfer(IAnsiConsole console, CreditTransfer transfer)
     {
-        console.WriteLine(
-            $"transfer {transfer.TransferId}: {Cents(transfer.Cents)} from {transfer.From} to {transfer.To}. Right after it:");
-        ShowCredit(console, transfer.From, transfer.FromCredit);
-        ShowCredit(console, transfer.To, transfer.ToCredit);
+        console.WriteLine($"transfer {transfer.TransferId}: {Cents(transfer.Cents)} from {transfer.From} to {transfer.To}");
+        // A customer is told their own credit only.
+        foreach (var (customer, credit) in new[] { (transfer.From, transfer.FromCredit), (transfer.To, transfer.ToCredit) })
+            if (credit is not null) ShowCredit(console, $"after it {customer}", credit);
     }
 }

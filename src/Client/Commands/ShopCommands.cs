@@ -58,7 +58,7 @@ internal sealed partial class ShopCommands
         yield return Make(
             "order", "Show an order.", [order], (
                 p, client, call, stop) => Run(p, client.GetOrderAsync(Value(p, order), call, stop), ShowOrder));
-        yield return Credit();
+        yield return StoreCredit();
         yield return Make("best-sellers", "Show what sold best today, in the orders of all sites.", [], (p, client, call, stop) =>
             Run(p, client.GetBestSellersAsync(call, stop), ShowBestSellers));
         yield return Make("view", "Look at a product page: counts one view.", [sku], (p, client, call, stop) =>

@@ -134,27 +134,27 @@ public sealed class ShopHttpClient : IDisposable
         Get($"shop/orders/{Key(orderId)}", ShopJson.Default.Order, call, cancellationToken);
 
     /// <summary>The store credit of one customer; not found when it was never touched.</summary>
-    public Task<ShopAnswer<CustomerCredit>> GetCreditAsync(
+    public Task<ShopAnswer<Credit>> GetCreditAsync(
         string customer, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
-        Get($"shop/credit/{Key(customer)}", ShopJson.Default.CustomerCredit, call, cancellationToken);
+        Get($"shop/credit/{Key(customer)}", ShopJson.Default.Credit, call, cancellationToken);
 
     /// <summary>Sets the store credit of one customer.</summary>
-    public Task<ShopAnswer<CustomerCredit>> SetCreditAsync(
+    public Task<ShopAnswer<Credit>> SetCreditAsync(
         string customer, long cents, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
         Write(HttpMethod.Put, $"shop/credit/{Key(customer)}", new CreditCents(cents), ShopJson.Default.CreditCents,
-            ShopJson.Default.CustomerCredit, true, call, cancellationToken);
+            ShopJson.Default.Credit, true, call, cancellationToken);
 
     /// <summary>Moves store credit, at both customers or not at all; the transfer's id makes it idempotent.</summary>
-    public Task<ShopAnswer<CompletedTransfer>> TransferCreditAsync(
+    public Task<ShopAnswer<CreditTransfer>> TransferCreditAsync(
         string transferId, string from, string to, long cents, ShopCallOptions? call = null,
         CancellationToken cancellationToken = default) =>
         Write(HttpMethod.Post, "shop/credit/transfers", new TransferBody(transferId, from, to, cents), ShopJson.Default.TransferBody,
-            ShopJson.Default.CompletedTransfer, true, call, cancellationToken);
+            ShopJson.Default.CreditTransfer, true, call, cancellationToken);
 
-    /// <summary>One transfer. When staff do not find it, no attempt that had begun will take effect: asking ends them.</summary>
-    public Task<ShopAnswer<CompletedTransfer>> GetTransferAsync(
+    /// <summary>A transfer of the last 24 hours. When it is not found, no attempt that had begun takes effect: asking ends them.</summary>
+    public Task<ShopAnswer<CreditTransfer>> GetTransferAsync(
         string transferId, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
-        Get($"shop/credit/transfers/{Key(transferId)}", ShopJson.Default.CompletedTransfer, call, cancellationToken);
+        Get($"shop/credit/transfers/{Key(transferId)}", ShopJson.Default.CreditTransfer, call, cancellationToken);
 
     /// <inheritdoc/>
     public void Dispose() => _caller.Dispose();
@@ -257,9 +257,9 @@ public sealed record ShopCallOptions
 [JsonSerializable(typeof(ReservationResult))]
 [JsonSerializable(typeof(Order))]
 [JsonSerializable(typeof(OrderRequest))]
-[JsonSerializable(typeof(CustomerCredit))]
+[JsonSerializable(typeof(Credit))]
 [JsonSerializable(typeof(CreditCents))]
-[JsonSerializable(typeof(CompletedTransfer))]
+[JsonSerializable(typeof(CreditTransfer))]
 [JsonSerializable(typeof(TransferBody))]
 [JsonSerializable(typeof(ProblemDocument))]
 internal sealed partial class ShopJson : JsonSerializerContext;
@@ -282,6 +282,12 @@ internal sealed record StockQuantity(long OnHand);
 
 /// <summary>Body of <c>POST /shop/stock/{sku}/reservations</c>.</summary>
 internal sealed record ReservationRequest(string ReservationId, long Quantity);
+
+/// <summary>Body of <c>PUT /shop/credit/{customer}</c>.</summary>
+internal sealed record CreditCents(long Cents);
+
+/// <summary>Body of <c>POST /shop/credit/transfers</c>.</summary>
+internal sealed record TransferBody(string TransferId, string From, string To, long Cents);
 
 /// <summary>Body of <c>POST /shop/orders</c>.</summary>
 internal sealed record OrderRequest(string OrderId, string Cart);

@@ -64,6 +64,18 @@ public sealed class CreditCommandTests : ClientTests
         Assert.Contains("bob has 3.00", await OkAsync("shop", "credit", "transfer-status", id), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task TransferStatus_ToldOfOneCustomerOnly_ShowsThatOne()
+    {
+        await using var stub = await StartAsync();
+        _state.Transfers["t"] = new("t", "ann", "bob", 300, new(700, 2), null);
+
+        var output = await OkAsync("shop", "credit", "transfer-status", "t");
+
+        Assert.Contains("ann has 7.00", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("bob has", output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("transfer ann bob 10.01", "conflict: too little")]
     [InlineData("transfer-status never", "not-found: no such thing")]

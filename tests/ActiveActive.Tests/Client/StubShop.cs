@@ -33,9 +33,9 @@ internal sealed class StubShop : IAsyncDisposable
 
         public ConcurrentDictionary<string, Order> Orders { get; } = new();
 
-        public ConcurrentDictionary<string, CustomerCredit> Credit { get; } = new();
+        public ConcurrentDictionary<string, Credit> Credit { get; } = new();
 
-        public ConcurrentDictionary<string, CompletedTransfer> Transfers { get; } = new();
+        public ConcurrentDictionary<string, CreditTransfer> Transfers { get; } = new();
 
         public ConcurrentDictionary<string, byte> Applied { get; } = new();
 
@@ -193,8 +193,8 @@ internal sealed class StubShop : IAsyncDisposable
             return Results.Created((string?)null, state.Transfers[body.TransferId] =
                 new(body.TransferId, body.From, body.To, body.Cents, Add(body.From, -body.Cents), Add(body.To, body.Cents)));
 
-            CustomerCredit Add(string customer, long cents) =>
-                state.Credit.AddOrUpdate(customer, new CustomerCredit(cents, 1), (_, had) => new(had.Cents + cents, had.Version + 1));
+            Credit Add(string customer, long cents) =>
+                state.Credit.AddOrUpdate(customer, new Credit(cents, 1), (_, had) => new(had.Cents + cents, had.Version + 1));
         });
     }
 }
