@@ -21,7 +21,7 @@ public interface IStrongTransactions
 
     /// <summary>
     /// Says whether a transaction has committed within <c>Strong:ResultRetention</c>. If it has not, attempts that are under way are
-    /// aborted, so that the answer stays true until somebody repeats it.
+    /// aborted, so that the answer stays true until <see cref="RunAsync"/> begins another under that id.
     /// </summary>
     /// <param name="id">Its operation's id; or the <c>TransactionId</c> of an <c>OrleansTransactionInDoubtException</c>.</param>
     /// <exception cref="ActiveActiveException">Its coordinator cannot be reached now. Ask again.</exception>

@@ -29,17 +29,16 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
     /// <param name="abort">Ends the run.</param>
     public async Task<Attempted> WhileInDoubtAsync(GatewayCall call, int most, CancellationToken stop, CancellationToken abort)
     {
-        var (isDoubtful, isAstray) = (false, false);
+        var isDoubtful = false;
         for (var attempt = 1; ; attempt++)
         {
             var answer = await OnceAsync(call, abort);
             if (answer.Outcome == RecordedOutcome.Applied)
-                return new(RecordedOutcome.Applied, answer.IsSuccess ? answer.Body : null, isAstray);
+                return new(RecordedOutcome.Applied, answer.IsSuccess ? answer.Body : null);
             isDoubtful |= answer.Outcome == RecordedOutcome.Unknown;
-            isAstray |= answer is { Outcome: RecordedOutcome.Unknown, Status: 0 };
             // That this attempt was not applied says nothing about an earlier one.
-            if (!isDoubtful) return new(RecordedOutcome.NotApplied, null, false);
-            if (attempt == most || answer.IsConflict || stop.IsCancellationRequested) return new(RecordedOutcome.Unknown, null, isAstray);
+            if (!isDoubtful) return new(RecordedOutcome.NotApplied, null);
+            if (attempt == most || answer.IsConflict || stop.IsCancellationRequested) return new(RecordedOutcome.Unknown, null);
             await pace.WaitAsync(false, stop);
         }
     }
@@ -74,5 +73,4 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
 /// <summary>What all attempts of a call came to.</summary>
 /// <param name="Outcome">What is known of its effect.</param>
 /// <param name="Body">Of the answer; null unless it was a success.</param>
-/// <param name="IsAstray">Whether no gateway answered one of them: it may wait somewhere, and begin at any time.</param>
-internal sealed record Attempted(RecordedOutcome Outcome, JsonNode? Body, bool IsAstray);
+internal sealed record Attempted(RecordedOutcome Outcome, JsonNode? Body);

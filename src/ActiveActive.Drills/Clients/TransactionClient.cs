@@ -91,7 +91,7 @@ internal sealed class TransactionClient(string name, Attempts attempts, Func<str
         CancellationToken abort)
     {
         var invokedAt = attempts.Now;
-        var (outcome, body, _) = await attempts.WhileInDoubtAsync(call, writes.Count > 0 ? MostAttempts : 1, stop, abort);
+        var (outcome, body) = await attempts.WhileInDoubtAsync(call, writes.Count > 0 ? MostAttempts : 1, stop, abort);
         var reads = body is null ? [] : readsOf(body);
         _history.Enqueue(new RecordedTransaction
         {

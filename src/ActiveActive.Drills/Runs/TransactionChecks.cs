@@ -15,14 +15,14 @@ internal static class TransactionChecks
         if (run.Transactions.Count > 0)
             yield return new(
                 nameof(StrictSerializability),
-                "one order of whole transactions, each between its call and its answer, explains every answer",
+                "S8: one order of whole transactions, each between its call and its answer, explains every answer",
                 StrictSerializability.Check(run.Transactions));
         if (run.Ledgers.Count > 0)
             yield return new(
-                nameof(MoneyKept), "a transfer happens at both accounts or at none, and once: money is neither made nor lost",
+                nameof(MoneyKept), "S8, S10: a transfer happens at both accounts or at none, and once: money is neither made nor lost",
                 [.. run.Ledgers.SelectMany(ledger => MoneyKept.Check(ledger).Select(violation => $"{ledger.Name}: {violation}"))]);
         if (run.Transactions.Count + run.Ledgers.Count > 0)
-            yield return new(Answer, "after healing no transaction is left in the way of another", [.. Unanswered(run)]);
+            yield return new(Answer, "S11: after healing no transaction is left in the way of another", [.. Unanswered(run)]);
     }
 
     /// <summary>What did not happen that the verdicts need. Any site will do: a short run may hurt one all along.</summary>

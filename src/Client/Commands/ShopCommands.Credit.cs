@@ -21,7 +21,7 @@ internal sealed partial class ShopCommands
                 p, client.SetCreditAsync(Value(p, customer), p.GetValue(amount), call, stop),
                 (console, has) => ShowCredit(console, Value(p, customer), has))),
             Transfer(),
-            Make("transfer-status", "Show a transfer of the last 24 hours. If it has not happened, attempts under way are ended.", [id],
+            Make("transfer-status", "Show a transfer of the last 24 hours. If staff do not find it, attempts under way are ended.", [id],
                 (p, client, call, stop) => Run(p, client.GetTransferAsync(Value(p, id), call, stop), ShowTransfer)),
         };
     }

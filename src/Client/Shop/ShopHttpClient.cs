@@ -151,7 +151,7 @@ public sealed class ShopHttpClient : IDisposable
         Write(HttpMethod.Post, "shop/credit/transfers", new TransferBody(transferId, from, to, cents), ShopJson.Default.TransferBody,
             ShopJson.Default.CreditTransfer, true, call, cancellationToken);
 
-    /// <summary>A transfer of the last 24 hours. When it is not found, no attempt that had begun takes effect: asking ends them.</summary>
+    /// <summary>A transfer of the last 24 hours. When staff do not find it, no attempt that had begun takes effect.</summary>
     public Task<ShopAnswer<CreditTransfer>> GetTransferAsync(
         string transferId, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
         Get($"shop/credit/transfers/{Key(transferId)}", ShopJson.Default.CreditTransfer, call, cancellationToken);

@@ -122,11 +122,10 @@ internal sealed class CreditBank(string prefix)
         };
         var invokedAt = attempts.Now;
         // Half of those in doubt are repeated, the others asked for at once, while their attempt may be under way.
-        var (outcome, body, isAstray) = await attempts.WhileInDoubtAsync(call, random.Next(2) == 0 ? 1 : MostAttempts, stop, abort);
+        var (outcome, body) = await attempts.WhileInDoubtAsync(call, random.Next(2) == 0 ? 1 : MostAttempts, stop, abort);
         var told = AnswerOf(outcome, body, attempts.Now);
-        // Asking ends the attempts that have begun. One that no gateway has answered may still lie before a gateway that is paused.
-        if (outcome == RecordedOutcome.Unknown && await AskAsync(id, attempts, abort) is var found
-            && (found.Outcome == RecordedOutcome.Applied || !isAstray))
+        // Asking ends the attempts that have begun. One may still lie before a gateway or a silo that is paused.
+        if (outcome == RecordedOutcome.Unknown && await AskAsync(id, attempts, abort) is { Outcome: RecordedOutcome.Applied } found)
             told = found;
         _transfers[id] = new RecordedTransfer(id, from, to, cents, invokedAt, told);
         // As if the answer had been lost: the balances show whether it counts again.

@@ -9,20 +9,20 @@ public sealed class AttemptsTests
     private static readonly GatewayCall Call = GatewayCall.Write(HttpMethod.Post, TransactionClient.Path, [], "id");
 
     [Theory]
-    [InlineData(RecordedOutcome.Applied, false, "200")]
-    [InlineData(RecordedOutcome.NotApplied, false, "503 not-applied")]
-    [InlineData(RecordedOutcome.Applied, false, "504 unknown", "503 not-applied", "200")]
-    [InlineData(RecordedOutcome.Unknown, false, "504 unknown", "503 not-applied", "503 not-applied")]
-    [InlineData(RecordedOutcome.Unknown, false, "504 unknown", "409 not-applied")]
-    [InlineData(RecordedOutcome.Unknown, true, "broken", "504 unknown", "503 not-applied")]
-    public async Task WhileInDoubtAsync_SomeAnswers_ComeToWhatIsKnown(RecordedOutcome outcome, bool isAstray, params string[] answers)
+    [InlineData(RecordedOutcome.Applied, "200")]
+    [InlineData(RecordedOutcome.NotApplied, "503 not-applied")]
+    [InlineData(RecordedOutcome.Applied, "504 unknown", "503 not-applied", "200")]
+    [InlineData(RecordedOutcome.Unknown, "504 unknown", "503 not-applied", "503 not-applied")]
+    [InlineData(RecordedOutcome.Unknown, "504 unknown", "409 not-applied")]
+    [InlineData(RecordedOutcome.Unknown, "broken", "504 unknown", "503 not-applied")]
+    public async Task WhileInDoubtAsync_SomeAnswers_ComeToWhatIsKnown(RecordedOutcome outcome, params string[] answers)
     {
         using var gateway = new ScriptedGateway(answers);
         using var http = new HttpClient(gateway);
 
         var told = await Over(http).WhileInDoubtAsync(Call, 3, CancellationToken.None, TestContext.Current.CancellationToken);
 
-        Assert.Equal((outcome, isAstray, answers.Length), (told.Outcome, told.IsAstray, gateway.Calls));
+        Assert.Equal((outcome, answers.Length), (told.Outcome, gateway.Calls));
     }
 
     [Theory]
