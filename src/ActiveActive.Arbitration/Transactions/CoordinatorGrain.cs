@@ -26,7 +26,12 @@ internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<Tran
     public Task<TransactionStart> BeginAsync(OperationId id) => Coordinator.BeginAsync(id);
 
     /// <inheritdoc/>
-    public Task<CommitRecord> CommitAsync(CommitRequest request) => Coordinator.CommitAsync(request);
+    public async Task<CommitRecord> CommitAsync(CommitRequest request)
+    {
+        // It knows its outcome. The call filter would take the calls to the states for something that was applied.
+        StrongCallScope.Begin();
+        return await Coordinator.CommitAsync(request);
+    }
 
     /// <inheritdoc/>
     public Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt) => Coordinator.SettleAsync(id, attempt);

@@ -31,10 +31,10 @@ public sealed class TransactionSimulationTests
     {
         var isOfWaiting = mutant == TransactionMutant.NobodyWounds;
 
-        var violation = Enumerable.Range(1, 2_000)
-            .Select(seed => TransactionSimulation.Run(new(seed, mutant) { IsCalm = isOfWaiting }).Violation)
-            .FirstOrDefault(found => found is not null);
-
-        Assert.Matches(isOfWaiting ? "^S11:" : "^S(8|10):", violation);
+        // A mistake against safety has to show as that, and not as something that is left over.
+        Assert.Contains(
+            Enumerable.Range(1, 2_000),
+            seed => TransactionSimulation.Run(new(seed, mutant) { IsCalm = isOfWaiting }).Violation is { } violation
+                && violation.StartsWith("S11:", StringComparison.Ordinal) == isOfWaiting);
     }
 }

@@ -32,6 +32,7 @@ public sealed class TransactionLossTests
         var found = await Retry.UntilOwnedAsync(() => BalancesAsync(b, ann, bob));
         Assert.Equal(isDecided ? (3, 7) : (10, 0), found);
         Assert.Equal(isDecided, await Retry.UntilOwnedAsync(() => TransactionsOf(b).SettleAsync(id)));
+        await a.StartAsync(TestContext.Current.CancellationToken); // or writes would wait until its store counts as silent
         Assert.Equal(3, await Retry.UntilOwnedAsync(() => TransferAsync(b, ann, bob, 7, id)));
         Assert.Equal((3, 7), await Retry.UntilOwnedAsync(() => BalancesAsync(b, ann, bob)));
     }
