@@ -48,7 +48,9 @@ internal static class TransactionBenchmark
                 [new($"B17 transfer / two strong writes, {how}", ours.Variant, 0.5, 0.8),
                     new($"Orleans' own / the same, {how}", theirs.Variant, 0, 0)],
                 progress);
-            comparisons.AddRange([rates[0], ours.Median(rates[0], writes, options), rates[1], theirs.Median(rates[1], writes, options)]);
+            // A transfer's processor time would have that of an idle world in it, from the pause behind each slice.
+            comparisons.AddRange([rates[0] with { Cpu = null }, ours.Median(rates[0], writes, options)]);
+            comparisons.AddRange([rates[1] with { Cpu = null }, theirs.Median(rates[1], writes, options)]);
             progress(
                 $"{how}: {await AbortedAsync(world, http) - abortedBefore} attempts aborted and {ours.Repeated} refused in {ours.Count} "
                 + $"transfers; Orleans' own: {theirs.Repeated} aborted in {theirs.Count}");
@@ -111,7 +113,7 @@ internal static class TransactionBenchmark
                 Drain: async () =>
                 {
                     _medians.Add(_took.Order().ElementAt(_took.Count / 2));
-                    // The writes that end prepared states come a second later, and belong on this account.
+                    // The writes that end prepared states come a second later, and must not fall into the next slice.
                     if (name == "transfer") await Task.Delay(TimeSpan.FromSeconds(1.2));
                 },
                 Prepare: _took.Clear);
