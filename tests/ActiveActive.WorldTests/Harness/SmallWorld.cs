@@ -29,16 +29,20 @@ public class SmallWorld : IAsyncLifetime
     /// <summary>Its gateways.</summary>
     protected virtual string Gateway => "Gateway";
 
+    /// <summary>Their settings.</summary>
+    protected virtual string[] GatewaySettings => [];
+
     internal LauncherProcess Launcher { get; private set; } = null!;
 
     internal WorldAccess Access { get; private set; } = null!;
 
     /// <inheritdoc/>
-    public async ValueTask InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         Launcher = LauncherProcess.Start(Path.Combine(_folder, "world"), [
             "--profile", WorldOptions.Embedded, "--silos", "1",
             "--silo-program", ProgramOf(_program), "--gateway-program", ProgramOf(Gateway), .. _settings, .. WorldFixture.Patience,
+            .. GatewaySettings.SelectMany(setting => (string[])["--gateway-setting", setting]),
         ]);
         Access = await WorldAccess.OpenAsync(Launcher);
     }
@@ -53,7 +57,7 @@ public class SmallWorld : IAsyncLifetime
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await EndAsync();
         if (Environment.GetEnvironmentVariable("KEEP_WORLDS") is null) Directory.Delete(_folder, recursive: true);
