@@ -45,7 +45,9 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
         (_name, _options, _services, _time, _logger) = (name, options, services, time, logger);
         _metrics = new EventHubMetrics(name, meters);
         _transport = options.Memory is { } hub ? hub.Connect(options.WayToMemory, options, _metrics, time)
-            : options.Protocol == HubProtocol.Amqp
+            : RenewingTransport.Around(options, Connect, logger);
+
+        IHubTransport Connect() => options.Protocol == HubProtocol.Amqp
             ? new AmqpTransport(options, _metrics, time, logger) : new KafkaTransport(options, _metrics, time, logger);
     }
 

@@ -17,6 +17,7 @@ public sealed partial class ScriptedStore
         try
         {
             configuration = StoreConnectionString.Parse(options.ConnectionString, options.Password);
+            if (options.CurrentPassword is { } password) configuration.FollowPassword(password);
         }
         catch (FormatException error)
         {

@@ -14,6 +14,9 @@ public sealed class ScriptedStoreOptions
     /// <summary>The password, when the connection string has none: of any characters. Never logged.</summary>
     public string? Password { get; set; }
 
+    /// <summary>In the place of <see cref="Password"/>: is asked for each new connection.</summary>
+    internal Func<string>? CurrentPassword { get; set; }
+
     /// <summary>Longest wait for an answer. A call that exceeds it has an unknown outcome. Default 2 s; 50 ms to 60 s.</summary>
     /// <remarks>Shorter reports a slow store sooner; too short turns slow flushes into unknown outcomes.</remarks>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(2);

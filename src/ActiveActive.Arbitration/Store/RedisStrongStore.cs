@@ -224,7 +224,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         if (_connection is { } meanwhile) return meanwhile;
         var options = new ScriptedStoreOptions
         {
-            ConnectionString = _options.ConnectionString, Password = _options.Password,
+            ConnectionString = _options.ConnectionString, Password = _options.Password, CurrentPassword = _options.CurrentPassword,
             CallTimeout = _options.CallTimeout, Needed = _options.Needed,
             Standings = _options.Standings, TrialKey = _keys.Trial,
         };
@@ -296,6 +296,9 @@ public sealed class RedisStrongStoreOptions
 
     /// <summary>The password, when the connection string has none: of any characters. Never logged.</summary>
     public string? Password { get; set; }
+
+    /// <summary>In the place of <see cref="Password"/>: is asked for each new connection.</summary>
+    internal Func<string>? CurrentPassword { get; set; }
 
     /// <summary>Longest wait for an answer. Default 2 s.</summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(2);

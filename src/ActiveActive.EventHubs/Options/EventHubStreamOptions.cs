@@ -48,7 +48,14 @@ public sealed class EventHubStreamOptions
     /// <c>$ConnectionString</c> and, from <c>EntityPath</c>, <see cref="Hub"/>; values set beside it win, but for another hub, which is
     /// refused.
     /// </summary>
-    public string? ConnectionString { get; set; }
+    public string? ConnectionString
+    {
+        get => CurrentConnectionString?.Invoke() ?? field;
+        set => (field, CurrentConnectionString) = (value, null);
+    }
+
+    /// <summary>Tells a <see cref="ConnectionString"/> whose key may be replaced, until another one is set.</summary>
+    internal Func<string>? CurrentConnectionString { get; set; }
 
     /// <summary><c>host:port[,host:port]</c>.</summary>
     public string? BootstrapServers { get; set; }
@@ -67,7 +74,14 @@ public sealed class EventHubStreamOptions
     public string? UserName { get; set; }
 
     /// <summary>Password for SASL.</summary>
-    public string? Password { get; set; }
+    public string? Password
+    {
+        get => CurrentPassword?.Invoke() ?? field;
+        set => (field, CurrentPassword) = (value, null);
+    }
+
+    /// <summary>Tells a <see cref="Password"/> that may be replaced, until another one is set.</summary>
+    internal Func<string>? CurrentPassword { get; set; }
 
     /// <summary>
     /// How Kafka is shown the password: <c>Plain</c>, or <c>ScramSha256</c> and <c>ScramSha512</c>, which do not send it.
@@ -78,6 +92,7 @@ public sealed class EventHubStreamOptions
     public string? AuthorityFile { get; set; }
 
     /// <summary>PEM file with the certificate that this process shows to Kafka, where brokers ask for one.</summary>
+    /// <remarks>It may be replaced while the process runs, and so may its key and the authorities.</remarks>
     public string? CertificateFile { get; set; }
 
     /// <summary>PEM file with the private key of <see cref="CertificateFile"/>.</summary>

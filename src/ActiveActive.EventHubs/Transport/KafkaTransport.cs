@@ -30,6 +30,22 @@ internal sealed class KafkaTransport(
 
     public override string ToString() => _connection.ToString();
 
+    /// <summary>Has librdkafka read the certificates, in a client that knows no server.</summary>
+    /// <exception cref="FormatException">It cannot use them.</exception>
+    public static void RequireUsableFiles(EventHubStreamOptions options)
+    {
+        var config = HubConnection.From(options).Configure(new AdminClientConfig());
+        config.BootstrapServers = null;
+        try
+        {
+            new AdminClientBuilder(config).SetLogHandler((_, _) => { }).Build().Dispose();
+        }
+        catch (InvalidOperationException refused)
+        {
+            throw new FormatException(refused.Message);
+        }
+    }
+
     /// <param name="unreachable">Told when no server can be reached; the question itself goes on until its time is over.</param>
     private int AskPartitionCount(Action<string> unreachable)
     {

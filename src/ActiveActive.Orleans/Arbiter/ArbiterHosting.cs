@@ -24,7 +24,9 @@ internal static class ArbiterHosting
         var etcd = Fill(
             new EtcdArbiterOptions { Endpoints = Endpoints(options), KeyPrefix = options.KeyPrefix, KeepHistory = options.KeepHistory },
             options);
-        if (options.UserName.Length > 0) (etcd.UserName, etcd.Password) = (options.UserName, ReadPassword(options.PasswordFile));
+        if (options.UserName.Length > 0)
+            (etcd.UserName, etcd.CurrentPassword) =
+                (options.UserName, PasswordFile.Follow("Arbiter:PasswordFile", options.PasswordFile, "etcd"));
         return services.AddSingleton<IArbiter>(
             s => new EtcdArbiter(etcd, s.GetRequiredService<TimeProvider>(), s.GetRequiredService<ILogger<EtcdArbiter>>()));
     }
@@ -40,8 +42,6 @@ internal static class ArbiterHosting
         http.Validate();
         return http;
     }
-
-    private static string ReadPassword(string file) => Read("Arbiter:PasswordFile", file, path => File.ReadAllText(path).Trim());
 
     private static T Read<T>(string key, string file, Func<string, T> read)
     {

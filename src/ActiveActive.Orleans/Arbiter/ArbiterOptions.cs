@@ -39,7 +39,7 @@ public sealed class ArbiterOptions
     [Description("etcd: user of its own authentication; together with Arbiter:PasswordFile")]
     public string UserName { get; set; } = "";
 
-    /// <summary>File with the user's password. Read at start-up.</summary>
+    /// <summary>File with the user's password; it may be replaced while the silo runs.</summary>
     [Description("etcd: file with the user's password")]
     public string PasswordFile { get; set; } = "";
 

@@ -10,9 +10,9 @@ namespace ActiveActive.Silo;
 internal static class HubReach
 {
     /// <param name="section">The section, validated.</param>
-    /// <param name="password">What its <see cref="HubSection.PasswordFile"/> holds; null for none.</param>
+    /// <param name="password">Tells what its <see cref="HubSection.PasswordFile"/> holds; null for none.</param>
     /// <param name="hub">Receives it.</param>
-    public static void Apply(HubSection section, string? password, EventHubStreamOptions hub)
+    public static void Apply(HubSection section, Func<string>? password, EventHubStreamOptions hub)
     {
         hub.Hub = section.Hub;
         hub.PartitionCount = section.Partitions;
@@ -22,7 +22,7 @@ internal static class HubReach
         if (HubNamespace.TryParse(section.Namespace, out var place))
         {
             if (password is null) (hub.Namespace, hub.Credential) = (place, Credential(section));
-            else hub.ConnectionString = WithKey(place, section, password);
+            else hub.CurrentConnectionString = () => WithKey(place, section, password());
             return;
         }
 
@@ -31,7 +31,7 @@ internal static class HubReach
         hub.BootstrapServers = section.ConnectionString.Length > 0 || section.BootstrapServers.Length == 0
             ? null : section.BootstrapServers;
         hub.UserName = section.UserName.Length == 0 ? null : section.UserName;
-        hub.Password = password;
+        (hub.Password, hub.CurrentPassword) = (null, password);
         hub.SecurityProtocol = section.SecurityProtocol;
         hub.SaslMechanism = section.SaslMechanism;
         hub.AuthorityFile = section.AuthorityFile.Length == 0 ? null : section.AuthorityFile;

@@ -61,7 +61,7 @@ public sealed class HubSection
     /// <summary>User name for SASL; empty for none.</summary>
     public string UserName { get; set; } = "";
 
-    /// <summary>File with the password.</summary>
+    /// <summary>File with the password; it may be replaced while the silo runs.</summary>
     public string PasswordFile { get; set; } = "";
 
     /// <summary>

@@ -47,7 +47,7 @@ internal static class ReplicationHosting
 
     private static Action<SiteId, EventHubStreamOptions> Reach(ReplicationSection section)
     {
-        var passwords = section.Hubs.ToDictionary(h => h.Key, h => ReadPassword(h.Key, h.Value), StringComparer.Ordinal);
+        var passwords = section.Hubs.ToDictionary(h => h.Key, h => FollowPassword(h.Key, h.Value), StringComparer.Ordinal);
         return (site, hub) => HubReach.Apply(section.Hubs[site.Value], passwords[site.Value], hub);
     }
 
@@ -63,20 +63,6 @@ internal static class ReplicationHosting
         }
     }
 
-    internal static string? ReadPassword(string site, HubSection section)
-    {
-        if (section.PasswordFile.Length == 0) return null;
-        try
-        {
-            return File.ReadAllText(section.PasswordFile).Trim() is { Length: > 0 } password
-                ? password
-                : throw new ConfigurationException(
-                    $"Replication:Hubs:{site}:PasswordFile", section.PasswordFile,
-                    "the file is empty; write the password of the hub's user into it.");
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new ConfigurationException($"Replication:Hubs:{site}:PasswordFile", section.PasswordFile, error.Message);
-        }
-    }
+    internal static Func<string>? FollowPassword(string site, HubSection section) =>
+        PasswordFile.Follow($"Replication:Hubs:{site}:PasswordFile", section.PasswordFile, "the hub");
 }

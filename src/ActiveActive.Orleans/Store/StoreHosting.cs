@@ -23,12 +23,12 @@ internal static class StoreHosting
 
     public static ISiloBuilder AddSiteStore(this ISiloBuilder silo, StoreOptions options)
     {
-        var password = ReadPassword(options);
+        var password = PasswordFile.Follow("Store:PasswordFile", options.PasswordFile, "the store", keepsSpaces: true);
         var configuration = Configuration(options, password);
         var connections = new StoreConnections(configuration);
         // Everything that keeps state in the site's store reaches it in the same way.
-        silo.Services.PostConfigure<RedisStrongStoreOptions>(strong => strong.Password = password);
-        silo.Services.PostConfigure<ReplicationOptions>(replicated => replicated.Store.Connection.Password = password);
+        silo.Services.PostConfigure<RedisStrongStoreOptions>(strong => strong.CurrentPassword = password);
+        silo.Services.PostConfigure<ReplicationOptions>(replicated => replicated.Store.Connection.CurrentPassword = password);
         // A silo that is asked by another one tells it what the store's client said.
         silo.Services.Configure<ExceptionSerializationOptions>(
             exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(RedisException).Namespace!));
@@ -49,25 +49,10 @@ internal static class StoreHosting
         return silo;
     }
 
-    private static string? ReadPassword(StoreOptions options)
+    private static ConfigurationOptions Configuration(StoreOptions options, Func<string>? password)
     {
-        if (options.PasswordFile.Length == 0) return null;
-        try
-        {
-            return File.ReadAllText(options.PasswordFile).TrimEnd('\r', '\n') is { Length: > 0 } password
-                ? password
-                : throw new ConfigurationException(
-                    "Store:PasswordFile", options.PasswordFile, "the file is empty; write the password of the store's user into it.");
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new ConfigurationException("Store:PasswordFile", options.PasswordFile, error.Message);
-        }
-    }
-
-    private static ConfigurationOptions Configuration(StoreOptions options, string? password)
-    {
-        var configuration = StoreConnectionString.Parse(options.ConnectionString, password);
+        var configuration = StoreConnectionString.Parse(options.ConnectionString);
+        if (password is not null) configuration.FollowPassword(password);
         // A store that is away is a reason not to be ready, not a reason to end: the silo connects when it comes.
         configuration.AbortOnConnectFail = false;
         configuration.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
@@ -91,6 +76,7 @@ public sealed class StoreOptions
 
     /// <summary>
     /// File with the password, when the connection string has none. Its last line break does not count; any other character does.
+    /// It may be replaced while the silo runs.
     /// </summary>
     [Description("file with the password, of any characters; instead of one in the connection string")]
     public string PasswordFile { get; set; } = "";

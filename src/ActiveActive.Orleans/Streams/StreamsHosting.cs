@@ -29,14 +29,15 @@ internal static class StreamsHosting
     {
         var section = settings.Streams;
         if (section.Hub.Length == 0) return silo;
-        foreach (var (site, hub) in settings.Replication.Hubs) AddProvider(silo, site, settings, hub, ReplicationHosting.ReadPassword(site, hub));
+        foreach (var (site, hub) in settings.Replication.Hubs)
+            AddProvider(silo, site, settings, hub, ReplicationHosting.FollowPassword(site, hub));
         return silo;
     }
 
     /// <summary>Name of the provider that carries what a site writes.</summary>
     public static string NameOf(string site) => $"events-{site}";
 
-    private static void AddProvider(ISiloBuilder silo, string site, SiloSettings settings, HubSection hub, string? password)
+    private static void AddProvider(ISiloBuilder silo, string site, SiloSettings settings, HubSection hub, Func<string>? password)
     {
         var (name, section) = (NameOf(site), settings.Streams);
         silo.Services.AddOptions<EventHubOptions>(name).Configure(options => Reach(options, section, hub, password));
@@ -54,13 +55,13 @@ internal static class StreamsHosting
         });
     }
 
-    private static void Reach(EventHubOptions options, StreamsSection section, HubSection hub, string? password)
+    private static void Reach(EventHubOptions options, StreamsSection section, HubSection hub, Func<string>? password)
     {
         options.ConnectionOptions = new EventHubConnectionOptions(); // Connect has them
         options.ConfigureEventHubConnection(_ => Connect(section, hub, password), section.Hub, section.ConsumerGroup);
     }
 
-    private static EventHubConnection Connect(StreamsSection section, HubSection hub, string? password)
+    private static EventHubConnection Connect(StreamsSection section, HubSection hub, Func<string>? password)
     {
         var reach = new EventHubStreamOptions();
         HubReach.Apply(hub, password, reach);
@@ -74,7 +75,7 @@ internal static class StreamsHosting
     }
 
     internal static async Task<EventHubProperties> AskAsync(
-        StreamsSection section, HubSection hub, string? password, EventHubsRetryOptions retries, CancellationToken cancellationToken)
+        StreamsSection section, HubSection hub, Func<string>? password, EventHubsRetryOptions retries, CancellationToken cancellationToken)
     {
         await using var connection = Connect(section, hub, password);
         await using var client = new EventHubConsumerClient(

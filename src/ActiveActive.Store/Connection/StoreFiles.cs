@@ -39,12 +39,13 @@ internal sealed partial class StoreFiles
 
         if (!_files.TryGetValue("passwordFile", out var file)) return;
         if (!string.IsNullOrEmpty(configuration.Password)) throw new FormatException("has a password and a passwordFile: remove one");
-        configuration.Defaults = new FilePassword(configuration.Defaults, Open(
+        var watched = Open(
             "a passwordFile that is empty or cannot be read",
             () => new WatchedFiles<string>(
                 () => [File.ReadAllText(file)],
                 texts => KeyRing.Parse(texts[0]).Current is { Length: > 0 } password
-                    ? password : throw new FormatException($"{file} is empty."))));
+                    ? password : throw new FormatException($"{file} is empty.")));
+        configuration.FollowPassword(() => watched.Current);
     }
 
     private static T Open<T>(string otherwise, Func<T> open)
@@ -61,11 +62,19 @@ internal sealed partial class StoreFiles
 
     [GeneratedRegex(@",\s*(?<name>(authority|certificate|privateKey|password)File)\s*=(?<file>[^,]*)", RegexOptions.IgnoreCase)]
     private static partial Regex Option();
+}
+
+/// <summary>A password that may be replaced.</summary>
+internal static class StorePassword
+{
+    /// <summary>Has each new connection ask for it.</summary>
+    public static void FollowPassword(this ConfigurationOptions configuration, Func<string> password) =>
+        (configuration.Password, configuration.Defaults) = (null, new Asked(configuration.Defaults, password));
 
     /// <summary>The library's way to a password that changes. What it would infer of TLS from the host stays.</summary>
-    private sealed class FilePassword(DefaultOptionsProvider inferred, WatchedFiles<string> password) : DefaultOptionsProvider
+    private sealed class Asked(DefaultOptionsProvider inferred, Func<string> password) : DefaultOptionsProvider
     {
-        public override string Password => password.Current;
+        public override string Password => password();
 
         public override bool GetDefaultSsl(EndPointCollection endPoints) => inferred.GetDefaultSsl(endPoints);
     }

@@ -51,7 +51,7 @@ public sealed class HubReachTests
     private static EventHubStreamOptions Apply(HubSection section, string? password = null)
     {
         var hub = new EventHubStreamOptions();
-        HubReach.Apply(section, password, hub);
+        HubReach.Apply(section, password is null ? null : () => password, hub);
         return hub;
     }
 }

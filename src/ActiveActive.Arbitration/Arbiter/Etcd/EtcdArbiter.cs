@@ -155,7 +155,14 @@ public sealed class EtcdArbiterOptions : ArbiterHttpOptions
     public string? UserName { get; set; }
 
     /// <summary>Password of the user.</summary>
-    public string? Password { get; set; }
+    public string? Password
+    {
+        get => CurrentPassword?.Invoke() ?? field;
+        set => (field, CurrentPassword) = (value, null);
+    }
+
+    /// <summary>Tells a <see cref="Password"/> that may be replaced, until another one is set.</summary>
+    internal Func<string>? CurrentPassword { get; set; }
 
     /// <summary>How long etcd keeps what was overwritten; what is older is compacted. Default 10 min; zero: never.</summary>
     /// <remarks>Every renewal of a lease is a revision, and etcd refuses all writes once they fill it: with zero it has to compact by
