@@ -41,9 +41,8 @@ class Deployment:
     def write_settings(self) -> None:
         """The example, with what differs from it."""
         with open(f"{PROJECT}/.env.example") as example, open(f"{self.folder}/.env", "w") as written:
-            for line in example:
-                name = line.partition("=")[0]
-                written.write(f"{name}={self.settings[name]}\n" if name in self.settings else line)
+            written.writelines(line for line in example if line.partition("=")[0] not in self.settings)
+            written.writelines(f"{name}={value}\n" for name, value in self.settings.items())
 
     def compose(self, *arguments: str) -> str:
         return self.engine.run("docker", "compose", *arguments, cwd=PROJECT)
@@ -60,6 +59,21 @@ class Deployment:
         self.printed += printed
         return printed
 
+    def start_and_shop(self) -> None:
+        """Eight of ten packs of tea are left afterwards."""
+        images = set(self.compose("config", "--images").split())
+        own = {image for image in images if image.startswith("activeactive-")}
+        step("images of this machine's programs", lambda: make(self.engine, f"{self.folder}/context", sorted(images - own | BASES)))
+        step("docker compose build", lambda: self.compose("build"))
+        step("docker compose up", lambda: self.compose("up", "--build", "--detach"))
+        step("all is ready", self.until_ready)
+        self.client("shop", "put-product", "tea", "Green tea", "4.50")
+        self.client("shop", "stock", "tea", "--set", "10")
+        self.until_told("Green tea", "shop", "browse", "tea", site="b")
+        self.client("shop", "add", "ann", "tea", "2")
+        self.until_told("tea", "shop", "cart", "ann", site="b")
+        self.client("shop", "checkout", "ann")
+
     def until_ready(self) -> None:
         """Healthy, running where a service cannot say so, or at its end where that is its task."""
         def waiting() -> str:
@@ -70,9 +84,11 @@ class Deployment:
 
     def until_told(self, text: str, *arguments: str, site: str = "a") -> None:
         """What one site acknowledged is at the other a moment later: asks until the answer says so."""
+        scheme = "https" if self.settings.get("SECURITY", "tls") == "tls" else "http"
+
         def missing() -> str | None:
             try:
-                told = self.client("--gateway", f"https://gateway-{site}:8080", *arguments)
+                told = self.client("--gateway", f"{scheme}://gateway-{site}:8080", *arguments)
             except RuntimeError as refused:
                 told = str(refused)
             return None if text in told.replace('": ', '":') else told
@@ -142,18 +158,7 @@ def update(deployment: Deployment) -> None:
 
 def operate(engine: Engine, folder: str) -> None:
     deployment = Deployment(engine, folder)
-    images = set(deployment.compose("config", "--images").split())
-    own = {image for image in images if image.startswith("activeactive-")}
-    step("images of this machine's programs", lambda: make(engine, f"{folder}/context", sorted(images - own | BASES)))
-    step("docker compose build", lambda: deployment.compose("build"))
-    step("docker compose up", lambda: deployment.compose("up", "--build", "--detach"))
-    step("all is ready", deployment.until_ready)
-    deployment.client("shop", "put-product", "tea", "Green tea", "4.50")
-    deployment.client("shop", "stock", "tea", "--set", "10")
-    deployment.until_told("Green tea", "shop", "browse", "tea", site="b")
-    deployment.client("shop", "add", "ann", "tea", "2")
-    deployment.until_told("tea", "shop", "cart", "ann", site="b")
-    deployment.client("shop", "checkout", "ann")
+    deployment.start_and_shop()
     step("names are answered, and all is watched", lambda: check_names_and_monitoring(engine))
     step("every door is closed without its credential", lambda: check_doors(deployment.compose))
     step("every secret is replaced, and then every silo and gateway", lambda: deployment.load_while(lambda: (rotate(deployment), update(deployment))))
@@ -172,10 +177,10 @@ def operate(engine: Engine, folder: str) -> None:
     deployment.until_told("tea", "shop", "cart", "bob", site="b")
 
 
-def main(folder: str) -> int:
+def run_in(folder: str, act: Callable[[Engine, str], None]) -> int:
     engine = Engine(f"{folder}/engine")
     try:
-        operate(engine, folder)
+        act(engine, folder)
         return 0
     except (AssertionError, RuntimeError, TimeoutError) as failure:
         say(f"FAILED: {failure}")
@@ -184,10 +189,15 @@ def main(folder: str) -> int:
         engine.close()
 
 
-if __name__ == "__main__":
+def alone(act: Callable[[Engine, str], None]) -> None:
+    """With an engine of its own, in the folder that the command line names or in a temporary one."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     if len(sys.argv) > 1:
         os.makedirs(sys.argv[1], exist_ok=True)
-        sys.exit(main(os.path.abspath(sys.argv[1])))
+        sys.exit(run_in(os.path.abspath(sys.argv[1]), act))
     with tempfile.TemporaryDirectory() as temporary:
-        sys.exit(main(temporary))
+        sys.exit(run_in(temporary, act))
+
+
+if __name__ == "__main__":
+    alone(operate)
