@@ -195,7 +195,7 @@ internal sealed partial class CallRouter(
     {
         call.Sent();
         var cluster = attempt.Connected!.Owner;
-        var failure = CallFailures.Classify(error, attempt.Before, attempt.Connected.Gateways.Read());
+        var failure = CallFailures.Classify(error, attempt.Before, attempt.Connected.Gateways.Read(), call.IsBound);
         if (failure == CallFailure.Redirected)
         {
             // About another group, or from a grain without strong state, it is of some other grain that this one called: its own answer.

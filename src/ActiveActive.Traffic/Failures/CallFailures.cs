@@ -23,15 +23,21 @@ internal static class CallFailures
     /// <param name="exception">How the attempt ended.</param>
     /// <param name="before">The client's connections when the attempt began.</param>
     /// <param name="after">The client's connections when it had ended.</param>
-    public static CallFailure Classify(Exception exception, GatewayConnections.Mark before, GatewayConnections.Mark after)
+    /// <param name="isBound">Whether an earlier attempt of the call may have been applied.</param>
+    public static CallFailure Classify(
+        Exception exception, GatewayConnections.Mark before, GatewayConnections.Mark after, bool isBound = false)
     {
+        var mayBeCopy = !before.NoneUntil(after) && !before.NoneClosedUntil(after);
         switch (exception)
         {
             // The application says what it knows of its own outcome, and knows it of the copy it refused: a connection that closed
             // meanwhile may have made the client send another one before it.
             case SiteUnavailableException or OwnerUnreachableException or ArbiterUnreachableException or NotOwnerException:
-                if (!before.NoneUntil(after) && !before.NoneClosedUntil(after)) return CallFailure.UnknownToGrain;
+                if (mayBeCopy) return CallFailure.UnknownToGrain;
                 return exception is NotOwnerException ? CallFailure.Redirected : CallFailure.NotApplied;
+            // "Not now" is an answer, but only about this attempt: an earlier one may still be under way.
+            case ActiveActiveException { Slug: ErrorSlugs.Overloaded or ErrorSlugs.TransactionAborted } when isBound || mayBeCopy:
+                return CallFailure.UnknownToGrain;
             case ActiveActiveException:
                 return CallFailure.Application;
             case OperationCanceledException:

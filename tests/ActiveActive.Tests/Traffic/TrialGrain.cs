@@ -44,6 +44,10 @@ public interface ITrialGrain : IGrainWithStringKey
     [Alias("AddAndThrow")]
     Task AddAndThrow(string exception);
 
+    /// <summary>One effect whose outcome it leaves unknown. Every later call is refused, as overload or as an aborted transaction.</summary>
+    [Alias("AddAndRefuseRepeats")]
+    Task AddAndRefuseRepeats(bool asOverload);
+
     /// <summary>Answers when <see cref="Release"/> was called.</summary>
     [AlwaysInterleave, Alias("Hold")]
     Task<string> Hold();
@@ -120,6 +124,10 @@ public sealed class TrialGrain(SiteName site) : Grain, ITrialGrain
         throw (Exception)Activator.CreateInstance(
             type, System.Reflection.BindingFlags.Instance | System.Reflection.BindingFlags.Public | System.Reflection.BindingFlags.NonPublic, null, ["of the grain's own."], null)!;
     }
+
+    public Task AddAndRefuseRepeats(bool asOverload) => _effects == 0 ? AddAndThrow(nameof(TimeoutException))
+        : asOverload ? throw new OverloadedException("too many wait.", TimeSpan.Zero)
+        : throw new TransactionRefusedException(TransactionRefusal.Interrupted, "an owner did not answer.");
 
     public async Task<string> Hold()
     {

@@ -103,6 +103,17 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
         Assert.Equal((1, 0), await EffectsAsync());
     }
 
+    /// <summary>The refusal is true of the repeat, and says nothing of the attempt before it.</summary>
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Write_InDoubtAndThenRefusedForNow_StaysUnknown(bool asOverload)
+    {
+        using var scope = RouteScope.Begin(new RouteWish { Idempotent = true });
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => Grain.AddAndRefuseRepeats(asOverload));
+
+        Assert.Equal((1, 0), await EffectsAsync());
+    }
+
     [Fact]
     public async Task Site_OneGrainKeepsThrowingTimeouts_StaysUp()
     {
