@@ -4,11 +4,11 @@ using Orleans.Concurrency;
 namespace ActiveActive.Transactions;
 
 /// <summary>
-/// Decides the transactions whose ids hash to it, and remembers what committed. A grain with strong state, so that its decisions survive a
-/// site.
+/// Decides the transactions whose ids hash to it, and remembers what committed. No grain interface itself: Orleans would take every class
+/// that has it for a grain class, whose name an application could then not use.
 /// </summary>
 [Alias("aa.ITransactionCoordinator")]
-internal interface ITransactionCoordinator : IGrain
+internal interface ITransactionCoordinator
 {
     /// <summary>Says whether the transaction has committed already, and else under which round it may.</summary>
     [ReadOnly, Alias("Begin")]
@@ -31,6 +31,10 @@ internal interface ITransactionCoordinator : IGrain
     Task<bool> HasCommittedAsync(Guid attempt);
 }
 
+/// <summary>A coordinator with strong state, so that its decisions survive a site.</summary>
+[Alias("aa.ICoordinatorGrain")]
+internal interface ICoordinatorGrain : ITransactionCoordinator, IGrain;
+
 /// <summary>Which coordinator decides a transaction. The same in every process, for the life of the data.</summary>
 internal static class Coordinators
 {
@@ -42,7 +46,7 @@ internal static class Coordinators
     public static int NumberOf(OperationId id) => StrongGroups.Of(GrainId.Create(GrainType, id.Value), Count).Value;
 
     public static ITransactionCoordinator Coordinator(this IGrainFactory grains, int number) =>
-        grains.GetGrain<ITransactionCoordinator>(GrainId.Create(GrainType, number.ToString(CultureInfo.InvariantCulture)));
+        grains.GetGrain<ICoordinatorGrain>(GrainId.Create(GrainType, number.ToString(CultureInfo.InvariantCulture)));
 }
 
 /// <summary>What a transaction finds when it begins.</summary>

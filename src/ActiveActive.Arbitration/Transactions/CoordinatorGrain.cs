@@ -7,7 +7,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>Puts a <see cref="Coordinator"/> where its ledger is owned, in whichever site.</summary>
 [GrainType(Coordinators.GrainType)]
 internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<TransactionLedger> ledger, StrongStateRuntime runtime)
-    : Grain, ITransactionCoordinator, IDisposable
+    : Grain, ICoordinatorGrain, IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 

@@ -134,7 +134,9 @@ internal static class TransactionBenchmark
             {
                 Name = string.Create(
                     CultureInfo.InvariantCulture, $"the same, p50 (baseline: {1e3 * bases.Order().ElementAt(bases.Length / 2):0.0} ms)"),
-                Throughput = Interval.Of(ratios, new Random(options.Seed)), Ratios = ratios, Cpu = null,
+                Throughput = Interval.Of(ratios, new Random(options.Seed)),
+                Ratios = ratios,
+                Cpu = null,
             };
         }
     }

@@ -44,7 +44,7 @@ public interface ITrialGrain : IGrainWithStringKey
     [Alias("AddAndThrow")]
     Task AddAndThrow(string exception);
 
-    /// <summary>One effect whose outcome it leaves unknown. Every later call is refused, as overload or as an aborted transaction.</summary>
+    /// <summary>One effect whose outcome it leaves unknown. Later calls are refused, as overload or as an aborted transaction.</summary>
     [Alias("AddAndRefuseRepeats")]
     Task AddAndRefuseRepeats(bool asOverload);
 

@@ -343,6 +343,13 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         Assert.Equal((1, 2), await BalancesAsync(A, ann, bob));
     }
 
+    /// <summary>Any other would take a grain type, such as <c>coordinator</c>, from the application.</summary>
+    [Fact]
+    public void GrainClasses_OfTheLibrary_HaveTypesOfItsOwn() => Assert.All(
+        typeof(ActiveActive.Arbitration.Coordinator).Assembly.GetTypes().Where(type => type.IsClass && type.IsAssignableTo(typeof(IGrain)))
+            .Where(type => !type.IsAssignableTo(typeof(GrainReference))),
+        type => Assert.True(type.IsDefined(typeof(GrainTypeAttribute), inherit: false), $"{type} is a grain class without [GrainType]"));
+
     /// <summary>Changes an account first, which has to be undone.</summary>
     private async Task<TransactionRefusedException> RefusedAsync(string account, Func<Task> then)
     {
