@@ -42,6 +42,7 @@ public sealed class AlertTests
         ["CertificateEnds"] = "a local world is all on loopback, and has no section Tls",
         ["OwnershipLeaseNearlyOver"] = "needs pauses that end in the last second of a lease, which no busy machine can promise",
         ["OwnershipMachineFailed"] = "needs a bug",
+        ["TransactionsUnfinished"] = "needs a state that loses its owner for good just after a commit, while its coordinator keeps one",
         ["OwnershipArbiterFillsUp"] = "etcd is freed of what is old every few minutes, and that has to fail again and again",
     };
 
