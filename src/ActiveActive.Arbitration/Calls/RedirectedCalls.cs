@@ -14,15 +14,17 @@ namespace ActiveActive.Arbitration;
 /// here.</remarks>
 internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
-    // Needed by the first redirect, and made of what makes references.
-    private StrongStateRuntime? _ownership;
+    // Both are made of what makes references.
+    private StrongStateRuntime Ownership => field ??= services.GetRequiredService<StrongStateRuntime>();
 
-    private StrongStateRuntime Ownership => _ownership ??= services.GetRequiredService<StrongStateRuntime>();
+    private DirectCalls Direct => field ??= services.GetRequiredService<DirectCalls>();
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        if (DirectCalls.MayTake(request) && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer)
+            return (T?)answer.Result;
         var arguments = Arguments(request);
         try
         {
@@ -40,6 +42,8 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        if (DirectCalls.MayTake(request) && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is not null)
+            return;
         var arguments = Arguments(request);
         try
         {

@@ -60,7 +60,7 @@ public static class StrongStateHostingExtensions
         services.TryAddSingleton<IStrongTransactions, StrongTransactions>();
         services.AddSingleton<NotedCalls>();
         services.AddSingleton(provider => new RedirectedCalls(provider.GetRequiredService<NotedCalls>(), provider));
-        services.AddSingleton<SiteLinkCalls>();
+        services.AddSingleton<SiteLinkCalls>().AddSingleton<DirectCalls>();
         services.AddSingleton<OtherSiteCalls>();
         NotedCalls.MakeReferences(services);
         services.Insert(

@@ -25,6 +25,9 @@ public sealed class Bank : IAsyncLifetime
 
     internal TwoSites Sites { get; private set; } = null!;
 
+    /// <summary>The application's filter of outgoing calls, in both sites.</summary>
+    internal Func<IOutgoingGrainCallContext, Task> Outgoing { get; set; } = call => call.Invoke();
+
     internal static async Task<Bank> StartAsync(params (string Key, string Value)[] settings)
     {
         var bank = new Bank();
@@ -37,6 +40,7 @@ public sealed class Bank : IAsyncLifetime
     {
         Sites = await TwoSites.StartAsync(
             silo => silo.UseTransactions().AddMemoryGrainStorage("accounts").AddIncomingGrainCallFilter(InvokeAsync)
+                .AddOutgoingGrainCallFilter(call => Outgoing(call))
                 .Configure<TransactionalStateOptions>(o => o.LockTimeout = o.LockAcquireTimeout = o.PrepareTimeout = LastResort.Limit),
             _options);
         await MoveAsync(group => group % 2 == 0 ? Sites.A : Sites.B);
@@ -81,6 +85,12 @@ public sealed class Bank : IAsyncLifetime
         foreach (var group in missing) EngineOf(to(group) == Sites.A ? Sites.B : Sites.A).HandOver(new(group), to(group).Id);
         return Task.FromResult(missing.Length == 0 ? null : $"not {string.Join(", ", missing)}");
     });
+
+    /// <summary>Has both sites know who owns what.</summary>
+    internal Task KnownAsync() => Until.HoldsAsync("each site to know the other's groups", () => Task.FromResult(
+        Enumerable.Range(0, Groups).Select(group => new GroupId(group)).All(group =>
+            EngineOf(Sites.A).Locate(group).Holder is { } holder && holder.Site == EngineOf(Sites.B).Locate(group).Holder?.Site)
+            ? null : "they differ"));
 
     /// <summary>Holds up the next call of a method where its grain is owned.</summary>
     /// <param name="method">Its name.</param>

@@ -1,0 +1,127 @@
+using System.Reflection;
+using System.Runtime.ExceptionServices;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Transactions;
+using Orleans;
+using Orleans.CodeGeneration;
+using Orleans.Runtime;
+using Orleans.Serialization.Invocation;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Sends the calls of transactions straight over the site link when the other site owns the grain. A relay would do the same, at the cost
+/// of an activation and one more message, and most calls of a transaction may cross between the sites.
+/// </summary>
+internal sealed class DirectCalls(
+    StrongStateRuntime runtime, SiteLinkCalls link, IEnumerable<IOutgoingGrainCallFilter> filters, IGrainContextAccessor caller)
+{
+    private readonly IOutgoingGrainCallFilter[] _filters = [.. filters];
+
+    /// <summary>Whether a request may go this way. Orleans cancels a <see cref="GrainCancellationToken"/> only where it sent it.</summary>
+    public static bool MayTake(IInvokable request)
+    {
+        if (request is not TransactionRequestBase)
+            return request.GetInterfaceType() is var of && (of == typeof(ITransactionParticipant) || of == typeof(ITransactionCoordinator));
+        for (var i = 0; i < request.GetArgumentCount(); i++)
+            if (request.GetArgument(i) is GrainCancellationToken) return false;
+        return true;
+    }
+
+    /// <summary>Makes a call, and throws what it ended with.</summary>
+    /// <returns>Null when it was not applied, and is to go the usual way.</returns>
+    public async ValueTask<Response?> TryCallAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
+    {
+        var group = runtime.GroupOf(grain.GrainId);
+        if (StrongGroups.IsNotForwarded(grain.GrainId)
+            || runtime.Engine.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
+            || owner.Site == runtime.Engine.Site) return null;
+
+        NotedCalls.Note(options);
+        var call = new Call(
+            grain, request, caller.GrainContext, request is IOutgoingGrainCallFilter own ? [.. _filters, own] : _filters, SendAsync);
+        try
+        {
+            await call.Invoke().ConfigureAwait(false);
+            return call.Response ?? throw new InvalidOperationException($"an outgoing call filter has not let {call.MethodName} go on.");
+        }
+        catch (NotOwnerException redirect) when (redirect.Group == group)
+        {
+            runtime.Engine.Learn(redirect);
+            return null;
+        }
+
+        async Task<Response> SendAsync()
+        {
+            try
+            {
+                return await link.SendAsync(owner.Site, grain.GrainId, grain.InterfaceType, request).ConfigureAwait(false);
+            }
+            catch (SiteUnavailableException)
+            {
+                // As a relay answers. Without its transaction, the call would count as one that still runs.
+                var redirect = Response.FromException(new NotOwnerException(group, owner.Site, owner.Silo, location.Epoch.Value));
+                return request is TransactionRequestBase { TransactionInfo: { } attempt }
+                    ? TransactionResponse.Create(redirect, attempt) : redirect;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Runs the outgoing filters as Orleans does: the application's, then the request's own, which joins the call to its transaction.
+    /// </summary>
+    private sealed class Call(
+        GrainReference grain, IInvokable request, IGrainContext? source, IOutgoingGrainCallFilter[] filters, Func<Task<Response>> send)
+        : IOutgoingGrainCallContext
+    {
+        private int _stage;
+
+        public IInvokable Request => request;
+
+        public object Grain => grain;
+
+        public IGrainContext? SourceContext => source;
+
+        public GrainId? SourceId => source?.GrainId;
+
+        public GrainId TargetId => grain.GrainId;
+
+        public GrainInterfaceType InterfaceType => grain.InterfaceType;
+
+        public string InterfaceName => request.GetInterfaceName();
+
+        public string MethodName => request.GetMethodName();
+
+        public MethodInfo InterfaceMethod => request.GetMethod();
+
+        public Response? Response { get; set; }
+
+        public object? Result
+        {
+            get => Response?.Result;
+            set => Response = Response.FromResult(value);
+        }
+
+        /// <remarks>A filter may call it again, to retry.</remarks>
+        public async Task Invoke()
+        {
+            var stage = _stage++;
+            try
+            {
+                if (stage < filters.Length)
+                {
+                    await filters[stage].Invoke(this);
+                    return;
+                }
+
+                var answer = await send().ConfigureAwait(false);
+                if (answer.Exception is { } error) ExceptionDispatchInfo.Throw(error);
+                Response = answer;
+            }
+            finally
+            {
+                _stage--;
+            }
+        }
+    }
+}

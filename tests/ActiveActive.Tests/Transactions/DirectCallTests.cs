@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using ActiveActive.Tests.Strong;
+using Orleans.Runtime;
+using static ActiveActive.Tests.Transactions.Bank;
+
+namespace ActiveActive.Tests.Transactions;
+
+/// <summary>The calls of a transaction go straight to the other site, and the application cannot tell.</summary>
+public sealed class DirectCallTests
+{
+    [Fact]
+    public async Task Transfer_AllOfWhichTheOtherSiteOwns_ActivatesNothingHere()
+    {
+        await using var bank = await StartAsync();
+        var (a, b) = (bank.Sites.A, bank.Sites.B);
+        var (ann, bob) = (bank.KeyAt(b), bank.KeyAt(b));
+        await bank.KnownAsync();
+        await Account(b, ann).Add(10);
+
+        Assert.Equal(3, await TransferAsync(a, ann, bob, 7, bank.IdAt(b)));
+
+        Assert.Equal((3, 7), await BalancesAsync(a, ann, bob));
+        var here = await a.Grains.GetGrain<IManagementGrain>(0).GetDetailedGrainStatistics();
+        Assert.DoesNotContain(here, found => found.GrainId.Key.ToString() == ann || found.GrainId.Key.ToString() == bob);
+    }
+
+    [Fact]
+    public async Task OutgoingFilter_OfTheApplication_SeesTheCallAndItsEndAndMayRefuseIt()
+    {
+        await using var bank = await StartAsync();
+        var (a, ann) = (bank.Sites.A, bank.KeyAt(bank.Sites.B));
+        await bank.KnownAsync();
+        var seen = new ConcurrentQueue<string>();
+        bank.Outgoing = async call =>
+        {
+            // The other site's filter finds what this one's has left.
+            var isFirst = call.TargetId.Key.ToString() == ann && call.MethodName is "Add" or "Get" && RequestContext.Get("seen") is null;
+            if (isFirst && call.MethodName == "Add" && call.Request.GetArgument(0) is 13L) throw new ConflictException("unlucky.");
+            RequestContext.Set("seen", true);
+            await call.Invoke();
+            if (isFirst) seen.Enqueue($"{call.MethodName} {call.Result}");
+        };
+
+        await TransactionsOf(a).RunAsync(
+            async () =>
+            {
+                await Account(a, ann).Add(5);
+                return await Account(a, ann).Get();
+            },
+            cancellationToken: TestContext.Current.CancellationToken);
+        await Assert.ThrowsAsync<ConflictException>(() => Account(a, ann).Add(13));
+
+        Assert.Equal(["Add ", "Get 5"], seen);
+        Assert.Equal(5, await Account(a, ann).Get());
+    }
+
+    [Fact]
+    public async Task Transfer_WhileTheLinkIsCut_IsNotAppliedAndSaysSo()
+    {
+        await using var bank = await StartAsync();
+        var (a, b) = (bank.Sites.A, bank.Sites.B);
+        var (ann, bob, id) = (bank.KeyAt(a), bank.KeyAt(b), bank.IdAt(a));
+        await Account(a, ann).Add(10);
+        await bank.KnownAsync();
+        bank.Sites.Cut();
+
+        var refusal = await Assert.ThrowsAnyAsync<ActiveActiveException>(() => TransferAsync(a, bob, ann, 0, id));
+
+        Assert.Equal(CallOutcome.NotApplied, refusal.Outcome);
+        bank.Sites.Heal();
+        Assert.Equal(3, await Retry.UntilOwnedAsync(() => TransferAsync(a, ann, bob, 7, bank.IdAt(a))));
+    }
+}
