@@ -5,6 +5,7 @@ using ActiveActive.Gateway.Admin.Doctor;
 using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Failover;
 using ActiveActive.Gateway.Admin.Faults;
+using ActiveActive.Gateway.Admin.History;
 using ActiveActive.Gateway.Admin.Ownership;
 using ActiveActive.Gateway.Admin.Replication;
 using ActiveActive.Gateway.Admin.Traffic;
@@ -38,7 +39,7 @@ internal static class AdminListener
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = PolicyDocument.MaxBytes);
         builder.Services.Borrow<GatewaySettings>(owner).Borrow<KnownSites>(owner).Borrow<AuditLog>(owner).Borrow<AuditTrail>(owner).Borrow<PolicyKeeper>(owner)
             .Borrow<PolicyExchange>(owner).Borrow<TrafficReader>(owner).Borrow<IMultiClusterClient>(owner).Borrow<GatewayReporter>(owner)
-            .Borrow<WorldReader>(owner)
+            .Borrow<WorldReader>(owner).Borrow<HistoryRecorder>(owner)
             .Borrow<ReplicationSites>(owner).Borrow<OwnershipSites>(owner).Borrow<ConflictSites>(owner)
             .Borrow<DoctorReader>(owner).Borrow<FailoverDriver>(owner).Borrow<DrillDesk>(owner).Borrow<DrillLibrary>(owner).Borrow<CallMeter>(owner);
         builder.Services.AddLoadShedding("admin", MaxConcurrent, MaxConcurrent);
@@ -72,6 +73,7 @@ internal static class AdminListener
         admin.MapFailover();
         admin.MapFaults(owner.GetService<ControlClient>());
         admin.MapAudit();
+        admin.MapHistory();
         admin.MapReplication();
         admin.MapReplicationSites();
         admin.MapOwnership();

@@ -4,6 +4,7 @@ using ActiveActive.Gateway.Admin.Conflicts;
 using ActiveActive.Gateway.Admin.Doctor;
 using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Failover;
+using ActiveActive.Gateway.Admin.History;
 using ActiveActive.Gateway.Admin.Ownership;
 using ActiveActive.Gateway.Admin.Replication;
 using ActiveActive.Gateway.Admin.Traffic;
@@ -46,6 +47,7 @@ internal static class AdminServices
         services.AddSingleton<ClusterMembers>().AddSingleton<WorldReader>().AddSingleton<ReplicationSites>().AddSingleton<OwnershipSites>()
             .AddSingleton<ConflictSites>();
         services.AddHostedService<TakeOverAudit>();
+        services.AddSingleton<HistoryRecorder>().AddHostedService(s => s.GetRequiredService<HistoryRecorder>());
         services.AddSingleton(settings.Drills).AddSingleton<AdminAddress>().AddSingleton<DrillLibrary>().AddSingleton<DrillBoard>().AddSingleton<DrillMetrics>()
             .AddSingleton<DrillHands>().AddSingleton(s => new DrillFaults(
                 settings.Drills, s.GetRequiredService<WorldReader>(), s.GetRequiredService<TimeProvider>(), s.GetService<ControlClient>()))

@@ -11,6 +11,9 @@ namespace ActiveActive.Gateway.Hosting;
 internal sealed record GatewayFiles(
     OperationsKey Key, OperationsKey? ControlKey, string PolicyFile, string AuditFile, FileStream Hold) : IDisposable
 {
+    /// <summary>What the console's charts show.</summary>
+    public string HistoryFile => Path.Combine(Path.GetDirectoryName(AuditFile)!, "history.jsonl");
+
     /// <summary>Reads the keys, making the admin key when there is none, and makes the data folder.</summary>
     /// <exception cref="ConfigurationException">A file cannot be used.</exception>
     public static GatewayFiles Open(GatewaySettings settings)

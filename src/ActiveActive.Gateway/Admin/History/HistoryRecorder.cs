@@ -1,0 +1,131 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using ActiveActive.Gateway.Admin.Drills;
+using ActiveActive.Gateway.Admin.Replication;
+using ActiveActive.Gateway.Admin.Traffic;
+using ActiveActive.Gateway.Admin.World;
+using ActiveActive.Gateway.Hosting;
+using ActiveActive.Gateway.Routing;
+using ActiveActive.World;
+
+namespace ActiveActive.Gateway.Admin.History;
+
+/// <summary>Takes a sample every ten seconds and keeps those of a day, for the console's charts. Nothing is decided by them.</summary>
+internal sealed partial class HistoryRecorder(
+    KnownSites sites, TrafficReader traffic, TrafficWatch watch, ReplicationSites replication, DrillBoard drills, GatewayFiles files,
+    TimeProvider time, ILogger<HistoryRecorder> logger, ControlClient? control = null) : BackgroundService
+{
+    /// <summary>Whoever is silent for longer is left out of a sample: an outage is the time not to miss one.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+
+    private readonly ILogger _logger = logger;
+    private readonly ConcurrentQueue<Sample> _samples = [];
+    private readonly HistoryFile _file = new(files.HistoryFile);
+    private readonly MarkFinder _marks = new(time.GetUtcNow());
+    private readonly Dictionary<SiteId, LagGauge> _lags = sites.All.ToDictionary(site => site, site => new LagGauge(site));
+    private bool _isFileFailing;
+
+    public HistoryDocument Read(TimeSpan span) => HistoryDocument.Of(_samples, time.GetUtcNow(), span);
+
+    /// <summary>Takes one sample. Not for concurrent use.</summary>
+    public async Task SampleAsync(CancellationToken stop)
+    {
+        var now = time.GetUtcNow();
+        var calls = sites.All.Select(site => (Site: site, Calls: CallsOf(site))).ToArray();
+        var (asked, drill, faults) = (
+            TryAsync(replication.ReadAsync(stop), stop), TryAsync(DrillAsync(stop), stop), TryAsync(FaultsAsync(stop), stop));
+        var replicated = await asked ?? new(now, []);
+        var sample = new Sample(
+            now,
+            [
+                .. calls.Select(of => of.Calls with
+                {
+                    LagMilliseconds = _lags[of.Site].Look(replicated),
+                    Lost = replicated.Sites.FirstOrDefault(s => s.Site == of.Site)?.Report?.LostIfDied.Total,
+                }),
+            ],
+            _marks.Look(now, traffic.Read().Policy, await drill, await faults ?? []));
+        Keep(sample);
+        UseFile(() => _file.Append(sample));
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        UseFile(() => _file.Read().ForEach(Keep));
+        // In the middle of a chart's step, so that a sample that is late is still in its own.
+        var period = Sample.Period.Ticks;
+        await Task.Delay(TimeSpan.FromTicks(period - ((time.GetUtcNow().UtcTicks + (period / 2)) % period)), time, stoppingToken);
+        using var timer = new PeriodicTimer(Sample.Period, time);
+        do
+        {
+            try
+            {
+                await SampleAsync(stoppingToken);
+            }
+            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
+            {
+                LogNotSampled(error); // a chart is no reason to end a gateway
+            }
+        }
+        while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+
+    private void Keep(Sample sample)
+    {
+        _samples.Enqueue(sample);
+        if (_samples.Count > HistoryFile.MostLines) _samples.TryDequeue(out _);
+    }
+
+    private SiteSample CallsOf(SiteId site)
+    {
+        var seconds = (int)Sample.Period.TotalSeconds;
+        var seen = watch.ViewsOf(site).Select(view => view.Seen.Calls).ToArray();
+        var timed = seen.Sum(calls => calls.CallsPerSecond);
+        return new(
+            site.Value,
+            seen.Sum(calls => calls.Calls.TakeLast(seconds).Sum()) / (double)seconds,
+            seen.Sum(calls => calls.Failures.TakeLast(seconds).Sum()) / (double)seconds,
+            timed > 0 ? Math.Round(seen.Sum(calls => calls.MeanMilliseconds * calls.CallsPerSecond) / timed, 2) : null, null, null);
+    }
+
+    private async Task<DrillRun?> DrillAsync(CancellationToken stop) => (await drills.ReadAsync(stop)).State.Run;
+
+    /// <summary>Only a local world has any.</summary>
+    private async Task<IReadOnlyList<FaultStatus>?> FaultsAsync(CancellationToken stop) => control is null ? null
+        : JsonSerializer.Deserialize(
+            (await control.SendAsync<FaultRequest>(HttpMethod.Get, "faults", null, null, stop)).Body,
+            WorldJson.Default.IReadOnlyListFaultStatus);
+
+    private async Task<T?> TryAsync<T>(Task<T> asking, CancellationToken stop)
+    {
+        try
+        {
+            return await asking.WaitAsync(Patience, time, stop);
+        }
+        catch (Exception) when (!stop.IsCancellationRequested)
+        {
+            return default; // a gap in the chart; the doctor says why
+        }
+    }
+
+    private void UseFile(Action use)
+    {
+        try
+        {
+            use();
+            _isFileFailing = false;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            if (!_isFileFailing) LogNotKept(files.HistoryFile, error.Message);
+            _isFileFailing = true;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "The console's charts will not outlast this process, because {File} cannot be used: {Reason}")]
+    private partial void LogNotKept(string file, string reason);
+
+    [LoggerMessage(2, LogLevel.Warning, "A sample for the console's charts could not be taken")]
+    private partial void LogNotSampled(Exception error);
+}

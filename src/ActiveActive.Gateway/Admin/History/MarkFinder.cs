@@ -1,0 +1,46 @@
+using ActiveActive.Gateway.Admin.Drills;
+using ActiveActive.Traffic;
+using ActiveActive.World;
+
+namespace ActiveActive.Gateway.Admin.History;
+
+/// <summary>Finds, look by look, what is under way. All of it is agreed between the gateways, so each marks the same.</summary>
+/// <param name="began">What was over by then is not marked.</param>
+internal sealed class MarkFinder(DateTimeOffset began)
+{
+    private readonly Dictionary<string, DateTimeOffset> _drained = [];
+    private DateTimeOffset _looked = began;
+
+    /// <summary>What is under way, and what has come and gone since the last look.</summary>
+    public IReadOnlyList<Mark> Look(DateTimeOffset now, PolicyDocument policy, DrillRun? drill, IEnumerable<FaultStatus> faults)
+    {
+        List<Mark> marks = [];
+        if (drill is not null)
+            Add(drill.Id, "drill", drill.Drill + (drill.IsPractice ? " (practice)" : ""), drill.BeganAt, drill.Phase != DrillPhase.Over);
+        if (policy.Shift is { } shift) Add(shift.Id, "shift", $"to site {shift.To}", shift.Since, shift.Phase == ShiftPhase.Running);
+        foreach (var fault in faults.Where(fault => fault.State != "failed"))
+            Add(fault.Id, "fault", $"{fault.Kind} {fault.Target}", fault.Since, fault.State == "active", fault.Until);
+        foreach (var site in policy.Failover?.Sites.Where(site => site.Phase != FailoverPhase.Serving) ?? [])
+            Add($"{site.Site} {site.Since:O}", "fail-over", $"site {site.Site} {Words(site.Phase)}", site.Since, isOn: true);
+
+        // The policy does not say since when.
+        foreach (var site in _drained.Keys.Except(policy.Drained).ToArray()) _drained.Remove(site);
+        foreach (var site in policy.Drained) _drained.TryAdd(site, now);
+        foreach (var (site, since) in _drained) Add($"{site} {since:O}", "drain", $"site {site}", since, isOn: true);
+        _looked = now;
+        return marks;
+
+        void Add(string id, string kind, string text, DateTimeOffset from, bool isOn, DateTimeOffset? until = null)
+        {
+            if (isOn || from > _looked) marks.Add(new($"{kind} {id}", kind, text, from, until < now ? until.Value : now));
+        }
+    }
+
+    private static string Words(FailoverPhase phase) => phase switch
+    {
+        FailoverPhase.LossProposed => "seems lost",
+        FailoverPhase.Lost => "is lost",
+        FailoverPhase.ReturnProposed => "is ready to return",
+        _ => "returns",
+    };
+}
