@@ -32,7 +32,7 @@ public sealed record OwnershipEntry(
 public sealed partial class OwnershipJson : JsonSerializerContext;
 
 /// <summary>Answer to a planned move of groups.</summary>
-/// <param name="To">Where they were to go.</param>
+/// <param name="To">Where they were to go; empty when each was to go back to the site that it prefers.</param>
 /// <param name="Items">What became of each.</param>
 public sealed record OwnershipMoves(string To, IReadOnlyList<OwnershipMove> Items);
 

@@ -215,9 +215,16 @@ public sealed class AdminClient : IDisposable
     /// <param name="groups">Their numbers; null for all.</param>
     /// <param name="to">The site.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
-    public async Task<OwnershipMoves> MoveAsync(IReadOnlyList<int>? groups, string to, CancellationToken cancellationToken)
+    public Task<OwnershipMoves> MoveAsync(IReadOnlyList<int>? groups, string to, CancellationToken cancellationToken) =>
+        MoveAsync(new() { ["to"] = to }, groups, cancellationToken);
+
+    /// <summary>Hands groups, or all of them, back to the sites that they prefer.</summary>
+    internal Task<OwnershipMoves> MoveBackAsync(IReadOnlyList<int>? groups, CancellationToken cancellationToken) =>
+        MoveAsync(new() { ["back"] = true }, groups, cancellationToken);
+
+    private async Task<OwnershipMoves> MoveAsync(
+        System.Text.Json.Nodes.JsonObject body, IReadOnlyList<int>? groups, CancellationToken cancellationToken)
     {
-        var body = new System.Text.Json.Nodes.JsonObject { ["to"] = to };
         if (groups is null) body["all"] = true;
         else body["groups"] = new System.Text.Json.Nodes.JsonArray([.. groups.Select(g => System.Text.Json.Nodes.JsonValue.Create(g))]);
         using var response = await SendAsync(

@@ -34,29 +34,34 @@ internal static class OwnershipCommands
 
     private static Command Move(CommonOptions common)
     {
-        var to = new Argument<string>("SITE") { Description = "site the groups are to go to" };
+        var to = new Argument<string?>("SITE") { Description = "site the groups are to go to", Arity = ArgumentArity.ZeroOrOne };
         var groups = new Option<int[]>("--group")
         { Description = "group to move; may be given again", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var all = new Option<bool>("--all") { Description = "all groups" };
+        var back = new Option<bool>("--back") { Description = "instead of SITE: each group to the site it prefers; all, unless some are named" };
         var command = new Command("move", "Hand groups over to a site: no call fails and none is repeated. Exit code 1 when any stayed.");
         command.Arguments.Add(to);
         command.Options.Add(groups);
         command.Options.Add(all);
+        command.Options.Add(back);
         command.Validators.Add(result =>
         {
-            if (result.GetValue(all) == (result.GetValue(groups) is { Length: > 0 }))
+            var (isBack, isAll, areNamed) = (result.GetValue(back), result.GetValue(all), result.GetResult(groups) is { Tokens.Count: > 0 });
+            if (isBack == (result.GetValue(to) is not null)) result.AddError("move takes either a SITE or --back.");
+            else if (isAll ? areNamed : !areNamed && !isBack)
                 result.AddError("move takes either --group or --all.");
         });
         command.SetAction(async (parsed, stop) =>
         {
             using var admin = common.Admin(parsed);
-            var moves = await admin.MoveAsync(parsed.GetValue(all) ? null : parsed.GetValue(groups), parsed.GetValue(to)!, stop)
+            var named = parsed.GetValue(groups) is { Length: > 0 } some ? some : null;
+            var moves = await (parsed.GetValue(to) is { } site ? admin.MoveAsync(named, site, stop) : admin.MoveBackAsync(named, stop))
                 .ConfigureAwait(false);
             common.Screen(parsed).Show(moves, console =>
             {
-                console.WriteLine(
-                    string.Create(CultureInfo.InvariantCulture,
-                        $"{moves.Items.Count(m => m.Moved)} of {moves.Items.Count} groups are owned by site {moves.To}"));
+                var owner = parsed.GetValue(back) ? "the site they prefer" : $"site {moves.To}";
+                console.WriteLine(string.Create(
+                    CultureInfo.InvariantCulture, $"{moves.Items.Count(m => m.Moved)} of {moves.Items.Count} groups are owned by {owner}"));
                 foreach (var stayed in moves.Items.Where(m => !m.Moved))
                     console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"group {stayed.Group} stayed: {stayed.Detail}"));
             });

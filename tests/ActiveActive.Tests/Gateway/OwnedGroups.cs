@@ -13,10 +13,11 @@ internal sealed class OwnedGroups
     private TaskCompletionSource? _held;
     private int _holdersAsked;
 
-    public OwnedGroups(int count, SiteId owner)
+    public OwnedGroups(int count, SiteId owner, SiteId? oddPrefer = null)
     {
         _groups = [.. Enumerable.Range(0, count).Select(
-            n => new GroupOwnership(new GroupId(n), 1, owner, $"{owner}-1", [], 1, owner, true, false, TimeSpan.Zero))];
+            n => new GroupOwnership(
+                new GroupId(n), 1, owner, $"{owner}-1", [], 1, n % 2 == 1 ? oddPrefer ?? owner : owner, true, false, TimeSpan.Zero))];
         var cluster = Stub<IClusterClient>.Of((method, args) => method.GetGenericArguments() is [var grain] && args[0] is long key
             ? grain == typeof(IStrongGroupGrain) ? Holder((int)key) : Stub<IStrongOwnershipGrain>.Of((_, _) => Recorded())
             : throw new NotSupportedException(method.Name));

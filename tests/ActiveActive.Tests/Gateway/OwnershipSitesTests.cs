@@ -1,4 +1,6 @@
+using System.Text.Json;
 using ActiveActive.Gateway.Admin.Ownership;
+using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
 using Microsoft.Extensions.Time.Testing;
 
@@ -11,7 +13,7 @@ public sealed class OwnershipSitesTests
     private static readonly SiteId B = SiteId.Parse("b");
 
     private readonly FakeTimeProvider _clock = new();
-    private readonly OwnedGroups _groups = new(64, A);
+    private readonly OwnedGroups _groups = new(64, A, oddPrefer: B);
     private readonly OwnershipSites _sites;
 
     public OwnershipSitesTests() => _sites = new OwnershipSites(_groups.Clusters, new KnownSites(A, [A, B]), _clock);
@@ -66,6 +68,38 @@ public sealed class OwnershipSitesTests
         await before;
         Assert.All((await ReadAsync()).Groups, g => Assert.Equal("b", g.Owner));
     }
+
+    [Fact]
+    public async Task MoveBack_AfterAllWentToOneSite_GivesEachToTheSiteItPrefers()
+    {
+        await _sites.MoveAsync(null, B, TestContext.Current.CancellationToken);
+
+        var moves = await _sites.MoveAsync(null, null, TestContext.Current.CancellationToken);
+
+        Assert.Equal(("", 64), (moves.To, moves.Items.Count(m => m.Moved)));
+        Assert.All((await ReadAsync()).Groups, g => Assert.Equal(g.Group % 2 == 1 ? "b" : "a", g.Owner));
+    }
+
+    [Theory]
+    [InlineData("""{"back":true}""", null)]
+    [InlineData("""{"back":true,"all":true}""", null)]
+    [InlineData("""{"back":true,"groups":[3]}""", new[] { 3 })]
+    public void MoveBack_AsItIsAskedFor_NamesNoSite(string body, int[]? groups)
+    {
+        var request = Read(body);
+
+        Assert.Null(request.To);
+        Assert.Equal(groups, request.Groups);
+    }
+
+    [Theory]
+    [InlineData("""{"back":true,"to":"a"}""", "back")]
+    [InlineData("""{"back":"yes"}""", "back")]
+    [InlineData("""{"back":false}""", "to")]
+    public void MoveBack_ThatIsNotClear_IsRefused(string body, string field) =>
+        Assert.Equal(field, Assert.Throws<InvalidRequestException>(() => Read(body)).Field);
+
+    private static MoveRequest Read(string body) => MoveRequest.Read(new JsonFields(JsonElement.Parse(body)));
 
     private Task<OwnershipDocument> ReadAsync() => _sites.ReadAsync(TestContext.Current.CancellationToken).WaitAsync(LastResort.Limit);
 }

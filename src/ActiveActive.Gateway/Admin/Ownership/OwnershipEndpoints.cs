@@ -20,12 +20,14 @@ internal static class OwnershipEndpoints
     private static async Task<IResult> MoveAsync(HttpContext context, KnownSites known, OwnershipSites sites, AuditTrail audit)
     {
         var wanted = await JsonBody.ReadAsync(context.Request, MoveRequest.Read);
-        if (!SiteId.TryParse(wanted.To, out var to) || !known.Contains(to))
-            throw new InvalidRequestException("to", $"to is one of {known}.");
+        SiteId? to = wanted.To is null ? null
+            : SiteId.TryParse(wanted.To, out var site) && known.Contains(site) ? site
+            : throw new InvalidRequestException("to", $"to is one of {known}.");
         var target = wanted.Groups is { } groups
             ? string.Join(',', groups.Select(g => g.ToString(CultureInfo.InvariantCulture))) : "all groups";
         using var record = audit.Begin(
-            AuditTrail.ActorOf(context), "ownership.move", $"{target} to {to}", null, null, OwnershipJson.Default.OwnershipMoves);
+            AuditTrail.ActorOf(context), "ownership.move", to is null ? $"{target} back" : $"{target} to {to}", null, null,
+            OwnershipJson.Default.OwnershipMoves);
         OwnershipMoves moves;
         try
         {
@@ -49,13 +51,20 @@ internal static class OwnershipEndpoints
 
 /// <summary>Body of <c>POST /admin/ownership/move</c>.</summary>
 /// <param name="Groups">Numbers of the groups; null for all.</param>
-/// <param name="To">Site they are to go to.</param>
-internal sealed record MoveRequest(IReadOnlyList<int>? Groups, string To)
+/// <param name="To">Site they are to go to; null: each back to the site that it prefers.</param>
+internal sealed record MoveRequest(IReadOnlyList<int>? Groups, string? To)
 {
     public static MoveRequest Read(JsonFields fields)
     {
-        var to = fields.String("to");
+        var isBack = fields.Any("back") switch
+        {
+            null or { ValueKind: JsonValueKind.False } => false,
+            { ValueKind: JsonValueKind.True } when !fields.Has("to") => true,
+            _ => throw new InvalidRequestException("back", "back is true, and then there is no site to go to."),
+        };
+        var to = isBack ? null : fields.String("to");
         var (all, groups) = (fields.Any("all"), fields.Any("groups"));
+        if (isBack && (all, groups) is (null, null)) return new MoveRequest(null, null);
         if (all is { ValueKind: JsonValueKind.True } && groups is null) return new MoveRequest(null, to);
         if (all is { ValueKind: not JsonValueKind.False })
             throw new InvalidRequestException("all", "all is true, and then there are no groups.");

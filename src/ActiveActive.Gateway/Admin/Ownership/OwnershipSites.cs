@@ -23,10 +23,10 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
 
     /// <summary>Hands groups over to a site.</summary>
     /// <param name="groups">Their numbers; null for all.</param>
-    /// <param name="to">The site.</param>
+    /// <param name="to">The site; null: each to the one that it prefers.</param>
     /// <param name="cancellationToken">Begins no further one.</param>
     /// <exception cref="InvalidRequestException">There is no such group; nothing was moved.</exception>
-    public async Task<OwnershipMoves> MoveAsync(IReadOnlyList<int>? groups, SiteId to, CancellationToken cancellationToken)
+    public async Task<OwnershipMoves> MoveAsync(IReadOnlyList<int>? groups, SiteId? to, CancellationToken cancellationToken)
     {
         var (records, _) = await RecordsAsync(cancellationToken);
         var chosen = groups is null ? records : [.. records.Where(r => groups.Contains(r.Group.Value))];
@@ -40,7 +40,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         {
             await Parallel.ForAsync(
                 0, chosen.Count, new ParallelOptions { MaxDegreeOfParallelism = MovesAtOnce, CancellationToken = cancellationToken },
-                async (i, _) => moves[i] = await MoveAsync(chosen[i], to));
+                async (i, _) => moves[i] = await MoveAsync(chosen[i], to ?? chosen[i].PreferredSite));
         }
         finally
         {
@@ -48,7 +48,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
             _ownership.Outdate();
         }
 
-        return new OwnershipMoves(to.Value, moves);
+        return new OwnershipMoves(to?.Value ?? "", moves);
     }
 
     private async Task<OwnershipDocument> DescribeAllAsync()
