@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActiveActive.Gateway.Admin.Audit;
 
-/// <summary><c>GET /admin/audit</c>, and the check of its chain.</summary>
+/// <summary><c>GET /admin/audit</c>, its whole history, and the check of its chain.</summary>
 internal static class AuditEndpoints
 {
     private const int DefaultCount = 100;
@@ -11,9 +11,29 @@ internal static class AuditEndpoints
     {
         admin.MapGet("/audit", (string? last, AuditLog log) =>
             Results.Json(new AuditPage(log.Last(ReadCount(last))), AuditJson.Default.AuditPage));
+        admin.MapGet("/audit/history", Search);
         admin.MapGet("/audit/verify", (string? head, string? from, AuditLog log) =>
             Results.Json(log.Verify(ReadHead(nameof(head), head), ReadHead(nameof(from), from)), AuditJson.Default.AuditVerdict));
     }
+
+    private static IResult Search(
+        string? text, string? id, string? since, string? until, string? before, string? last, AuditLog log, CancellationToken aborted)
+    {
+        var search = new AuditSearch(ReadCount(last))
+        {
+            Words = text?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [], Id = id,
+            Since = ReadMoment(nameof(since), since), Until = ReadMoment(nameof(until), until), Before = ReadPlace(before),
+        };
+        return Results.Json(search.In(log.All(), aborted), AuditJson.Default.AuditHistory);
+    }
+
+    private static DateTimeOffset? ReadMoment(string name, string? text) => text is null ? null
+        : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment
+        : throw new InvalidRequestException(name, $"{name} is a time such as 2026-01-31T12:00:00Z.");
+
+    private static long? ReadPlace(string? text) => text is null ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var place) ? place
+        : throw new InvalidRequestException("before", "before is the 'next' of an earlier answer.");
 
     private static string? ReadHead(string name, string? text) =>
         text is null || (text.Length == AuditChain.Beginning.Length && text.All(char.IsAsciiHexDigit))

@@ -87,6 +87,19 @@ internal sealed class AuditLog : IDisposable
         return AuditChain.Verify(lines, end, known, from);
     }
 
+    /// <summary>Every line of all files that can be read, oldest first. Writers wait only while the open one is read.</summary>
+    /// <returns>Each with its place, which grows from line to line and stays when the file is put aside.</returns>
+    public IEnumerable<(long Place, AuditEntry Entry)> All()
+    {
+        const long PlacesOfAFile = 1_000_000_000;
+        int[] aside;
+        (string, int, string)[] open;
+        lock (_lock) (aside, open) = (Aside(), [.. Lines(_path)]);
+        foreach (var (file, lines) in aside.Select(n => (n, Lines($"{_path}.{n}"))).Append((aside.LastOrDefault() + 1, open)))
+            foreach (var (_, number, text) in lines)
+                if (TryRead(text) is { } entry) yield return ((file * PlacesOfAFile) + number, entry);
+    }
+
     /// <summary>The last entries, newest first.</summary>
     /// <param name="count">How many at most.</param>
     public IReadOnlyList<AuditEntry> Last(int count)
@@ -209,7 +222,8 @@ public sealed record AuditEntry
     public required string Gateway { get; init; }
 
     /// <summary>Who: <c>key:name@address</c>, <c>user:subject@address</c>; with the admin key <c>bearer@address</c> or
-    /// <c>console@address</c>; <c>peer:name</c> for what was taken over from another gateway, or
+    /// <c>console@address</c>, or <c>console:name@address</c> with the name that was typed beside that key;
+    /// <c>peer:name</c> for what was taken over from another gateway, or
     /// <c>operator:name</c> for what was done at the arbiter.</summary>
     public required string Actor { get; init; }
 
@@ -235,6 +249,7 @@ public sealed record AuditEntry
 [JsonSerializable(typeof(AuditEntry))]
 [JsonSerializable(typeof(AuditPage))]
 [JsonSerializable(typeof(AuditVerdict))]
+[JsonSerializable(typeof(AuditHistory))]
 internal sealed partial class AuditJson : JsonSerializerContext;
 
 /// <summary>Outcomes as words in lower case.</summary>
