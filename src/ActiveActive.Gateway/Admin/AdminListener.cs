@@ -61,7 +61,8 @@ internal static class AdminListener
         app.UseOperatorAccess(owner.GetRequiredService<AdminAccess>());
         app.UseLoadShedding();
         app.MapOperations();
-        app.MapConsole();
+        app.MapGet("/", () => ConsolePage.Front);
+        app.MapSession(owner.GetRequiredService<AdminAccess>());
 
         var admin = app.MapGroup("/admin");
         admin.Shed();

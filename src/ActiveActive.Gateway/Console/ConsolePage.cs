@@ -3,24 +3,64 @@ using System.Text;
 
 namespace ActiveActive.Gateway.Console;
 
-/// <summary>The console: one self-contained page that shows the admin endpoints live.</summary>
-/// <remarks>Style and script are part of the page and named in its policy by their digests, so that nothing else runs in it, whatever finds
+/// <summary>The console: one self-contained page that shows the admin endpoints live, and one that asks for a key.</summary>
+/// <remarks>Style and script are part of a page and named in its policy by their digests, so that nothing else runs in it, whatever finds
 /// its way into the text. The page holds no data; it fetches all of it under the operator's cookie.</remarks>
-internal static class ConsolePage
+internal sealed class ConsolePage : IResult
 {
-    /// <summary>Serves the page at <c>/</c>.</summary>
-    public static void MapConsole(this IEndpointRouteBuilder endpoints)
+    private static readonly string[] Styles =
+    [
+        "console.css",
+        "console.cards.css",
+    ];
+
+    /// <summary>They become one script, in this order, and share its names.</summary>
+    private static readonly string[] Scripts =
+    [
+        "console.theme.js",
+        "console.elements.js",
+        "console.words.js",
+        "console.state.js",
+        "console.questions.js",
+        "console.glance.js",
+        "console.underway.js",
+        "console.sites.js",
+        "console.traffic.js",
+        "console.failover.js",
+        "console.ownership.js",
+        "console.replication.js",
+        "console.conflicts.js",
+        "console.drills.js",
+        "console.faults.js",
+        "console.audit.js",
+        "console.js",
+    ];
+
+    private readonly string _text;
+    private readonly string _policy;
+    private readonly int _status;
+
+    private ConsolePage(string html, string[] styles, string[] scripts, int status)
     {
-        var (style, script) = (Read("console.css"), Read("console.js") + Read("console.conflicts.js") + Read("console.drills.js"));
-        var page = Read("console.html").Replace("/*style*/", style, StringComparison.Ordinal)
-            .Replace("/*script*/", script, StringComparison.Ordinal);
-        var policy = $"default-src 'none'; style-src '{Digest(style)}'; script-src '{Digest(script)}'; connect-src 'self'; img-src data:; "
+        var (style, script) = (string.Concat(styles.Select(Read)), string.Concat(scripts.Select(Read)));
+        _text = Read(html).Replace("/*style*/", style, StringComparison.Ordinal).Replace("/*script*/", script, StringComparison.Ordinal);
+        _policy = $"default-src 'none'; style-src '{Digest(style)}'; script-src '{Digest(script)}'; connect-src 'self'; img-src data:; "
             + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-        endpoints.MapGet("/", (HttpContext context) =>
-        {
-            context.Response.Headers.ContentSecurityPolicy = policy;
-            return Results.Text(page, "text/html", Encoding.UTF8);
-        });
+        _status = status;
+    }
+
+    /// <summary>For who is signed in.</summary>
+    public static ConsolePage Front { get; } = new("console.html", Styles, Scripts, StatusCodes.Status200OK);
+
+    /// <summary>For everybody else: it says nothing of the installation.</summary>
+    public static ConsolePage SignIn { get; } =
+        new("console.sign-in.html", ["console.css"], ["console.theme.js", "console.sign-in.js"], StatusCodes.Status401Unauthorized);
+
+    /// <inheritdoc/>
+    public Task ExecuteAsync(HttpContext httpContext)
+    {
+        httpContext.Response.Headers.ContentSecurityPolicy = _policy;
+        return Results.Text(_text, "text/html", Encoding.UTF8, _status).ExecuteAsync(httpContext);
     }
 
     private static string Digest(string text) => $"sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}";

@@ -1,26 +1,35 @@
-// ---- conflicts ---- (functions only: this part follows the page's own script)
-function conflictRow(c) {
-  const side = s => h('td', { title: `${s.write}${s.at ? `, ${new Date(s.at).toLocaleString('en-GB')}` : ''}` }, s.value || '—', h('span', { class: 'kind' }, s.site.toUpperCase()));
-  const what = c.path || c.state;
-  return h('tr', null, h('td', { class: 'time' }, clock(c.at)), h('td', null, c.grain), h('td', null, what), side(c.kept), side(c.discarded), h('td', { class: 'if-wide' }, c.rule),
-    h('td', { class: 'acts' }, c.isReplayable && h('button', { type: 'button', class: 'small', 'data-do': 'bring-back', 'data-grain': c.grain, 'data-state': c.state, 'data-id': c.id,
-      disabled: state.busy.has(c.id), title: 'Writes the discarded value again, as a new write, in all sites', 'aria-label': `Bring back ${c.discarded.value} as ${what} of ${c.grain}` }, 'Bring back')));
+// Writes that did not see each other, and discarded values written again.
+const conflictSubject = conflict => `${conflict.path || conflict.state} of ${conflict.grain}`;
+
+function conflictRow(conflict) {
+  const side = ({ value, site, write, at }) => h('span', { title: at ? `${write}, ${dateAndTime(at)}` : write },
+    value || '—', h('span', { class: 'kind' }, site.toUpperCase()));
+  const label = `Bring back ${conflict.discarded.value} as ${conflictSubject(conflict)}`;
+  return [moment(conflict.at), conflict.grain, conflict.path || conflict.state, side(conflict.kept), side(conflict.discarded),
+    conflict.rule, conflict.isReplayable && actButton('Bring back', 'bring-back', { id: conflict.id }, { kind: 'small', label })];
 }
+
 function conflictsCard() {
-  const head = h('div', { class: 'head' }, h('h2', { id: 'conflicts-title' }, 'Conflicts'), h('span', { class: 'muted' }, 'writes that did not see each other'));
-  const listing = state.conflicts;
-  if (!listing) return [head, h('p', { class: 'empty' }, state.conflictsError ?? 'Not known yet.')];
-  const column = (text, shown) => h('th', { scope: 'col', class: shown }, text);
-  return [head, state.conflictsError && h('p', { class: 'empty' }, state.conflictsError), listing.unknown.map(u => h('p', { class: 'muted' }, u)),
-    listing.items.length === 0 ? h('p', { class: 'empty' }, 'None on record.') : h('div', { class: 'scroll' }, h('table', null, h('thead', null, h('tr', null, column('Time'), column('Grain'), column('What'),
-      column('Shown'), column('Discarded'), column('Rule', 'if-wide'), h('td', { class: 'corner' }))), h('tbody', null, listing.items.map(conflictRow))))];
+  const head = heading('conflicts', 'Conflicts', muted('writes that did not see each other'));
+  if (!state.conflicts) return [head, notKnown('conflicts')];
+  const { items, unknown } = state.conflicts;
+  return [head, items.length === 0 ? note('None on record.')
+    : table('Conflicts', ['Time', 'Grain', 'What', 'Kept', 'Discarded', 'Rule', ['Way back', 'acts']], items.map(conflictRow)),
+  unknown.map(text => note(text))];
 }
-function askConflicts() {
-  return call('GET', 'admin/conflicts?most=8').then(conflicts => Object.assign(state, { conflicts, conflictsError: null }), error => { state.conflictsError = `Conflicts are not known: ${error.message}`; });
-}
-function bringBack({ dataset: { grain, state: name, id } }) {
-  return act(id, async () => {
-    const { fate } = await call('POST', 'admin/conflicts/replay', { grain, state: name, id });
-    if (fate === 'not-found' || fate === 'not-replayable') throw new Error('The discarded value is not on record any more.');
-  });
-}
+
+ACTS['bring-back'] = {
+  role: 'operate',
+  about: ({ id }) => state.conflicts?.items.find(c => c.id === id),
+  question: conflict => ({
+    title: `Bring back ${conflictSubject(conflict)}?`, yes: 'Bring back',
+    does: `${conflict.discarded.value} is written again, as a new write, in all sites. It replaces what is there now.`,
+    callers: 'None move. Whoever reads this one grain sees it.', groups: NONE_MOVES,
+    undo: `Write the other value again, through the application. The merge had kept ${conflict.kept.value}.`,
+    run: async () => {
+      const { fate } = await call('POST', 'admin/conflicts/replay', { grain: conflict.grain, state: conflict.state, id: conflict.id });
+      if (fate === 'not-found' || fate === 'not-replayable') throw new Error('The discarded value is not on record any more.');
+      return `${conflict.discarded.value} is back as ${conflictSubject(conflict)}.`;
+    },
+  }),
+};

@@ -1,33 +1,89 @@
-// ---- drills ---- (functions only: this part follows the page's own script)
-function drillTrend(reports, drill) {
-  const longest = r => Math.max(...r.figures.filter(f => f.name.startsWith('longest pause')).map(f => f.value));
-  const values = reports.filter(r => r.drill === drill && r.figures.length > 0).map(longest).reverse().slice(-20);
-  if (values.length < 2) return values.length === 1 ? `${number(values[0], 1)} s` : '—';
-  const peak = Math.max(...values, 0.1), step = 59 / (values.length - 1);
-  return [h('svg', { class: 'trend', viewBox: '0 0 59 16', role: 'img', 'aria-label': `Longest pause of writes, oldest first: ${values.map(v => `${number(v, 1)} s`).join(', ')}` },
-    h('path', { class: 'line', d: `M${values.map((v, i) => `${(i * step).toFixed(1)},${(15 - v / peak * 14).toFixed(1)}`).join(' L')}` })), ` ${number(values.at(-1), 1)} s`];
+// Drills: those there are, the one that runs, and what became of the last ones.
+const TREND_WIDTH = 59, TREND_POINTS = 20;
+const runningDrill = () => state.drills?.run?.phase === 'Over' ? null : state.drills?.run;
+const isStoppable = run => run?.phase === 'Running' && !run.abortedBy;
+
+// Practice makes no faults, so its pauses say nothing.
+function drillTrend(drill) {
+  const pauses = report => report.figures.filter(f => f.name.startsWith('longest pause')).map(f => f.value);
+  const values = state.drills.reports.filter(r => r.drill === drill && !r.isPractice && pauses(r).length > 0)
+    .map(r => Math.max(...pauses(r))).reverse().slice(-TREND_POINTS);
+  const words = values.map(value => `${number(value, 1)} s`);
+  if (values.length < 2) return words[0] ?? '—';
+  const peak = Math.max(...values, 0.1), step = TREND_WIDTH / (values.length - 1);
+  const points = values.map((value, i) => `${(i * step).toFixed(1)},${(15 - value / peak * 14).toFixed(1)}`);
+  return [h('svg', { class: 'trend', viewBox: `0 0 ${TREND_WIDTH} 16`, role: 'img', 'aria-label': `Oldest first: ${words.join(', ')}` },
+    h('path', { d: `M${points.join(' L')}` })), ` ${words.at(-1)}`];
 }
+
+function drillTasks() {
+  const run = runningDrill();
+  if (!run) return [];
+  const steps = run.steps.length, stepName = run.steps[run.step - 1] ?? 'its callers begin';
+  const [text, done] = run.phase === 'Running' ? [`step ${run.step} of ${steps}: ${stepName}`, run.step]
+    : run.phase === 'Restoring' ? ['it puts everything back', steps + 1] : ['it checks what survived', steps + 2];
+  const off = !isStoppable(run) && 'It is ending already';
+  return [{
+    id: 'drill', title: `${run.isPractice ? 'Practice of' : 'Drill'} ${run.drill}`, done, of: steps + 3,
+    text: `${text}; ${since(run.beganAt)}`, buttons: actButton('Stop the drill', 'drill-stop', {}, { off }),
+  }];
+}
+
+function drillRow({ name, about, next }) {
+  const off = runningDrill() ? 'A drill is under way' : state.drills.unknown;
+  return [name, about, next ? dateAndTime(next) : '—', drillTrend(name), [
+    actButton('Practise', 'drill', { name, practice: true }, { kind: 'small', label: `Practise ${name}`, off }),
+    actButton('Run', 'drill', { name, practice: false },
+      { kind: 'small danger', label: `Run ${name}`, off: off || (!areFaultsArmed() && 'Switch the fault buttons on first') })]];
+}
+
+function reportItem(report) {
+  const tone = report.isPractice || report.outcome === 'Aborted' ? 'plain' : report.outcome === 'Passed' ? 'up' : 'down';
+  return h('li', null, pill(`${report.isPractice ? 'practice: ' : ''}${report.outcome.toLowerCase()}`, tone),
+    h('a', { href: `admin/drills/${encodeURIComponent(report.id)}?as=html`, target: '_blank', rel: 'noopener noreferrer' }, report.drill),
+    muted(report.why), spring(), muted(dateAndTime(report.beganAt)));
+}
+
 function drillsCard() {
-  const title = h('h2', { id: 'drills-title' }, 'Drills');
-  if (!state.drills) return [h('div', { class: 'head' }, title), h('p', { class: 'empty' }, state.drillsError ?? 'Not known yet.')];
-  const { run, drills, reports, problems, unknown } = state.drills, isRunning = run && run.phase !== 'Over', busy = isRunning || Boolean(unknown) || state.busy.has('drill');
-  const column = (text, shown) => h('th', { scope: 'col', class: shown }, text);
-  return [
-    h('div', { class: 'head' }, title, isRunning && pill(`${run.drill}: ${run.phase === 'Running' ? `step ${run.step} of ${run.steps.length}` : run.phase.toLowerCase()}`, 'warn'), h('span', { class: 'spring' }),
-      isRunning && run.phase === 'Running' && h('button', { type: 'button', class: 'danger', 'data-do': 'abort-drill', disabled: state.busy.has('drill') || Boolean(run.abortedBy) }, 'Abort and put back')),
-    unknown && h('p', { class: 'empty' }, unknown), problems.map(p => h('p', { class: 'empty' }, p)),
-    isRunning && h('ul', { class: 'list' }, run.events.slice(-6).map(e => h('li', null, h('span', { class: 'muted num' }, `${number(e.seconds, 1)} s`), h('span', null, e.text)))),
-    h('div', { class: 'scroll' }, h('table', null, h('thead', null, h('tr', null, column('Drill'), column('What it does', 'if-wide'), column('By itself', 'if-widest'), column('Longest pause of writes'), h('td', { class: 'corner' }))),
-      h('tbody', null, drills.map(d => h('tr', null, h('td', { class: 'name' }, d.name), h('td', { class: 'if-wide' }, d.about), h('td', { class: 'if-widest' }, d.next ? new Date(d.next).toLocaleString('en-GB') : '—'),
-        h('td', { class: 'num' }, drillTrend(reports, d.name)), h('td', { class: 'acts' }, h('button', { type: 'button', class: 'small', 'data-do': 'practise', 'data-name': d.name, disabled: busy, title: 'Everything but the faults' }, 'Practise'),
-          h('button', { type: 'button', class: 'small danger', 'data-do': 'drill', 'data-name': d.name, disabled: busy }, 'Run'))))))),
-    reports.length > 0 && h('div', null, h('h3', null, 'Lately'), h('ul', { class: 'list' }, reports.slice(0, 8).map(r => h('li', null, pill(r.outcome.toLowerCase(), r.outcome === 'Passed' ? 'up' : 'down'),
-      h('a', { href: `admin/drills/${encodeURIComponent(r.id)}?as=html`, target: '_blank', rel: 'noopener noreferrer' }, r.drill), h('span', { class: 'muted' }, r.why), h('span', { class: 'spring' }), h('span', { class: 'muted num' }, new Date(r.beganAt).toLocaleString('en-GB')))))),
-  ];
+  const head = heading('drills', 'Drills');
+  if (!state.drills) return [head, notKnown('drills')];
+  const { drills, reports, problems, unknown } = state.drills, run = runningDrill();
+  const happened = event => h('li', null, muted(`${number(event.seconds, 1)} s`), h('span', null, event.text));
+  return [head, unknown && note(unknown), h('div', { hidden: problems.length === 0 }, problems.map(text => note(text))),
+    run && h('div', null, h('h3', null, `Now: ${run.drill}`), h('ul', { class: 'list' }, run.events.slice(-6).map(happened))),
+    table('Drills', ['Drill', ['What it does', 'long'], 'By itself', ['Longest pause of writes', 'num'], ['Begin', 'acts']],
+      drills.map(drillRow)),
+    !areFaultsArmed() && note('Run makes faults: it needs the switch under Faults.'),
+    reports.length > 0 && h('div', null, h('h3', null, 'Lately'), h('ul', { class: 'list' }, reports.slice(0, 8).map(reportItem)))];
 }
-function askDrills() {
-  return call('GET', 'admin/drills').then(drills => Object.assign(state, { drills, drillsError: null }), error => { state.drillsError = `Drills are not known: ${error.message}`; });
-}
-function beginDrill(drill, practice) {
-  return act('drill', async () => { await call('POST', 'admin/drills', { drill, practice }); await askDrills(); });
-}
+
+ACTS.drill = {
+  role: 'break',
+  // As the gateway does when it is not told: not the site that serves this page.
+  choices: () => {
+    const own = state.world.gateways.find(g => g.name === state.traffic.gateway)?.site;
+    return [{ name: 'site', label: 'Site', options: siteIds().map(s => [s, siteTitle(s)]), chosen: siteIds().find(s => s !== own) }];
+  },
+  question: ({ name, practice }, { site }) => ({
+    title: `${practice ? 'Practise' : 'Run'} ${name} on ${siteName(site)}?`, yes: practice ? 'Practise' : 'Run', danger: !practice,
+    does: `${state.drills?.drills.find(d => d.name === name)?.about ?? ''} ${practice
+      ? 'Practice leaves out the faults and nothing else: steps that move callers or groups really move them.' : 'Its faults are real.'}`,
+    callers: `${siteTitle(site)} serves ${callsOf(site)} now; they may move${practice ? '' : ', wait or fail'}. `
+      + 'The drill adds callers of its own.',
+    groups: `${siteTitle(site)} owns ${groupsInWords(groupsOf(site))}, which may move.`,
+    undo: 'It puts everything back by itself. “Stop the drill” does that at once.',
+    run: () => call('POST', 'admin/drills', { drill: name, practice, site }).then(() => `${name} has begun.`),
+  }),
+};
+
+// A second abort would leave things as they are: that is for the command line.
+ACTS['drill-stop'] = {
+  role: 'operate',
+  about: () => isStoppable(runningDrill()) && runningDrill(),
+  question: run => ({
+    title: `Stop ${run.drill}?`, yes: 'Stop the drill', does: 'Its faults end, and everything is put back.',
+    callers: `Those that it has moved go back. All sites together serve ${callsInWords(allCalls())} now.`,
+    groups: `Those that it has moved go back; ${groupsInWords(groupsAway())} away from home now.`, undo: 'Begin it again.',
+    run: () => call('DELETE', 'admin/drills').then(() => `${run.drill} ends, and puts everything back.`),
+  }),
+};

@@ -97,6 +97,18 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
             Uri.TryCreate($"{request.Scheme}://{request.Host}", UriKind.Absolute, out var here) ? here.Authority : null,
             StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>How the cookie of a key is kept, for the answer to a request.</summary>
+    public static CookieOptions CookieOptionsFor(HttpRequest request) => new()
+    {
+        HttpOnly = true,
+        SameSite = SameSiteMode.Strict,
+        // A proxy that ends TLS says so. Whoever else does closes only his own way.
+        Secure = request.IsHttps || string.Equals(request.Headers["X-Forwarded-Proto"], "https", StringComparison.OrdinalIgnoreCase),
+        // Without one the browser takes the folder of the address it opened: all that is served here, and nothing else of the proxy's
+        // host. From further down it has to reach up.
+        Path = request.Path.ToUriComponent().LastIndexOf('/') > 0 ? "/" : null,
+    };
+
     /// <summary>The key leaves the address bar, and with it the history and the Referer header.</summary>
     /// <remarks>A proxy may serve this process below a path of its own, which nobody tells it: so nothing here names a path from the
     /// root.</remarks>
@@ -105,16 +117,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
         var request = context.Request;
         var path = request.Path.ToUriComponent();
         var folder = path.LastIndexOf('/');
-        context.Response.Cookies.Append(OperationsKey.CookieName, cookie, new CookieOptions
-        {
-            HttpOnly = true,
-            SameSite = SameSiteMode.Strict,
-            // A proxy that ends TLS says so. Whoever else does closes only his own way.
-            Secure = request.IsHttps || string.Equals(request.Headers["X-Forwarded-Proto"], "https", StringComparison.OrdinalIgnoreCase),
-            // Without one the browser takes the folder of the address it opened: all that is served here, and nothing else of the proxy's
-            // host. From further down it has to reach up.
-            Path = folder > 0 ? "/" : null,
-        });
+        context.Response.Cookies.Append(OperationsKey.CookieName, cookie, CookieOptionsFor(request));
         var rest = new QueryBuilder(request.Query.Where(p => p.Key != KeyParameter));
         context.Response.Headers["Referrer-Policy"] = "no-referrer";
         context.Response.Headers.CacheControl = "no-store";
@@ -122,10 +125,11 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
         return Task.CompletedTask;
     }
 
-    private static Task Refuse(HttpContext context, string detail)
+    private Task Refuse(HttpContext context, string detail)
     {
         context.Response.Headers.WWWAuthenticate = "Bearer";
         context.Response.Headers.CacheControl = "no-store";
+        if (access.PageThatAsksForKey(context) is { } page) return page.ExecuteAsync(context);
         return Results.Problem(
             detail, type: ErrorSlugs.Unauthorized, title: "A key is needed", statusCode: StatusCodes.Status401Unauthorized)
             .ExecuteAsync(context);

@@ -16,6 +16,9 @@ internal class OperatorAccess(IReadOnlyList<OperatorKey> keys)
 
     /// <summary>Sends a browser off to sign in; false where there is no such way.</summary>
     public virtual Task<bool> TrySignInAsync(HttpContext context) => Task.FromResult(false);
+
+    /// <summary>What a person without a key gets in place of a problem document; null where there is no such page.</summary>
+    public virtual IResult? PageThatAsksForKey(HttpContext context) => null;
 }
 
 /// <summary>What an operator may do. Each role includes those before it.</summary>
@@ -38,8 +41,11 @@ internal enum OperatorRole
 /// <param name="Name">Whose it is; null for the admin key, which is shared.</param>
 internal sealed record OperatorKey(OperationsKey Key, OperatorRole Role = OperatorRole.Break, string? Name = null)
 {
+    /// <summary>The name of whoever has the cookie of the admin key.</summary>
+    public const string SharedInBrowser = "console";
+
     public OperatorIdentity Identity(bool byCookie) =>
-        new(Name is not null ? $"key:{Name}" : byCookie ? "console" : "bearer", Role, byCookie);
+        new(Name is not null ? $"key:{Name}" : byCookie ? SharedInBrowser : "bearer", Role, byCookie);
 }
 
 /// <summary>Who sent a request; a feature of each one that was let in.</summary>

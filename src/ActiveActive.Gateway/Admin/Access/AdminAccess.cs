@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using ActiveActive.Gateway.Console;
 using ActiveActive.Operations;
 using ActiveActive.Security;
 
@@ -16,7 +17,7 @@ internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admi
         HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method) ? OperatorRole.Look
         : context.GetEndpoint()?.Metadata.GetMetadata<NeedsRole>()?.Role ?? RouteOf(context) switch
         {
-            "/admin/traffic/check" or "/admin/traffic/explain" => OperatorRole.Look,
+            "/admin/traffic/check" or "/admin/traffic/explain" or "/session" => OperatorRole.Look,
             "/admin/traffic" or "/admin/traffic/shift" or "/admin/sites/{site}/drain" or "/admin/sites/{site}/undrain"
                 or "/admin/failover" or "/admin/failover/approve" or "/admin/failover/to" or "/admin/failover/back"
                 or "/admin/ownership/move" or "/admin/conflicts/replay" or "/admin/replication/repair"
@@ -29,8 +30,13 @@ internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admi
     public override async Task<OperatorIdentity?> IdentifyAsync(HttpContext context) =>
         PeerOf(context) ?? await signOn.IdentifyAsync(context);
 
+    /// <summary><c>/?sign-in</c> passes the issuer by: this gateway may not have noticed that it is away.</summary>
     public override Task<bool> TrySignInAsync(HttpContext context) =>
-        RouteOf(context) == "/" ? signOn.TrySignInAsync(context) : Task.FromResult(false);
+        RouteOf(context) == "/" && !context.Request.Query.ContainsKey("sign-in") ? signOn.TrySignInAsync(context) : Task.FromResult(false);
+
+    public override IResult? PageThatAsksForKey(HttpContext context) =>
+        RouteOf(context) == "/" && $"{context.Request.Headers.Accept}".Contains("text/html", StringComparison.OrdinalIgnoreCase)
+            ? ConsolePage.SignIn : null;
 
     /// <summary>
     /// Another gateway, whose certificate the handshake has checked. It exchanges the policy and makes the calls of drills, and no more.

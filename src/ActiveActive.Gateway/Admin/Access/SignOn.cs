@@ -74,7 +74,9 @@ internal sealed partial class SignOn(GatewaySettings settings, ILogger<SignOn> l
         if (!_operators.HasSignOn) return false;
         try
         {
-            await context.ChallengeAsync(Issuer, new AuthenticationProperties { RedirectUri = $"{context.Request.PathBase}/" });
+            // With the query, so that a link to a change still leads there.
+            var back = $"{context.Request.PathBase}/{context.Request.QueryString}";
+            await context.ChallengeAsync(Issuer, new AuthenticationProperties { RedirectUri = back });
             return true;
         }
         catch (Exception error) when (error is InvalidOperationException or HttpRequestException or OpenIdConnectProtocolException)

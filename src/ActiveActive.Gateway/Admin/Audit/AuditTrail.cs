@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using ActiveActive.Operations;
-using Microsoft.AspNetCore.Http.Features;
+using ActiveActive.Gateway.Admin.Access;
 
 namespace ActiveActive.Gateway.Admin.Audit;
 
@@ -12,7 +11,7 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
 
     /// <summary>Who a request comes from, by the credential that let it in.</summary>
     public static string ActorOf(HttpContext context) =>
-        $"{context.Features.GetRequiredFeature<OperatorIdentity>().Name}@{context.Connection.RemoteIpAddress?.ToString() ?? "local"}";
+        $"{SessionEndpoints.NameOf(context)}@{context.Connection.RemoteIpAddress?.ToString() ?? "local"}";
 
     /// <summary>
     /// Records that a change is about to be made; on return it is on the disk. Only then may it be made, and <see cref="AuditAct"/> is told

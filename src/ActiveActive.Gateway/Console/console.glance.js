@@ -1,0 +1,82 @@
+// The first three questions of the front page: who serves what, what is wrong, what would be lost.
+
+// Writes that the other site has not confirmed for longer are not just on their way.
+const CONFIRMED_WITHIN = 5000;
+
+// How a site stands, in one word and its tone. Green only when nothing beside it says otherwise.
+function standing(site) {
+  const status = state.world.sites.find(s => s.site === site)?.status ?? 'unknown', route = routeOf(site);
+  const phase = state.failover.sites.find(s => s.site === site)?.phase;
+  if (status === 'down' || route.health === 'down') return ['down', 'down'];
+  if (phase === 'lost' || phase === 'return-proposed') return ['counts as lost', 'down'];
+  if (status !== 'up') return [status, 'warn'];
+  if (route.drained) return ['drained', 'warn'];
+  if (route.share < 100) return [`at ${route.share} % of its callers`, 'warn'];
+  if (flow(site).failed > 0) return ['failing calls', 'warn'];
+  return troublesOf(site).length > 0 ? ['passing calls on', 'warn'] : ['up', 'up'];
+}
+
+function servingCard() {
+  const total = allCalls(), orphans = allGroups().filter(g => !g.isLive), rules = state.traffic.policy.rules ?? [];
+  const row = site => {
+    const { perSecond } = flow(site), share = total > 0 ? ` (${number(perSecond * 100 / total)} %)` : '';
+    return h('li', null, h('strong', null, siteTitle(site)), pill(...standing(site)),
+      h('span', null, `${callsOf(site)}${share}, ${groupsInWords(groupsOf(site))} of strong state`));
+  };
+  return [heading('serving', 'Who serves what now'), h('ul', { class: 'list' }, siteIds().map(row)),
+    orphans.length > 0 && h('p', null, pill(`${plural(orphans.length, 'group has', 'groups have')} no owner`, 'down')),
+    note(rules.length > 0 && `${plural(rules.length, 'rule comes', 'rules come')} first. `, weightsInWords(state.traffic.policy.weights),
+      ` Fail-over is ${state.failover.policy.mode}.`)];
+}
+
+// Causes come from the doctor and from nowhere else, so that this page and the command line cannot disagree.
+function wrongCard() {
+  const findings = state.doctor?.findings;
+  const item = f => h('div', { class: 'finding' },
+    h('p', null, h('strong', null, capital(f.what)), f.since && muted(` ${since(f.since)}`)), h('p', null, capital(f.remedy)),
+    f.follows.length > 0 && h('details', null, h('summary', null, `${plural(f.follows.length, 'thing follows', 'things follow')} from it`),
+      h('ul', null, f.follows.map(text => h('li', null, text)))));
+  return [heading('wrong', 'What is wrong', findings?.length > 0 && pill(plural(findings.length, 'thing'), 'down')),
+    !findings ? notKnown('doctor') : findings.length === 0 ? h('p', null, 'Nothing.') : findings.map(item)];
+}
+
+// What only this site has: a figure, its tone, and what else there is to say.
+function lossOf(site) {
+  const report = reportOf(site), alone = allGroups().filter(g => g.inSync.length === 1 && g.inSync[0] === site);
+  const lost = report?.lostIfDied, isLate = lost?.total > 0 && lost.confirmedMillisecondsAgo > CONFIRMED_WITHIN;
+  const isStuck = report?.outbox.oldestMilliseconds > CONFIRMED_WITHIN;
+  const areGroupsKnown = Boolean(state.ownership) && (allGroups().length > 0 || state.ownership.unknown.length === 0);
+  const writes = !lost ? 'not known' : !lost.isComplete ? `at least ${plural(lost.total, 'write')}`
+    : lost.total > 0 ? plural(lost.total, 'write') : alone.length > 0 || !areGroupsKnown ? 'no replicated writes' : 'nothing';
+  const notes = [
+    lost?.total > 0 && lost.types.filter(t => t.outboxGrains + t.unconfirmedEvents > 0)
+      .map(t => `${number(t.outboxGrains + t.unconfirmedEvents)} of ${t.type}`).join(', '),
+    isLate && `not confirmed for ${duration(lost.confirmedMillisecondsAgo)}`,
+    alone.length > 0 && `the latest writes of ${groupsInWords(alone)} of strong state, which only its store has`,
+    !areGroupsKnown && 'of strong state it is not known',
+    lost?.powerLossTakesMore && 'more after a loss of power: its store does not flush each write',
+  ].filter(Boolean);
+  const isBad = !lost?.isComplete || isLate || isStuck || alone.length > 0;
+  return { writes, notes, tone: isBad ? 'warn' : lost.total > 0 || notes.length > 0 ? 'plain' : 'up' };
+}
+
+function lossCard() {
+  const row = site => {
+    const { writes, notes, tone } = lossOf(site);
+    return h('li', null, h('strong', null, siteTitle(site)), pill(writes, tone), muted(notes.join('; ')));
+  };
+  return [heading('loss', 'What would be lost if a site died now'), h('ul', { class: 'list' }, siteIds().map(row)),
+    !state.replication && notKnown('replication')];
+}
+
+// One line for the top of the page, which a screen reader says when it changes: so it has no figures that move.
+function summary() {
+  if (!state.world) return pill('Connecting …');
+  if (state.error) return pill('Not known how things stand', 'down');
+  const odd = siteIds().map(site => [site, ...standing(site)]).filter(([, , tone]) => tone !== 'up');
+  const tone = odd.some(([, , t]) => t === 'down') ? 'down' : 'warn';
+  if (odd.length > 0) return pill(odd.map(([site, word]) => `${siteTitle(site)}: ${word}`).join(', '), tone);
+  if (state.doctor?.findings.length > 0) return pill('Something is wrong', 'warn');
+  if (underWay().length > 0) return pill('Something is under way', 'warn');
+  return pill('All sites serve', state.doctor && siteIds().every(site => lossOf(site).tone === 'up') ? 'up' : 'plain');
+}
