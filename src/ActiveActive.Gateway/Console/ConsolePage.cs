@@ -12,6 +12,8 @@ internal sealed class ConsolePage : IResult
     [
         "console.css",
         "console.cards.css",
+        "uPlot.min.css",
+        "console.charts.css",
     ];
 
     /// <summary>They become one script, in this order, and share its names.</summary>
@@ -34,6 +36,8 @@ internal sealed class ConsolePage : IResult
         "console.faults.js",
         "console.audit.js",
         "console.js",
+        "uPlot.iife.min.js",
+        "console.charts.js",
     ];
 
     private readonly string _text;

@@ -1,6 +1,6 @@
 // Charts of the last hour or day, drawn by uPlot from /admin/history. They keep their own elements and their own pace.
 (() => {
-  const PERIOD = 10_000, HEIGHT = 150, SHORTEST_SECONDS = 300, LISTED_MARKS = 8;
+  const PERIOD = 10_000, HEIGHT = 150, NARROWEST = 200, SHORTEST_SECONDS = 300, LISTED_MARKS = 8;
   const figure = value => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 });
   const duration = ms => ms < 1000 ? `${figure(ms)} ms` : ms < 90_000 ? `${figure(ms / 1000)} s` : `${figure(ms / 60_000)} min`;
   const FIGURES = [
@@ -22,7 +22,7 @@
   const buttons = SPANS.map(([value, label]) => h('button', { type: 'button', class: 'small', 'data-span': value }, label));
   const note = h('p', { class: 'empty' }), grid = h('div', { class: 'charts' }), marks = h('ul', { class: 'chart-marks' });
   section.append(
-    h('div', { class: 'head' }, h('h2', { id: 'charts-title' }, 'History'), h('span', { class: 'spring' }), buttons), note, grid, marks);
+    h('div', { class: 'head' }, h('h2', { id: 'charts-title' }, 'Charts'), h('span', { class: 'spring' }), buttons), note, grid, marks);
 
   // ---- what a chart says in words ----
   function marksAt(index) {
@@ -75,7 +75,7 @@
       label: siteName(site), stroke: () => colour(i % 2 ? '--b' : '--a'), width: 1.75, dash: i % 2 ? [6, 4] : undefined,
       points: { show: false, size: 4, fill: () => colour(i % 2 ? '--b' : '--a'), filter: alone } });
     return {
-      width: chart.area.clientWidth, height: HEIGHT, padding: [10, 16, 0, 0], legend: { show: false },
+      ...sizeOf(chart), padding: [10, 16, 0, 0], legend: { show: false },
       cursor: { y: false, drag: { x: false }, sync: { key: 'history' } },
       scales: {
         x: { range: (_, from, to) => [Math.min(from, to - SHORTEST_SECONDS), to] },
@@ -97,15 +97,16 @@
   }
 
   const dataOf = chart => [history.at, ...history.sites.map(site => site[chart.column])];
-  const resizes = new ResizeObserver(() => charts.forEach(({ plot, area }) => plot.setSize({ width: area.clientWidth, height: HEIGHT })));
-  resizes.observe(grid);
+  const sizeOf = chart => ({ width: Math.max(NARROWEST, chart.area.clientWidth), height: HEIGHT });
+  new ResizeObserver(() => charts.forEach(chart => chart.plot.setSize(sizeOf(chart)))).observe(grid);
 
   function build() {
     charts.forEach(chart => chart.plot.destroy());
     charts = FIGURES.map(of => ({
       ...of, values: h('p', { class: 'chart-values num' }),
       area: h('div', { class: 'chart', role: 'slider', tabindex: 0, 'aria-label': `${of.title}, over time`, 'aria-valuemin': 0 }) }));
-    grid.replaceChildren(...charts.map(chart => h('div', { id: `chart-${chart.column}` }, h('h3', null, chart.title), chart.area, chart.values)));
+    grid.replaceChildren(...charts.map(chart =>
+      h('div', { id: `chart-${chart.column}` }, h('h3', null, chart.title), chart.area, chart.values)));
     for (const chart of charts) {
       chart.plot = new uPlot(options(chart), dataOf(chart), chart.area);
       chart.area.addEventListener('keydown', event => onKey(chart, event));
@@ -140,7 +141,7 @@
       if (mine !== asked) return;
       history = { ...answer, marks: answer.marks.map(inSeconds) };
     } catch (error) {
-      note.textContent = `The history is not known: ${error.message}`;
+      note.textContent = `The figures are not known: ${reasonOf(error)}`;
       note.hidden = false;
       return;
     }
