@@ -3,11 +3,13 @@
   const PERIOD = 10_000, HEIGHT = 150, NARROWEST = 200, SHORTEST_SECONDS = 300, LISTED_MARKS = 8;
   const figure = value => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 });
   const duration = ms => ms < 1000 ? `${figure(ms)} ms` : ms < 90_000 ? `${figure(ms / 1000)} s` : `${figure(ms / 60_000)} min`;
+  const DURATION_STEPS = [0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, ...[1, 2, 5, 10, 20, 60, 120, 300, 600, 1200, 3600, 7200, 21_600, 86_400]
+    .map(seconds => seconds * 1000)];
   const FIGURES = [
     { column: 'calls', title: 'Calls a second', words: figure },
     { column: 'failures', title: 'Failed calls a second', words: figure },
     { column: 'milliseconds', title: 'Mean latency', words: duration },
-    { column: 'lagMilliseconds', title: 'Lag of its writes', words: duration },
+    { column: 'lagMilliseconds', title: 'Lag of its writes', words: duration, steps: DURATION_STEPS },
     { column: 'lost', title: 'Writes lost if it died', words: figure, isCount: true },
   ];
   const SPANS = [['1h', 'Last hour'], ['24h', 'Last day']];
@@ -83,7 +85,8 @@
       },
       axes: [
         { ...axis, size: 26, space: 64, values: (_, ticks) => ticks.map(at => at % 60 ? '' : time(at, minutes)) },
-        { ...axis, size: 62, space: 28, values: (_, ticks) => ticks.map(n => chart.isCount && n % 1 ? '' : chart.words(n)) },
+        { ...axis, size: 62, space: 28, ...chart.steps && { incrs: chart.steps },
+          values: (_, ticks) => ticks.map(n => chart.isCount && n % 1 ? '' : chart.words(n)) },
       ],
       series: [{}, ...history.sites.map(series)],
       hooks: { drawAxes: [drawMarks], setCursor: [() => chart.plot && tell(chart)] },

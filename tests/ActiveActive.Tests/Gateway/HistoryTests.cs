@@ -46,15 +46,14 @@ public sealed class HistoryTests(ShopGateway shop) : IDisposable
     public void Lag_WhileNothingArrives_GrowsAndEndsWithTheBacklog()
     {
         var gauge = new LagGauge(A);
-
-        long?[] lags =
+        ReplicationDocument[] seen =
         [
-            gauge.Look(Replication(0, lost: 3, applied: 10, p99: 40)), gauge.Look(Replication(10, lost: 50, applied: 10, p99: 40)),
-            gauge.Look(Replication(20, lost: 99, applied: 10, p99: 40)), gauge.Look(Replication(30, lost: 0, applied: 109, p99: 27_000)),
-            gauge.Look(Replication(40, lost: 0, applied: 109, p99: 27_000)), gauge.Look(new(Noon.AddSeconds(50), [new(A, null, "silent")])),
+            Replication(0, lost: 3, applied: 10, median: 40), Replication(10, lost: 50, applied: 10, median: 40),
+            Replication(20, lost: 99, applied: 10, median: 40), Replication(30, lost: 0, applied: 109, median: 27_000),
+            Replication(40, lost: 0, applied: 109, median: 27_000), new(Noon.AddSeconds(50), [new(A, null, "silent")]),
         ];
 
-        Assert.Equal([40, 10_000, 20_000, 27_000, 0, null], lags);
+        Assert.Equal([40, 10_000, 20_000, 27_000, 0, null], seen.Select(gauge.Look).ToArray());
     }
 
     [Fact]
@@ -81,8 +80,8 @@ public sealed class HistoryTests(ShopGateway shop) : IDisposable
 
         Assert.Equal(
             [
-                "shift: to site b -33..-20", "drain: site b -30..-20", "fault: pause short -28..-26",
-                "drill: silo-loss (practice) -22..-10", "fail-over: site a is lost -12..0",
+                "shift: to site b -33..-10", "drain: site b -30..-10", "fault: pause short -28..-26",
+                "drill: silo-loss (practice) -22..0", "fail-over: site a is lost -12..0",
             ],
             history.Marks.Select(m => $"{m.Kind}: {m.Text} {(m.From - Noon).TotalSeconds}..{(m.To - Noon).TotalSeconds}"));
 
@@ -166,7 +165,7 @@ public sealed class HistoryTests(ShopGateway shop) : IDisposable
 
     private static Sample Calm(int seconds) => new(Noon.AddSeconds(seconds), [new("a", 100, 0, 2, 10, 0)], []);
 
-    private static ReplicationDocument Replication(int seconds, long lost, long applied, long p99)
+    private static ReplicationDocument Replication(int seconds, long lost, long applied, long median)
     {
         var own = new ReplicationReport
         {
@@ -178,7 +177,7 @@ public sealed class HistoryTests(ShopGateway shop) : IDisposable
                 ConfirmedMillisecondsAgo = null, Types = [],
             },
         };
-        var other = own with { Site = B, Received = [new(A, 0, 0, [new("cart", applied, 0, 0, p99 / 2, p99, 0)], new(0, 0, 0, 0))] };
+        var other = own with { Site = B, Received = [new(A, 0, 0, [new("cart", applied, 0, 0, median, 9 * median, 0)], new(0, 0, 0, 0))] };
         return new(Noon.AddSeconds(seconds), [new(A, own, null), new(B, other, null)]);
     }
 }

@@ -8,7 +8,8 @@ internal sealed class LagGauge(SiteId site)
     private readonly Dictionary<(SiteId Receiver, string Type), long> _applied = [];
     private DateTimeOffset? _waitingSince;
 
-    /// <summary>The 99th percentile of what has arrived since the last look, or the age of what waits, if that is more.</summary>
+    /// <summary>The median of the slowest grain type that arrived since the last look, or the age of what waits if greater.</summary>
+    /// <remarks>Not the 99th percentile: it is of the last 512 events, and would show an outage long after its end.</remarks>
     /// <returns>Milliseconds; null when the site did not answer.</returns>
     public long? Look(ReplicationDocument seen)
     {
@@ -17,7 +18,7 @@ internal sealed class LagGauge(SiteId site)
             foreach (var type in receiver.Received.Where(from => from.Origin == site).SelectMany(from => from.Types))
             {
                 // A count that fell is of a silo that has left, and no arrival.
-                if (type.Applied > _applied.GetValueOrDefault((receiver.Site, type.Type))) arrived = Math.Max(arrived ?? 0, type.LagP99);
+                if (type.Applied > _applied.GetValueOrDefault((receiver.Site, type.Type))) arrived = Math.Max(arrived ?? 0, type.LagP50);
                 _applied[(receiver.Site, type.Type)] = type.Applied;
             }
 
