@@ -26,6 +26,19 @@ internal sealed record BackedUpHistory(string Site, long BeganAt, long EndedAt)
         where operation.InvokedAt <= EndedAt && (isKnown || !operation.IsRead)
         select isKnown ? operation : operation with { Outcome = RecordedOutcome.Unknown };
 
+    /// <summary>The same of transfers. What the restored world is asked comes after <paramref name="restoredAt"/>, and counts.</summary>
+    public RecordedLedger Of(RecordedLedger ledger, long restoredAt) => ledger with
+    {
+        Transfers =
+        [
+            .. from transfer in ledger.Transfers
+               where transfer.InvokedAt <= EndedAt
+               select IsOver(transfer.Told.Outcome, transfer.Told.At)
+                   ? transfer : transfer with { Told = transfer.Told with { Outcome = RecordedOutcome.Unknown } },
+        ],
+        Audits = [.. ledger.Audits.Where(audit => audit.ReturnedAt < BeganAt || audit.InvokedAt >= restoredAt)],
+    };
+
     /// <summary>What was known not to be applied is so at any time.</summary>
     private bool IsOver(RecordedOutcome outcome, long returnedAt) =>
         outcome == RecordedOutcome.NotApplied || (outcome == RecordedOutcome.Applied && returnedAt < BeganAt);

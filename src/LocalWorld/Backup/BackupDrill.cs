@@ -27,6 +27,7 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
 
     private readonly HistoryRecorder _strong = new(time);
     private readonly ReplicatedRecorder _replicated = new(time);
+    private readonly RegisterBank _bank = new("backup-m");
     private long _lastValue;
 
     /// <summary>Lets callers work, and backs up site a in the middle of it.</summary>
@@ -80,6 +81,11 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
 
         var (unshipped, states, after, answers) = await reader.SettleAsync(replicated, SettleWithin, cancellationToken);
         await reader.ReadRegistersAsync(strong, SettleWithin, cancellationToken);
+        var restoredAt = time.GetTimestamp();
+        foreach (var (site, caller) in callers)
+            await _bank.CloseAsync(
+                site, new Attempts(caller, new Pace(new Random(seed), time, SettleWithin), time), SettleWithin, cancellationToken);
+        var ledger = history.Of(_bank.Ledger, restoredAt);
         var header = new RunHeader
         {
             Seed = seed, Seconds = 0, Profile = world.Plan.Options.Profile, Sites = [.. addresses.Sites], BeganAt = 0,
@@ -87,7 +93,8 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
             ConvergedAfterSeconds = after?.TotalSeconds, Silos = [.. silos.Select(s => s.Name)], Unshipped = unshipped,
         };
         voice.Say(
-            $"{known} writes were acknowledged before the backup began; {states.Sum(s => s.Stored.Count)} stored states, "
+            $"{known} writes and {ledger.Transfers.Count(t => t.Told.Outcome == RecordedOutcome.Applied)} transfers were acknowledged "
+            + $"before the backup began; {states.Sum(s => s.Stored.Count)} stored states, "
             + $"{answers.Count} answers and {strong.Operations.DistinctBy(o => o.Key).Count()} registers were compared");
         var enough = new CheckVerdict(
             "EnoughSeen", "writes were acknowledged before the backup began: the other verdicts say something",
@@ -97,7 +104,7 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
             if (await AskAsync(HttpMethod.Get, register, null, addresses, cancellationToken) is var value && value != register)
                 plain.Add($"register {register} is {value?.ToString(CultureInfo.InvariantCulture) ?? "absent"}.");
         // The check of the same name asks for faults, and here were none.
-        var run = new RecordedRun(header, strong.Operations, replicated, states, []) { Answers = answers };
+        var run = new RecordedRun(header, strong.Operations, replicated, states, []) { Answers = answers, Ledgers = [ledger] };
         return
         [
             enough, new("SiteStateKept", "what site a keeps for itself ([PersistentState]) is there", plain),
@@ -145,6 +152,10 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
                        .RunAsync(stop, abort),
                }
                select client,
+            .. from site in addresses.Sites.Index()
+               let pace = new Pace(new Random(unchecked((seed * 1000) + 700 + site.Index)), time, 2 * length)
+               let caller = new TestCaller(http, addresses.From(site.Item), site.Item, time)
+               select _bank.RunAsync($"{site.Item}-m", new Attempts(caller, pace, time), stop, abort),
         ];
     }
 }

@@ -18,6 +18,9 @@ public sealed class BackedUpHistoryTests
     {
         Assert.Equal(expected, History.Of([Strong(OperationKind.Write)]).SingleOrDefault()?.Outcome);
         Assert.Equal(expected, History.Of([Replicated("a", ReplicatedAction.AddItem)]).SingleOrDefault()?.Outcome);
+        var ledger = new RecordedLedger(
+            "l", new Dictionary<string, Balance>(), [new("t", "x", "y", 1, invoked, new(outcome, returned))], []);
+        Assert.Equal(expected, History.Of(ledger, restoredAt: 300).Transfers.SingleOrDefault()?.Told.Outcome);
 
         RecordedOperation Strong(OperationKind kind) =>
             new() { Client = "c", Key = "k", Kind = kind, Outcome = outcome, InvokedAt = invoked, ReturnedAt = returned };

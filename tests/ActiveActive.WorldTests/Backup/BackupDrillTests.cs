@@ -31,5 +31,6 @@ public sealed class BackupDrillTests
         TestContext.Current.TestOutputHelper?.WriteLine(told);
         Assert.True(drill.ExitCode == 0, told);
         Assert.Contains("all checks held", told, StringComparison.Ordinal);
+        Assert.Contains("MoneyKept", told, StringComparison.Ordinal);
     }
 }
