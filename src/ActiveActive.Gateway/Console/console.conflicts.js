@@ -5,7 +5,8 @@ function conflictRow(conflict) {
   const side = ({ value, site, write, at }) => h('span', { title: at ? `${write}, ${dateAndTime(at)}` : write },
     value || '—', h('span', { class: 'kind' }, site.toUpperCase()));
   const label = `Bring back ${conflict.discarded.value} as ${conflictSubject(conflict)}`;
-  return [moment(conflict.at), conflict.grain, conflict.path || conflict.state, side(conflict.kept), side(conflict.discarded),
+  return [moment(conflict.at), conflict.grain, conflict.path || conflict.state, side(conflict.kept),
+    [side(conflict.discarded), conflict.replayedAt && [' ', pill(`brought back ${moment(conflict.replayedAt)}`, 'plain')]],
     conflict.rule, conflict.isReplayable && actButton('Bring back', 'bring-back', { id: conflict.id }, { kind: 'small', label })];
 }
 

@@ -60,10 +60,9 @@ function drillsCard() {
 ACTS.drill = {
   role: 'break',
   // As the gateway does when it is not told: not the site that serves this page.
-  choices: () => {
-    const own = state.world.gateways.find(g => g.name === state.traffic.gateway)?.site;
-    return [{ name: 'site', label: 'Site', options: siteIds().map(s => [s, siteTitle(s)]), chosen: siteIds().find(s => s !== own) }];
-  },
+  choices: () => [
+    { name: 'site', label: 'Site', options: siteIds().map(s => [s, siteTitle(s)]), chosen: siteIds().find(s => s !== ownSite()) },
+  ],
   question: ({ name, practice }, { site }) => ({
     title: `${practice ? 'Practise' : 'Run'} ${name} on ${siteName(site)}?`, yes: practice ? 'Practise' : 'Run', danger: !practice,
     does: `${state.drills?.drills.find(d => d.name === name)?.about ?? ''} ${practice

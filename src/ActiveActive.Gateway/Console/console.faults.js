@@ -55,7 +55,7 @@ $('faults-switch').addEventListener('change', () => render());
 
 function faultReach(target) {
   if (target.startsWith('link:')) return {
-    callers: `Both sites go on, with ${callsInWords(allCalls())} now. They see each other’s writes late.`,
+    callers: `Both sites go on, with ${callsInWords(allCalls())} now. Replicated writes still cross through the hubs.`,
     groups: `Writes to ${groupsInWords(allGroups())} may wait for the other site.`,
   };
   const process = allProcesses().find(p => p.name === target), site = process?.site ?? target.slice(5);
@@ -81,7 +81,8 @@ ACTS.fault = {
     title: `${FAULTS[kind].verb} ${targetName(target)}?`, yes: FAULTS[kind].verb, danger: true, ...faultReach(target),
     does: target.startsWith('site:') ? 'Every silo, the store and the gateway of the site end at once, without warning.'
       : FAULTS[kind].does,
-    undo: seconds ? `It ends by itself after ${duration(seconds * 1000)}, or with “End now”.` : 'The supervisor starts it again.',
+    undo: !seconds ? 'The supervisor starts it again.' : `It ends by itself after ${duration(seconds * 1000)}, or with “End now”`
+      + (target === `site:${ownSite()}` ? ' in the console of another site: this one goes with it.' : '.'),
     run: async () => {
       await call('POST', 'admin/faults',
         { kind, target, durationSeconds: seconds && Number(seconds), delayMilliseconds: delay && Number(delay) });

@@ -13,7 +13,7 @@ function standing(site) {
   if (route.drained) return ['drained', 'warn'];
   if (route.share < 100) return [`at ${route.share} % of its callers`, 'warn'];
   if (flow(site).failed > 0) return ['failing calls', 'warn'];
-  return troublesOf(site).length > 0 ? ['passing calls on', 'warn'] : ['up', 'up'];
+  return troublesOf(site).length > 0 ? ['giving way', 'warn'] : ['up', 'up'];
 }
 
 function servingCard() {
@@ -44,7 +44,7 @@ function wrongCard() {
 function lossOf(site) {
   const report = reportOf(site), alone = allGroups().filter(g => g.inSync.length === 1 && g.inSync[0] === site);
   const lost = report?.lostIfDied, isLate = lost?.total > 0 && lost.confirmedMillisecondsAgo > CONFIRMED_WITHIN;
-  const isStuck = report?.outbox.oldestMilliseconds > CONFIRMED_WITHIN;
+  const isStuck = report?.outbox.oldestMilliseconds > CONFIRMED_WITHIN || (lost?.total > 0 && !siteIds().every(reportOf));
   const areGroupsKnown = Boolean(state.ownership) && (allGroups().length > 0 || state.ownership.unknown.length === 0);
   const writes = !lost ? 'not known' : !lost.isComplete ? `at least ${plural(lost.total, 'write')}`
     : lost.total > 0 ? plural(lost.total, 'write') : alone.length > 0 || !areGroupsKnown ? 'no replicated writes' : 'nothing';

@@ -48,7 +48,8 @@ function siteCard(site, index) {
     heading(`site-${site}`, siteTitle(site), pill(...standing(site)), spring(),
       dashboard && h('a', linked, 'Orleans dashboard'), drainButton(site)),
     siteFigures(flow(site)), healthAsSeen(site), processTable(site),
-    troublesOf(site).map(t => note(`${plural(t.calls, 'call')} through ${t.gateway} went elsewhere ${since(t.since)}.`)));
+    troublesOf(site).filter(t => t.calls > 0)
+      .map(t => note(`${plural(t.calls, 'call')} through ${t.gateway} went elsewhere ${since(t.since)}.`)));
 }
 
 ACTS.drain = {

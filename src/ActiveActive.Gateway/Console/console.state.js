@@ -64,7 +64,8 @@ async function refreshSource(name) {
     state[name] = await FURTHER[name]();
   } catch (error) {
     state[name] = null;
-    state.unknown[name] = error.status === 501 ? sentence(error.message) : sentence(`not known: ${reasonOf(error)}`);
+    const why = error.name === 'TimeoutError' ? 'the answer takes too long' : reasonOf(error);
+    state.unknown[name] = sentence(error.status === 501 ? why : `not known: ${why}`);
   }
   beingAsked.delete(name);
   renderSoon();
@@ -76,6 +77,7 @@ const serverNow = () => Date.now() + state.skew;
 const since = at => `since ${moment(at)} (${duration(Math.max(1000, serverNow() - new Date(at)))})`;
 const siteIds = () => state.traffic.sites.map(s => s.site);
 const otherSites = site => siteIds().filter(s => s !== site).map(siteName).join(' and ');
+const ownSite = () => state.world.gateways.find(g => g.name === state.traffic.gateway)?.site;
 const routeOf = site => state.traffic.sites.find(s => s.site === site);
 const reportOf = site => state.replication?.sites.find(s => s.site === site)?.report;
 const allGroups = () => state.ownership?.groups ?? [];

@@ -6,7 +6,12 @@ const sharesInWords = weights => siteIds().map(site => `${siteName(site)} ${perc
 const weightsInWords = weights => isWeighted(weights) ? `Weights: ${sharesInWords(weights)}.` : 'Callers go to their own site.';
 const pairsInWords = value => Array.isArray(value) ? value.join(' ') : typeof value !== 'object' ? value
   : Object.entries(value).map(([name, text]) => `${name}=${text}`).join(' ');
-const matchInWords = match => Object.entries(match ?? {}).map(([name, value]) => `${name} ${pairsInWords(value)}`).join(', ');
+
+function matchInWords(match) {
+  const { percentFrom = 0, percentTo = 100, ...others } = match ?? {};
+  const size = percentTo - percentFrom, share = size < 100 && `${size} % of the keys${percentFrom ? `, from ${percentFrom} on` : ''}`;
+  return [...Object.entries(others).map(([name, value]) => `${name} ${pairsInWords(value)}`), share].filter(Boolean).join(', ');
+}
 
 function rulesTable({ rules = [] }) {
   const effect = rule => rule.forbid ? 'nowhere when they write' : rule.shares ? sharesInWords(rule.shares)
