@@ -12,6 +12,7 @@ function ownershipRow(site) {
     guests.length > 0 && pill(`${groupsInWords(guests)} of another site`, 'warn'),
     missing.length > 0 && pill(`lacks ${number(missing.length)} of its own`, 'warn'),
     alone.length > 0 && pill(`${groupsInWords(alone)} not in every store`, 'warn'),
+    leases.some(lease => lease <= 0) && pill('a lease has run out', 'warn'),
   ].filter(Boolean);
   return [siteTitle(site), groupsInWords(own), own.length > 0 ? new Set(own.map(g => g.holder)).size : '—',
     leases.length > 0 ? duration(Math.min(...leases)) : '—', notes.length > 0 ? notes : pill('at home, in every store', 'up'),
