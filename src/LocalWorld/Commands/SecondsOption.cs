@@ -1,18 +1,22 @@
 using System.CommandLine;
 using System.Globalization;
+using ActiveActive.Operations;
 
 namespace ActiveActive.LocalWorld.Commands;
 
 /// <summary>Options in seconds.</summary>
 internal static class SecondsOption
 {
-    /// <summary>Refuses what is outside the range, or no such number.</summary>
-    public static void TakesSeconds<T>(this Option<T> option, double least, double most) => option.Validators.Add(result =>
+    /// <summary>Takes a time with its unit, or a number of seconds; refuses what is outside the range.</summary>
+    public static void TakesSeconds<T>(this Option<T> option, double least, double most) => option.CustomParser = result =>
     {
-        // A decimal comma would be taken for one that groups digits, and 1,5 for 15.
-        if (result.Tokens is [{ Value: var text }] && text.Contains(',', StringComparison.Ordinal))
-            result.AddError($"{option.Name} takes a number such as 7.5, with a point; '{text}' is not that.");
-        else if (result.GetValueOrDefault<T>() is double seconds && !(seconds >= least && seconds <= most))
-            result.AddError(string.Create(CultureInfo.InvariantCulture, $"{option.Name} is out of range: {least} to {most} is legal."));
-    });
+        var text = result.Tokens[0].Value;
+        double? seconds = double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number
+            : Duration.TryParse(text, out var time) ? time.TotalSeconds : null;
+        if (seconds >= least && seconds <= most) return (T)(object)seconds.Value;
+        result.AddError(seconds is null
+            ? $"{option.Name} takes a time such as 30s or 10m, or a number such as 7.5, with a point; '{text}' is not that."
+            : string.Create(CultureInfo.InvariantCulture, $"{option.Name} is out of range: {least} to {most} seconds is legal."));
+        return default;
+    };
 }

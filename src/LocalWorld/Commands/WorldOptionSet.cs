@@ -60,7 +60,7 @@ internal sealed class WorldOptionSet
 
     private readonly Option<double> _startWithin = new("--start-within")
     {
-        Description = "Seconds the start may take.",
+        Description = "How long the start may take: seconds, or a time such as 5m.",
         DefaultValueFactory = _ => new WorldOptions().StartWithin.TotalSeconds,
     };
 

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Faults;
 using ActiveActive.LocalWorld.Launch;
+using ActiveActive.LocalWorld.Supervision;
 using ActiveActive.Operations;
 using ActiveActive.World;
 using Microsoft.AspNetCore.Builder;
@@ -25,7 +27,7 @@ internal sealed class ControlEndpoint : IAsyncDisposable
 
     /// <summary>Serves it on the first port of the world's block.</summary>
     public static async Task<ControlEndpoint> StartAsync(
-        WorldPlan plan, OperationsKey key, WorldBoard board, FaultInjector faults, ILoggerProvider logs,
+        WorldPlan plan, OperationsKey key, WorldBoard board, Supervisor supervisor, FaultInjector faults, ILoggerProvider logs,
         CancellationToken cancellationToken)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
@@ -41,7 +43,7 @@ internal sealed class ControlEndpoint : IAsyncDisposable
         var app = builder.Build();
         app.UseRouting();
         app.UseOperationsKey(key);
-        Map(app, board, faults);
+        Map(app, board, supervisor, faults);
         await app.StartAsync(cancellationToken);
         return new ControlEndpoint(app);
     }
@@ -54,9 +56,13 @@ internal sealed class ControlEndpoint : IAsyncDisposable
         await _app.DisposeAsync();
     }
 
-    private static void Map(IEndpointRouteBuilder app, WorldBoard board, FaultInjector faults)
+    private static void Map(IEndpointRouteBuilder app, WorldBoard board, Supervisor supervisor, FaultInjector faults)
     {
         app.MapGet("/world", Handle(_ => Reply(board.Current, WorldJson.Default.WorldDocument)));
+        app.MapGet("/ended", Handle(_ => Reply(
+            [.. supervisor.Processes.Select(p => p.Ended).OfType<EndedProcess>()], EndedJson.Default.IReadOnlyListEndedProcess)));
+        app.MapPost("/processes/{name}/start", Handle(context => Reply(
+            board.Describe(supervisor.StartAgain((string)context.GetRouteValue("name")!)), WorldJson.Default.WorldProcess)));
         app.MapGet("/faults", Handle(_ => Reply(faults.All, WorldJson.Default.IReadOnlyListFaultStatus)));
         app.MapPost("/faults", Handle(async context =>
         {

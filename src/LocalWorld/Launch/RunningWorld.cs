@@ -111,7 +111,7 @@ internal sealed class RunningWorld
         foreach (var process in supervisor.Processes) process.Changed += (p, state) => _reporter.Process(board.Describe(p), state.Detail);
         faults.Changed += _reporter.Fault;
 
-        var control = await ControlEndpoint.StartAsync(Plan, Key, board, faults, logs, cancellationToken);
+        var control = await ControlEndpoint.StartAsync(Plan, Key, board, supervisor, faults, logs, cancellationToken);
         _undo.Push(_ => control.DisposeAsync().AsTask());
         _undo.Push(supervisor.StopAsync);
         _undo.Push(_ => faults.DisposeAsync().AsTask());

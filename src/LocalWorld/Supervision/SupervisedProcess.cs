@@ -1,5 +1,7 @@
+using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Processes;
+using ActiveActive.Operations;
 using ActiveActive.World;
 using Microsoft.Extensions.Logging;
 
@@ -10,8 +12,8 @@ namespace ActiveActive.LocalWorld.Supervision;
 /// while it is held, and ends it in good order.
 /// </summary>
 /// <remarks>
-/// <para>Life: <see cref="Start"/> once, then any number of <see cref="Hold"/> and <see cref="Release"/>, then <see cref="StopAsync"/>
-/// once.</para>
+/// <para>Life: <see cref="Start"/> once, then any number of <see cref="Hold"/>, <see cref="Release"/> and <see cref="StartAgain"/>, then
+/// <see cref="StopAsync"/> once.</para>
 /// <para>Members may be called concurrently.</para>
 /// </remarks>
 internal sealed partial class SupervisedProcess(
@@ -24,8 +26,10 @@ internal sealed partial class SupervisedProcess(
     /// <summary>Failed probes in a row after which a process that served counts as not serving: one may be chance.</summary>
     private const int MissesUntilDegraded = 2;
 
+    private const int LastWords = 3;
+    private const int LongestLine = 300;
+
     private readonly Lock _gate = new();
-    private readonly RestartPolicy _policy = new();
     private readonly CancellationTokenSource _stopping = new();
     private ProcessState _state = new(WorldStatus.Starting, null, 0, 0, "waits for its turn");
     private TaskCompletionSource _changed = NewSignal();
@@ -35,6 +39,10 @@ internal sealed partial class SupervisedProcess(
     private bool _commanded;
     private bool _erased;
     private bool _everUp;
+
+    /// <summary>Since when it has not served after an end that nobody commanded, and how it ended last.</summary>
+    private (DateTimeOffset Since, string Why)? _ended;
+    private IReadOnlyList<string> _saidBefore = [];
 
     /// <summary>What is run.</summary>
     public ProcessSpec Spec => spec;
@@ -56,6 +64,42 @@ internal sealed partial class SupervisedProcess(
 
     /// <summary>Where it logs.</summary>
     public string LogPath => log.Path;
+
+    /// <summary>How it has ended by itself; null when it has not, or has served since.</summary>
+    public EndedProcess? Ended
+    {
+        get
+        {
+            lock (_gate)
+            {
+                if (_ended is not var (since, why)) return null;
+                // What it wrote last may arrive after the news of its end. The lines of a stack trace would leave no room for their reason.
+                var said = (_state.Identity is null ? log.Tail : _saidBefore).Select(line => Secrets.Mask(line.Trim()))
+                    .Where(line => line.Length > 0 && !line.StartsWith("at ", StringComparison.Ordinal) && !line.StartsWith("--- End", StringComparison.Ordinal));
+                return new EndedProcess(
+                    spec.Name, since, why, _state.Final, log.Path,
+                    [.. said.TakeLast(LastWords).Select(line => line.Length > LongestLine ? $"{line[..LongestLine]}…" : line)]);
+            }
+        }
+    }
+
+    /// <summary>Keeps it running again after it was given up, with as many restarts as at first. False when it is not given up.</summary>
+    public bool StartAgain()
+    {
+        lock (_gate)
+        {
+            if (!_state.Final || _stopping.IsCancellationRequested) return false;
+            _state = _state with { Status = WorldStatus.Starting, Detail = "started again on command", Final = false };
+            _keeping = KeepAgainAsync(_keeping);
+            return true;
+        }
+
+        async Task KeepAgainAsync(Task before)
+        {
+            await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await KeepAsync(_stopping.Token);
+        }
+    }
 
     /// <summary>Begins to keep it running. Does nothing when it is kept already.</summary>
     public void Start()
@@ -162,6 +206,7 @@ internal sealed partial class SupervisedProcess(
 
     private async Task KeepAsync(CancellationToken stopping)
     {
+        var policy = new RestartPolicy();
         try
         {
             while (!stopping.IsCancellationRequested)
@@ -169,8 +214,9 @@ internal sealed partial class SupervisedProcess(
                 await ReleasedAsync(stopping);
                 var end = await RunOnceAsync(stopping);
                 if (stopping.IsCancellationRequested) break;
-                var decision = _policy.Decide(end, TimeSpan.FromTicks(time.GetElapsedTime(0).Ticks));
+                var decision = policy.Decide(end, TimeSpan.FromTicks(time.GetElapsedTime(0).Ticks));
                 LogEnded(spec.Name, end.ExitCode, end.Lifetime, decision.Reason, decision.Restart, decision.Delay);
+                if (!end.Commanded) NoteEnd(decision.Reason);
                 if (!decision.Restart)
                 {
                     Finish($"given up: {decision.Reason}");
@@ -187,6 +233,7 @@ internal sealed partial class SupervisedProcess(
         catch (Exception error) when (error is WorldException or IOException)
         {
             LogCannotKeep(error, spec.Name);
+            NoteEnd(error.Message);
             Finish(error.Message);
             return;
         }
@@ -213,6 +260,7 @@ internal sealed partial class SupervisedProcess(
     private async Task<ProcessEnd> RunOnceAsync(CancellationToken stopping)
     {
         var began = time.GetTimestamp();
+        lock (_gate) _saidBefore = log.Tail;
         using var child = registry.Start(spec, log);
         lock (_gate)
         {
@@ -265,7 +313,8 @@ internal sealed partial class SupervisedProcess(
             {
                 var missing = await spec.Probe.CheckAsync(gone);
                 misses = missing is null ? 0 : misses + 1;
-                if (missing is null) _everUp = true;
+                if (missing is null)
+                    lock (_gate) (_everUp, _ended) = (true, null);
                 if (missing is null) Set(s => s with { Status = WorldStatus.Up, Detail = null });
                 else if (State.Status == WorldStatus.Starting) Set(s => s with { Detail = missing });
                 else if (misses >= MissesUntilDegraded) Set(s => s with { Status = WorldStatus.Degraded, Detail = missing });
@@ -277,6 +326,11 @@ internal sealed partial class SupervisedProcess(
         {
             // The process has ended; whoever waits for its exit goes on from here.
         }
+    }
+
+    private void NoteEnd(string why)
+    {
+        lock (_gate) _ended = (_ended?.Since ?? time.GetUtcNow(), why);
     }
 
     private void Finish(string detail) => Set(s => s with { Status = WorldStatus.Down, Identity = null, Detail = detail, Final = true });

@@ -30,6 +30,18 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
     /// <summary>The process of that name; null when there is none.</summary>
     public SupervisedProcess? Find(string name) => processes.FirstOrDefault(p => p.Spec.Name == name);
 
+    /// <summary>Starts a process again that was given up.</summary>
+    /// <exception cref="NotFoundException">There is none of that name.</exception>
+    /// <exception cref="ConflictException">It is not given up.</exception>
+    public SupervisedProcess StartAgain(string name)
+    {
+        var process = Find(name)
+            ?? throw new NotFoundException($"there is no process '{name}'; there are {string.Join(", ", processes.Select(p => p.Spec.Name))}.");
+        return process.StartAgain() ? process : throw new ConflictException(process.State.IsHeld
+            ? $"{name} is kept down by a fault: end that with 'client heal'."
+            : $"{name} was not given up: it is {process.State.Status}, and is started by itself when it ends.");
+    }
+
     /// <summary>The processes of a site.</summary>
     public IReadOnlyList<SupervisedProcess> OfSite(string site) => [.. processes.Where(p => p.Spec.Site == site)];
 
