@@ -46,6 +46,10 @@ public sealed record ConflictEntry
     /// <summary>Where a page goes on behind it.</summary>
     [Id(9)]
     public required string Place { get; init; }
+
+    /// <summary>When the discarded value was last written again at this site; null when it was not, or a thousand others were since.</summary>
+    [Id(10)]
+    internal DateTimeOffset? ReplayedAt { get; init; }
 }
 
 /// <summary>One of the two writes of a conflict.</summary>

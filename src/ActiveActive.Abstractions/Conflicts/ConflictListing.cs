@@ -22,7 +22,11 @@ public sealed record ConflictListing(IReadOnlyList<ListedConflict> Items, string
 /// <param name="RecordedAt">The sites that recorded it.</param>
 public sealed record ListedConflict(
     string Id, string Grain, string State, string Path, DateTimeOffset At, string Rule, ConflictSide Kept, ConflictSide Discarded,
-    bool IsReplayable, IReadOnlyList<string> RecordedAt);
+    bool IsReplayable, IReadOnlyList<string> RecordedAt)
+{
+    /// <summary>When the discarded value was last written again; null when no site that answered remembers that.</summary>
+    public DateTimeOffset? ReplayedAt { get; init; }
+}
 
 /// <summary>Serializer contract of what gateways tell of conflicts: camel case.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

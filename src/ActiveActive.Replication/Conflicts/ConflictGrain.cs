@@ -5,7 +5,7 @@ namespace ActiveActive.Replication;
 
 /// <inheritdoc cref="IConflictGrain"/>
 [StatelessWorker(1), GrainType("aa.conflicts")]
-internal sealed class ConflictGrain(IServiceProvider services) : Grain, IConflictGrain
+internal sealed class ConflictGrain(IServiceProvider services) : Grain, IConflictGrain, IIncomingGrainCallFilter
 {
     /// <summary>Not a parameter: this class is known to every silo that has the library, also to one that does not use it.</summary>
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
@@ -13,6 +13,8 @@ internal sealed class ConflictGrain(IServiceProvider services) : Grain, IConflic
     private ConflictLedger Ledger =>
         _runtime is { } runtime
         ? new ConflictLedger(runtime) : throw new SiteUnavailableException("this site runs without replicated state.");
+
+    Task IIncomingGrainCallFilter.Invoke(IIncomingGrainCallContext context) => ToldFailures.TellOperatorAsync(context.Invoke());
 
     public Task<ConflictPage> ListAsync(ConflictQuery query) => Ledger.ListAsync(query);
 

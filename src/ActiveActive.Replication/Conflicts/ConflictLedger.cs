@@ -32,7 +32,8 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
         var portions = await Task.WhenAll(
             partitions.Select(p => runtime.Store.ListConflictsAsync(p, after, query.Since, query.Until, portion)));
         var (chosen, next) = ConflictSelection.Choose(portions, IsWanted, query.Most);
-        var entries = await Task.WhenAll(chosen.Select(ReadAsync));
+        var replays = await runtime.Store.ReadReplaysAsync();
+        var entries = await Task.WhenAll(chosen.Select(mark => ReadAsync(mark, replays)));
         return new ConflictPage(
             [.. entries.OfType<ConflictEntry>()], next?.ToString(), DateTimeOffset.FromUnixTimeMilliseconds(next?.At ?? 0));
 
@@ -49,12 +50,18 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
         var record = await runtime.Store.FindConflictAsync(runtime.Keys.Grain(grain, state).ToString(), id);
         if (record is null) return ConflictReplayFate.NotFound;
         if (record.Replay is not { } replay) return ConflictReplayFate.NotReplayable;
-        return await runtime.Merging.RestoreAsync(grain, state, new EncodedDelta(record.Schema, replay))
-            ? ConflictReplayFate.Replayed : ConflictReplayFate.AlreadyShown;
+        if (!await runtime.Merging.RestoreAsync(grain, state, new EncodedDelta(record.Schema, replay)))
+            return ConflictReplayFate.AlreadyShown;
+        // It is written, whatever becomes of the note.
+        await runtime.Store.NoteReplayAsync(NameOf(grain, state, id), runtime.Time.GetUtcNow())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return ConflictReplayFate.Replayed;
     }
 
+    private static string NameOf(string grain, string state, string id) => $"{id}/{state}/{grain}";
+
     /// <summary>The index may name a record whose write never came.</summary>
-    private async Task<ConflictEntry?> ReadAsync(ConflictMark mark)
+    private async Task<ConflictEntry?> ReadAsync(ConflictMark mark, IReadOnlyDictionary<string, DateTimeOffset> replays)
     {
         if (!ConflictMarks.TryParse(mark.Name, out var slot, out var key) || !runtime.Keys.TryParse(key, out var grain, out var state)
             || await runtime.Store.ReadConflictAsync(key, slot) is not { } record)
@@ -64,6 +71,7 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
             Id = record.Id, Grain = grain, State = state, Path = record.Path, At = record.At, Rule = record.Rule, Kept = record.Kept,
             Discarded = record.Discarded,
             IsReplayable = record.Replay is not null, Place = mark.ToString(),
+            ReplayedAt = replays.TryGetValue(NameOf(grain, state, record.Id), out var at) ? at : null,
         };
     }
 }

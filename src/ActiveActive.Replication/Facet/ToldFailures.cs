@@ -1,5 +1,6 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
+using StackExchange.Redis;
 
 namespace ActiveActive.Replication;
 
@@ -31,6 +32,25 @@ internal static class ToldFailures
         try
         {
             await call;
+        }
+        catch (ActiveActiveException error)
+            when (error is StoreException or SiteUnavailableException or OutcomeUnknownException && Told(error) is { } told)
+        {
+            throw told;
+        }
+    }
+
+    /// <summary>Waits for what an operator has asked for. The store's client is not quoted: its words are for the log.</summary>
+    public static async Task TellOperatorAsync(Task call)
+    {
+        try
+        {
+            await call;
+        }
+        catch (StoreException error) when (error.InnerException is not (null or RedisServerException))
+        {
+            const string Silent = "the site's store does not answer.";
+            throw error.Outcome == CallOutcome.NotApplied ? new SiteUnavailableException(Silent) : new OutcomeUnknownException(Silent);
         }
         catch (ActiveActiveException error)
             when (error is StoreException or SiteUnavailableException or OutcomeUnknownException && Told(error) is { } told)

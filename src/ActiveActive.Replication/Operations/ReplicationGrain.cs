@@ -7,7 +7,7 @@ namespace ActiveActive.Replication;
 
 /// <inheritdoc cref="IReplicationGrain"/>
 [StatelessWorker(1), GrainType("aa.replication")]
-internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IReplicationGrain
+internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IReplicationGrain, IIncomingGrainCallFilter
 {
     private const int PageGrains = 512;
     private const int ReadAtOnce = 16;
@@ -20,6 +20,8 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
 
     private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
+
+    Task IIncomingGrainCallFilter.Invoke(IIncomingGrainCallContext context) => ToldFailures.TellOperatorAsync(context.Invoke());
 
     public Task<ReplicationReport> GetReportAsync() => Runtime.Reports.ReadAsync();
 

@@ -41,6 +41,9 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <summary>The sites that are registered, and those that were removed.</summary>
     public RedisKey Sites => $"{ServiceId}/replicated/sites";
 
+    /// <summary>The conflicts that were replayed here, by time.</summary>
+    internal RedisKey Replays => $"{ServiceId}/replicated/replays";
+
     /// <summary>Which ship numbers of the same partition of another site were met, and whether its state is to be asked for.</summary>
     public RedisKey Inbox(int partition, SiteId origin) => $"{Tag(partition)}/inbox/{origin}";
 

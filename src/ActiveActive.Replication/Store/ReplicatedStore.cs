@@ -127,7 +127,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         StoreScript[] scripts =
         [
             Commit, Shipped, Reserve, Advance, Repair, Park, Unpark, Recount, Retire, Unmark, Told, Register, Count, Inboxes, Versions,
-            Restored,
+            Restored, Replayed,
         ];
         options.Connection.TrialKey = new ReplicatedKeys(options.ServiceId).Trial;
         var store = await ScriptedStore.ConnectAsync(options.Connection, scripts, admission, logger, cancellationToken)
