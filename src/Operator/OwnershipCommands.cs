@@ -68,18 +68,14 @@ internal sealed class OwnershipCommands
         Description = "service id of the installation", HelpName = "ID", Recursive = true,
         DefaultValueFactory = _ => "shop"
     };
-    private readonly Option<double> _lease = new(
-        "--lease")
-    {
-        Description = "longest lease any silo is configured with", HelpName = "SECONDS", Recursive = true,
-        DefaultValueFactory = _ => new LeaseTimings().Duration.TotalSeconds
-    };
+    private readonly Option<GivenTime?> _lease = Durations.Option(
+        "--lease", "longest lease any silo is configured with", ("100ms", "10m"), $"{new GivenTime(new LeaseTimings().Duration)}")
+        .ForSubcommands();
 
     public OwnershipCommands(CommonOptions common)
     {
         _common = common;
         _kind.AcceptOnlyFromAmong("etcd", "embedded");
-        _lease.Between(0.1, 600, " seconds");
     }
 
     public void AddTo(Command root)
@@ -129,13 +125,7 @@ internal sealed class OwnershipCommands
         var count = new Option<int>("--groups")
         { Description = "number of groups; fixed for the life of the data", HelpName = "N", DefaultValueFactory = _ => 64 };
         count.Between(1, StrongGroups.Max);
-        var wait = new Option<double>(
-            "--wait")
-        {
-            Description = "how long to wait for an arbiter that has no leader yet", HelpName = "SECONDS",
-            DefaultValueFactory = _ => 30
-        };
-        wait.Between(0, 600, " seconds");
+        var wait = Durations.Option("--wait", "how long to wait for an arbiter that has no leader yet", ("0s", "10m"), "30s");
         var command = new Command(
             "create", "Create the groups of a new installation, once: every store must be up and empty of them. Does "
                 + "nothing when they are there.") { count, wait };
@@ -146,7 +136,7 @@ internal sealed class OwnershipCommands
             await using var stores = new SiteStores(
                 arbiter.Client, Access(parsed).AllStores(), parsed.GetValue(_service)!, number, _common.Timeout(parsed));
             var created = await PatientlyAsync(
-                () => new GroupCreation(arbiter.Client, stores.Prepare).RunAsync(number, stop), TimeSpan.FromSeconds(parsed.GetValue(wait)),
+                () => new GroupCreation(arbiter.Client, stores.Prepare).RunAsync(number, stop), parsed.Time(wait),
                 stop).ConfigureAwait(false);
             _common.Screen(parsed).Show(
                 new { groups = number, created },
@@ -278,7 +268,7 @@ internal sealed class OwnershipCommands
         };
 
     private TimeSpan LeaseSpan(ParseResult parsed) =>
-        new LeaseTimings { Duration = TimeSpan.FromSeconds(parsed.GetValue(_lease)) }.ChallengerSpan;
+        new LeaseTimings { Duration = parsed.Time(_lease) }.ChallengerSpan;
 
     private async Task<RedisGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, CancellationToken stop)
     {

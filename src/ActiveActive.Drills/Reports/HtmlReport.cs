@@ -17,6 +17,7 @@ internal static class HtmlReport
         var page = new StringBuilder();
         var (verdict, tone) = report.Outcome switch
         {
+            DrillOutcome.Passed when report.IsPractice => ("practice passed", "muted"),
             DrillOutcome.Passed => ("passed", "good"),
             DrillOutcome.Failed => ("failed", "bad"),
             _ => ("given up, and put back", "bad"),

@@ -9,6 +9,7 @@ internal static class JUnitReport
     /// <summary>Writes it.</summary>
     public static string Write(DrillReport report)
     {
+        var kind = report.IsPractice ? "practice" : "drill";
         var cases = new List<XElement> { Case("the drill was carried through", report.Outcome == DrillOutcome.Aborted ? Or(report.Why) : null) };
         cases.AddRange(report.Figures.Where(f => f.Objective is not null).Select(f => Case(
             f.Name, f.IsMet ? null : string.Create(CultureInfo.InvariantCulture, $"{f.Value} {f.Unit}, at most {f.Objective} {f.Unit} is allowed"))));
@@ -17,12 +18,12 @@ internal static class JUnitReport
         // A drill can fail by a condition that did not come, which is in no case of its own.
         if (failures == 0 && report.Outcome == DrillOutcome.Failed) (cases[0], failures) = (Case("the drill was carried through", Or(report.Why)), 1);
         return new XDocument(new XElement(
-            "testsuite", new XAttribute("name", $"drill {report.Drill}"), new XAttribute("tests", cases.Count),
+            "testsuite", new XAttribute("name", $"{kind} {report.Drill}"), new XAttribute("tests", cases.Count),
             new XAttribute("failures", failures), new XAttribute("timestamp", report.BeganAt.UtcDateTime.ToString("s", CultureInfo.InvariantCulture)),
             new XAttribute("time", (report.EndedAt - report.BeganAt).TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture)), cases)).ToString();
 
         XElement Case(string name, string? failure) => new(
-            "testcase", new XAttribute("classname", $"drill.{report.Drill}"), new XAttribute("name", Legal(name)),
+            "testcase", new XAttribute("classname", $"{kind}.{report.Drill}"), new XAttribute("name", Legal(name)),
             failure is null ? null : new XElement("failure", new XAttribute("message", Legal(failure.Split('\n')[0])), Legal(failure)));
     }
 

@@ -53,6 +53,7 @@ internal static class AdminServices
         services.AddHostedService(s => s.GetRequiredService<DrillDesk>());
         services.AddSingleton(s => new DoctorReader(
             s.GetRequiredService<TrafficReader>(), s.GetRequiredService<WorldReader>(), s.GetRequiredService<ReplicationSites>(),
-            s.GetRequiredService<OwnershipSites>(), s.GetRequiredService<TimeProvider>(), s.GetService<ControlClient>()));
+            s.GetRequiredService<OwnershipSites>(), s.GetRequiredService<DrillBoard>(), s.GetRequiredService<TimeProvider>(),
+            s.GetService<ControlClient>()));
     }
 }

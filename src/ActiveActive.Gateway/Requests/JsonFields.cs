@@ -8,6 +8,9 @@ internal sealed class JsonFields
 {
     private readonly Dictionary<string, JsonElement> _members = new(StringComparer.Ordinal);
 
+    /// <summary>Members that were looked for and are not there: one that is left over may be one of them, misspelt.</summary>
+    private List<string>? _absent;
+
     /// <exception cref="InvalidRequestException">Two members have the same name, or a name is not a legal text.</exception>
     public JsonFields(JsonElement value)
     {
@@ -19,7 +22,12 @@ internal sealed class JsonFields
     }
 
     /// <summary>Whether a member is there and not taken yet.</summary>
-    public bool Has(string name) => _members.ContainsKey(name);
+    public bool Has(string name) => _members.ContainsKey(name) || Absent(name);
+
+    /// <summary>Asks whether a member that is not taken yet is one of these, misspelt; empty when none is near.</summary>
+    public string Misspelt(params string[] wanted) => _members.Keys.Where(name => Shown(name) == name && name.Length > 2)
+        .Select(name => NearestName.Find(name, wanted) is { } meant ? $" Did you mean {meant} instead of '{name}'?" : null)
+        .FirstOrDefault(question => question is not null) ?? "";
 
     /// <summary>Takes a text.</summary>
     /// <exception cref="InvalidRequestException">It is missing, not a text, or not well-formed Unicode.</exception>
@@ -57,8 +65,8 @@ internal sealed class JsonFields
     /// <exception cref="InvalidRequestException">It is something else, or out of range.</exception>
     public double? OptionalNumber(string name, double least, double most)
     {
-        if (!_members.TryGetValue(name, out var member)) return null;
-        if (member.ValueKind == JsonValueKind.Null)
+        if (!Has(name)) return null;
+        if (_members[name].ValueKind == JsonValueKind.Null)
         {
             _members.Remove(name);
             return null;
@@ -72,7 +80,7 @@ internal sealed class JsonFields
 
     /// <summary>Takes a member of any kind; null when it is missing.</summary>
     /// <exception cref="InvalidRequestException">A text or a name within it is not well-formed Unicode.</exception>
-    public JsonElement? Any(string name) => _members.Remove(name, out var value) ? WellFormed(name, value) : null;
+    public JsonElement? Any(string name) => Has(name) && _members.Remove(name, out var value) ? WellFormed(name, value) : null;
 
     /// <summary>Returns the value when every text and every name within it can be read.</summary>
     /// <exception cref="InvalidRequestException">One is not well-formed Unicode.</exception>
@@ -102,12 +110,19 @@ internal sealed class JsonFields
     /// <exception cref="InvalidRequestException">A member was not taken.</exception>
     public void RequireNothingElse()
     {
-        foreach (var name in _members.Keys) throw new InvalidRequestException(Shown(name), "no such member is known here.");
+        foreach (var name in _members.Keys)
+            throw new InvalidRequestException(Shown(name), $"no such member is known here.{NearestName.Ask(name, _absent ?? [])}");
+    }
+
+    private bool Absent(string name)
+    {
+        if (_members.Count > 0) (_absent ??= []).Add(name);
+        return false;
     }
 
     private JsonElement Take(string name, JsonValueKind kind, string expected)
     {
-        if (!_members.Remove(name, out var value)) throw new InvalidRequestException(name, $"{name} is missing.");
+        if (!_members.Remove(name, out var value)) throw new InvalidRequestException(name, $"{name} is missing.{Misspelt(name)}");
         if (value.ValueKind != kind)
             throw new InvalidRequestException(name, $"{name} is a JSON {JsonBody.Describe(value.ValueKind)}; {expected} is expected.");
         return value;
@@ -129,7 +144,7 @@ internal sealed class JsonFields
     }
 
     /// <summary>A caller's own name goes back only in a bounded form.</summary>
-    private static string Shown(string name) => name.Length is > 0 and <= 64 && !name.Any(char.IsControl) ? name : JsonBody.Field;
+    public static string Shown(string name) => name.Length is > 0 and <= 64 && !name.Any(char.IsControl) ? name : JsonBody.Field;
 }
 
 /// <summary>What a key (SKU, cart, order, reservation) may be: 1 to <see cref="KeyText.MaxBytes"/> bytes of UTF-8, not all of them

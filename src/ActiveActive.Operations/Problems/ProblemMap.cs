@@ -68,7 +68,7 @@ internal static class ProblemMap
         BadHttpRequestException bad => FromBadRequest(bad),
         TimeoutException => Unknown("the call was sent and not answered in time.", isRead),
         OperationCanceledException => Unknown("the call was given up before it was answered.", isRead),
-        Orleans.Runtime.OrleansException orleans => Unknown($"the cluster did not complete the call ({orleans.GetType().Name}).", isRead),
+        Orleans.Runtime.OrleansException => Unknown("the cluster did not complete the call.", isRead),
         _ => Of(ErrorSlugs.Internal, Remedy(error)),
     };
 

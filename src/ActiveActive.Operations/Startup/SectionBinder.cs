@@ -55,7 +55,7 @@ internal static class SectionBinder
             return null;
         }
 
-        if (value is TimeSpan span && Duration.IsEasilyMistaken(section.Value))
+        if (value is TimeSpan span && DurationText.IsEasilyMistaken(section.Value))
             problems.Warn(section.Path, section.Value,
                 $"read as hours and minutes, {span.TotalMinutes:0} minutes; write {span.TotalMinutes:0}m to leave no doubt.");
         return value;

@@ -133,7 +133,7 @@ internal sealed class StoreHealthCheck(
         catch (Exception error) when (StoreFailures.IsOfTheStore(error))
         {
             var endpoints = string.Join(", ", store.GetEndPoints().Select(e => e.ToString()));
-            return HealthCheckResult.Unhealthy($"the store at {endpoints} does not answer: {error.GetType().Name}.");
+            return HealthCheckResult.Unhealthy($"the store at {endpoints} does not answer.");
         }
     }
 }

@@ -226,7 +226,7 @@ internal sealed partial class CallRouter(
         if (call.LastFailure == CallFailure.Redirected) return;
         metrics.WentElsewhere(_clusters[from].Tag, call.LastFailure);
         if (state.Snapshot.Sites[from].Health == SiteHealth.Up)
-            state.WentElsewhere(from, TrafficMetrics.Word(call.LastFailure), call.Last!.Message, time.GetUtcNow());
+            state.WentElsewhere(from, TrafficMetrics.Word(call.LastFailure), CallWords.Why(call.Last!), time.GetUtcNow());
     }
 
     /// <summary>What comes next, within the bounds that hold for all calls.</summary>

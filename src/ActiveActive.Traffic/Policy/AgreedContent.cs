@@ -65,7 +65,7 @@ internal sealed class AgreedContent(IMultiClusterClient clusters, string name, T
             }
             catch (Exception error) when (error is not OutcomeUnknownException && !stop.IsCancellationRequested)
             {
-                trouble ??= error.Message;
+                trouble ??= error is ActiveActiveException ? error.Message : $"site {site.Site}: {CallWords.Why(error)}";
             }
         }
 

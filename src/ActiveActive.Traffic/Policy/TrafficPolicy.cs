@@ -44,7 +44,8 @@ public sealed record TrafficPolicy
     public PolicyProblem? FindProblem(IReadOnlyCollection<SiteId> sites)
     {
         ArgumentNullException.ThrowIfNull(sites);
-        if (ProblemOfSites(sites) is { } problem) return new PolicyProblem("", problem);
+        if (ProblemOfWeights(sites) is { } weights) return new PolicyProblem("weights", weights);
+        if (ProblemOfDrains(sites) is { } drains) return new PolicyProblem("drained", drains);
         if (Rules.Length > MaxRules) return new PolicyProblem("rules", $"there are {Rules.Length} rules; at most {MaxRules} are taken.");
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var i = 0; i < Rules.Length; i++)
@@ -65,7 +66,7 @@ public sealed record TrafficPolicy
             throw new InvalidRequestException(problem.Field.Length == 0 ? "policy" : problem.Field, problem.Text);
     }
 
-    private string? ProblemOfSites(IReadOnlyCollection<SiteId> sites)
+    private string? ProblemOfWeights(IReadOnlyCollection<SiteId> sites)
     {
         var known = string.Join(", ", sites);
         foreach (var (site, weight) in Weights)
@@ -74,7 +75,12 @@ public sealed record TrafficPolicy
             if (weight is < 0 or > MaxWeight) return $"the weight of site '{site}' is {weight}; it is 0 to {MaxWeight}.";
         }
 
-        if (Weights.Count > 0 && Weights.Values.All(w => w == 0)) return "all weights are 0; give at least one site a share.";
+        return Weights.Count > 0 && Weights.Values.All(w => w == 0) ? "all weights are 0; give at least one site a share." : null;
+    }
+
+    private string? ProblemOfDrains(IReadOnlyCollection<SiteId> sites)
+    {
+        var known = string.Join(", ", sites);
         foreach (var site in Drained)
             if (!sites.Contains(site)) return $"site '{site}' does not exist and cannot be drained; the sites are {known}.";
         if (sites.All(Drained.Contains)) return "every site would be drained; leave at least one.";

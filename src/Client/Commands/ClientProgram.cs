@@ -56,7 +56,7 @@ public static class ClientProgram
         var parsed = root.Parse(args);
         if (parsed.Errors.Count > 0)
         {
-            foreach (var problem in parsed.Errors) await error.WriteLineAsync(problem.Message).ConfigureAwait(false);
+            foreach (var mistake in Mistakes.Of(parsed)) await error.WriteLineAsync(mistake).ConfigureAwait(false);
             await error.WriteLineAsync($"'{name} {Path(parsed)}--help' lists what there is.").ConfigureAwait(false);
             return Usage;
         }

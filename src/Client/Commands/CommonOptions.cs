@@ -46,12 +46,8 @@ internal sealed class CommonOptions
         Description = "file with the token or key to show to the shop (env ACTIVEACTIVE_TOKEN_FILE)", HelpName = "FILE", Recursive = true,
     };
     private readonly Option<bool> _json = new("--json") { Description = "answer with JSON instead of text", Recursive = true };
-    private readonly Option<double> _timeout = new(
-        "--timeout")
-    {
-        Description = "seconds a call may take in all, retries included", HelpName = "SECONDS", Recursive = true,
-        DefaultValueFactory = _ => 15
-    };
+    private readonly Option<GivenTime?> _timeout =
+        Durations.Option("--timeout", "how long a call may take in all, retries included", ("1ms", "1h"), "15s").ForSubcommands();
     private readonly Func<string, string?> _environment;
 
     /// <summary>Looks up an environment variable.</summary>
@@ -60,11 +56,8 @@ internal sealed class CommonOptions
     private readonly TextWriter _out;
     private readonly TextWriter _error;
 
-    public CommonOptions(TextWriter output, TextWriter error, Func<string, string?> environment)
-    {
+    public CommonOptions(TextWriter output, TextWriter error, Func<string, string?> environment) =>
         (_out, _error, _environment) = (output, error, environment);
-        _timeout.Between(0.001, 3600, " seconds");
-    }
 
     public void AddTo(Command root)
     {
@@ -78,9 +71,9 @@ internal sealed class CommonOptions
         root.Options.Add(_json);
     }
 
-    public Screen Screen(ParseResult parsed) => new(_out, _error, parsed.GetValue(_json));
+    public Screen Screen(ParseResult parsed) => new(_out, _error, parsed.GetValue(_json), _environment("COLUMNS"));
 
-    public TimeSpan Timeout(ParseResult parsed) => TimeSpan.FromSeconds(parsed.GetValue(_timeout));
+    public TimeSpan Timeout(ParseResult parsed) => parsed.Time(_timeout);
 
     public WorldLocator World(ParseResult parsed) => new(new WorldSettings(
         Text(parsed, _world, "ACTIVEACTIVE_WORLD"),

@@ -130,7 +130,7 @@ internal static class ConflictCommands
                 Tables.Text(c.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)), Tables.Text(c.Id[..ShownId]),
                 Tables.Text(c.Grain),
                 Tables.Text(c.Path.Length > 0 ? c.Path : c.State), Tables.Text(Short(c.Kept)), Tables.Text(Short(c.Discarded)),
-                Tables.Text(c.Rule));
+                Tables.Text(c.ReplayedAt is null ? c.Rule : $"{c.Rule}, replayed"));
         if (conflicts.Count > 0) console.Write(table);
         foreach (var site in unknown) console.WriteLine(site);
     }
@@ -144,6 +144,8 @@ internal static class ConflictCommands
             console.WriteLine(
                 string.Create(CultureInfo.InvariantCulture,
                     $"{name}: '{side.Value}' of site {side.Site}{(side.At is { } at ? $", {at:O}" : "")}, write {side.Write}"));
+        if (conflict.ReplayedAt is { } replayed)
+            console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"it was replayed {replayed:O}: the discarded value was written again"));
         console.WriteLine(
             conflict.IsReplayable ? $"'conflicts replay {conflict.Id[..ShownId]}' brings the discarded value back" : "nothing to replay");
     }
@@ -158,8 +160,8 @@ internal static class ConflictCommands
     {
         private readonly Option<string?> _grain = new("--grain") { Description = "of this grain only", HelpName = "TYPE/KEY" };
         private readonly Option<string?> _type = new("--type") { Description = "of grains of this type only", HelpName = "TYPE" };
-        private readonly Option<DateTimeOffset?> _since = new("--since") { Description = "recorded then or later", HelpName = "TIME" };
-        private readonly Option<DateTimeOffset?> _until = new("--until") { Description = "recorded then or earlier", HelpName = "TIME" };
+        private readonly Option<DateTimeOffset?> _since = Moment("--since", "recorded then or later");
+        private readonly Option<DateTimeOffset?> _until = Moment("--until", "recorded then or earlier");
 
         public void AddTo(Command command)
         {
@@ -168,5 +170,20 @@ internal static class ConflictCommands
 
         public ConflictQuery Query(ParseResult parsed) =>
             new(parsed.GetValue(_grain) ?? "", parsed.GetValue(_type) ?? "", parsed.GetValue(_since), parsed.GetValue(_until));
+
+        private static Option<DateTimeOffset?> Moment(string name, string description) => new(name)
+        {
+            Description = $"{description}: a date with its time, or how long ago, as 10m", HelpName = "TIME",
+            CustomParser = result =>
+            {
+                var text = result.Tokens[0].Value;
+                // Only with a unit: 12:00 is a time of today.
+                if (text.Any(char.IsAsciiLetter) && DurationText.TryParse(text, out var ago) && ago.TotalDays < 36_500)
+                    return TimeProvider.System.GetUtcNow() - ago;
+                if (DateTimeOffset.TryParse(text, CultureInfo.CurrentCulture, out var moment)) return moment;
+                result.AddError($"{name} takes a time such as 2026-01-31T12:00Z, or how long ago, as 10m; '{text}' is not that.");
+                return null;
+            },
+        };
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActiveActive.Client.Admin;
 using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
@@ -22,6 +23,7 @@ internal static class DoctorCommand
                     var since = finding.GetProperty("since") is { ValueKind: System.Text.Json.JsonValueKind.String } known
                         ? $" ({Span(found.GetProperty("at").GetDateTimeOffset() - known.GetDateTimeOffset())})" : "";
                     console.WriteLine($"{finding.GetProperty("what").GetString()}{since}");
+                    foreach (var line in GatewayReports.Items(finding, "lastWords")) console.WriteLine($"  log: {line}");
                     console.WriteLine($"  do: {finding.GetProperty("remedy").GetString()}");
                     foreach (var follows in finding.GetProperty("follows").EnumerateArray()) console.WriteLine($"  so: {follows.GetString()}");
                 }

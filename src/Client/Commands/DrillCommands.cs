@@ -19,6 +19,7 @@ internal static class DrillCommands
     {
         var root = new Command("drill", "Practise a loss while callers work, and see what survived.");
         root.Subcommands.Add(List(common));
+        root.Subcommands.Add(Check(common));
         root.Subcommands.Add(Run(common));
         root.Subcommands.Add(Watch(common));
         root.Subcommands.Add(Abort(common));
@@ -39,31 +40,47 @@ internal static class DrillCommands
         return command;
     }
 
+    private static Command Check(CommonOptions common)
+    {
+        var drill = new AskedDrill();
+        var command = new Command("check", "Say whether a drill could be run, and what it would do. Nothing is done.");
+        drill.AddTo(command);
+        command.SetAction(async (parsed, stop) =>
+        {
+            var (body, file) = drill.Read(parsed);
+            using var admin = drill.Admin(common, parsed);
+            try
+            {
+                var plan = await admin.SendJsonAsync(HttpMethod.Post, "admin/drills/check", body.ToJsonString(), stop).ConfigureAwait(false);
+                common.Screen(parsed).Show(plan, console =>
+                {
+                    console.WriteLine($"{Text(plan, "drill")} can be run:");
+                    foreach (var (i, step) in GatewayReports.Items(plan, "steps").Index()) console.WriteLine($"  {i + 1}. {step}");
+                    foreach (var warning in GatewayReports.Items(plan, "warnings")) console.WriteLine($"warning: {warning}");
+                });
+                return ClientProgram.Ok;
+            }
+            catch (AdminException refused) when (file is not null)
+            {
+                throw file.Locate(refused);
+            }
+        });
+        return command;
+    }
+
     private static Command Run(CommonOptions common)
     {
-        var drill = new Argument<string>("DRILL") { Description = "name of a drill ('drill list'), or a file with one" };
-        var site = new Option<string?>("--site")
-        {
-            Description = "the site it is about; otherwise another one than that of the gateway that runs it", HelpName = "SITE",
-        };
-        var practice = new Option<bool>("--practice") { Description = "do everything but the faults" };
+        var drill = new AskedDrill();
         var force = new Option<bool>("--force") { Description = "also when something is missing already" };
         var noWait = new Option<bool>("--no-wait") { Description = "only begin it" };
         var command = new Command("run", "Run a drill. Exit code 0: every objective was met, and no write was lost.");
-        command.Arguments.Add(drill);
-        foreach (var option in new Option[] { site, practice, force, noWait }) command.Options.Add(option);
+        drill.AddTo(command);
+        foreach (var option in new Option[] { force, noWait }) command.Options.Add(option);
         command.SetAction(async (parsed, stop) =>
         {
-            var named = parsed.GetValue(drill)!;
-            var file = File.Exists(named) || named.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ? JsonFile.Read(named) : null;
-            var body = new JsonObject
-            {
-                ["drill"] = file is null ? JsonValue.Create(named) : JsonNode.Parse(file.ToJson()), ["practice"] = parsed.GetValue(practice),
-                ["force"] = parsed.GetValue(force),
-            };
-            if (parsed.GetValue(site) is { } about) body["site"] = about;
-            // Whoever runs it has to survive it.
-            using var admin = common.Admin(parsed, parsed.GetValue(site) is { } lost ? $"site:{lost}" : null);
+            var (body, file) = drill.Read(parsed);
+            body["force"] = parsed.GetValue(force);
+            using var admin = drill.Admin(common, parsed);
             try
             {
                 var run = await admin.BeginDrillAsync(body.ToJsonString(), stop).ConfigureAwait(false);
@@ -216,8 +233,9 @@ internal static class DrillCommands
         foreach (var verdict in broken) console.WriteLine($"broken: {Text(verdict, "promise")}: {verdict.GetProperty("first")[0].GetString()}");
         if (report.GetProperty("verdicts").GetArrayLength() is > 0 and var checks && broken.Length == 0)
             console.WriteLine($"all {checks} checks of the data held");
+        if (IsPractice(report)) console.WriteLine("this was practice: no fault was made, so it says nothing of a loss");
         var why = Text(report, "why");
-        console.WriteLine($"{Text(report, "drill")} {Text(report, "outcome").ToLowerInvariant()}{(why.Length > 0 ? $": {why}" : "")} "
+        console.WriteLine($"{Text(report, "drill")} {Outcome(report)}{(why.Length > 0 ? $": {why}" : "")} "
             + $"(client drill report {Text(report, "id")} --html FILE)");
     }
 
@@ -233,16 +251,23 @@ internal static class DrillCommands
         foreach (var problem in drills.GetProperty("problems").EnumerateArray()) console.WriteLine(problem.GetString()!);
         if (Text(drills, "unknown") is { Length: > 0 } unknown) console.WriteLine(unknown);
         if (drills.TryGetProperty("run", out var run) && Text(run, "phase") != "Over")
-            console.WriteLine($"{Text(run, "drill")} runs at {Text(run, "gateway")}: step {run.GetProperty("step").GetInt32()} of {run.GetProperty("steps").GetArrayLength()}");
+            console.WriteLine($"{Text(run, "drill")} runs{(IsPractice(run) ? " as practice" : "")} at {Text(run, "gateway")}: "
+                + $"step {run.GetProperty("step").GetInt32()} of {run.GetProperty("steps").GetArrayLength()}");
         if (drills.GetProperty("reports").GetArrayLength() == 0) return;
-        var past = Tables.New("id", "when", "drill", "outcome", ">longest pause", ">whole again", "why");
+        var past = Tables.New("id", "when", "drill", "outcome", ">longest pause", ">whole again");
         foreach (var report in drills.GetProperty("reports").EnumerateArray())
             past.AddRow(
                 Tables.Text(Text(report, "id")), Tables.Text(report.GetProperty("beganAt").GetDateTimeOffset().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)),
-                Tables.Text(Text(report, "drill")), Tables.Text(Text(report, "outcome").ToLowerInvariant()), Tables.Text(Longest(report, "longest pause")),
-                Tables.Text(Longest(report, "whole again")), Tables.Text(Text(report, "why")));
+                Tables.Text(Text(report, "drill")), Outcome(report), Tables.Text(Longest(report, "longest pause")),
+                Tables.Text(Longest(report, "whole again")));
         console.Write(past);
+        foreach (var report in drills.GetProperty("reports").EnumerateArray())
+            if (Text(report, "why") is { Length: > 0 } why) console.WriteLine($"{Text(report, "id")}: {why}");
     }
+
+    private static bool IsPractice(JsonElement of) => of.TryGetProperty("isPractice", out var flag) && flag.GetBoolean();
+
+    private static string Outcome(JsonElement report) => $"{(IsPractice(report) ? "practice " : "")}{Text(report, "outcome").ToLowerInvariant()}";
 
     /// <summary>The largest of a report's figures whose name begins so.</summary>
     private static string Longest(JsonElement report, string name) =>
@@ -252,4 +277,39 @@ internal static class DrillCommands
     private static string Amount(double value, string unit) => $"{value.ToString("#,0.##", CultureInfo.InvariantCulture)} {unit}".TrimEnd();
 
     private static string Text(JsonElement of, string name) => of.TryGetProperty(name, out var value) ? value.GetString() ?? "" : "";
+
+    /// <summary>What says which drill is meant, and how.</summary>
+    private sealed class AskedDrill
+    {
+        private readonly Argument<string> _drill = new("DRILL") { Description = "name of a drill ('drill list'), or a file with one" };
+        private readonly Option<string?> _site = new("--site")
+        {
+            Description = "the site it is about; otherwise another one than that of the gateway that runs it", HelpName = "SITE",
+        };
+        private readonly Option<bool> _practice = new("--practice") { Description = "do everything but the faults" };
+
+        public void AddTo(Command command)
+        {
+            command.Arguments.Add(_drill);
+            command.Options.Add(_site);
+            command.Options.Add(_practice);
+        }
+
+        /// <summary>The request, and the file that the drill is from; null for one that is asked for by name.</summary>
+        public (JsonObject Body, JsonFile? File) Read(ParseResult parsed)
+        {
+            var named = parsed.GetValue(_drill)!;
+            var file = File.Exists(named) || named.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ? JsonFile.Read(named) : null;
+            var body = new JsonObject
+            {
+                ["drill"] = file is null ? JsonValue.Create(named) : JsonNode.Parse(file.ToJson()), ["practice"] = parsed.GetValue(_practice),
+            };
+            if (parsed.GetValue(_site) is { } about) body["site"] = about;
+            return (body, file);
+        }
+
+        /// <summary>Whoever runs it has to survive it.</summary>
+        public AdminClient Admin(CommonOptions common, ParseResult parsed) =>
+            common.Admin(parsed, parsed.GetValue(_site) is { } lost ? $"site:{lost}" : null);
+    }
 }

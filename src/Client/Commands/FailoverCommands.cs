@@ -33,35 +33,29 @@ internal static class FailoverCommands
             Description = "who decides: automatic, assisted (proposes, 'approve' does it), manual, or off", HelpName = "MODE",
         };
         mode.AcceptOnlyFromAmong("off", "manual", "assisted", "automatic");
-        (Option<string?> Option, string Member)[] times =
+        (Option<GivenTime?> Option, string Member)[] times =
         [
-            (new("--lost-after") { Description = "how long a site has to be gone (default 10s)", HelpName = "TIME" }, "lostAfterSeconds"),
-            (new("--back-after") { Description = "how long it has to be whole before its callers come back (default 1m); doubles with each loss "
-                + "within a day", HelpName = "TIME" }, "backAfterSeconds"),
-            (new("--back-after-at-most") { Description = "up to this (default 1h)", HelpName = "TIME" }, "backAfterAtMostSeconds"),
-            (new("--every") { Description = "shortest time between two steps back (default 30s)", HelpName = "TIME" }, "everySeconds"),
+            (Durations.Option("--lost-after", "how long a site has to be gone (default 10s)"), "lostAfterSeconds"),
+            (Durations.Option("--back-after", "how long it has to be whole before its callers come back (default 1m); doubles with each loss "
+                + "within a day"), "backAfterSeconds"),
+            (Durations.Option("--back-after-at-most", "up to this (default 1h)"), "backAfterAtMostSeconds"),
+            (Durations.Option("--every", "shortest time between two steps back (default 30s)"), "everySeconds"),
         ];
         var share = new Option<string?>("--share")
         { Description = "percent of its callers that it has back after each step (default 10,50,100)", HelpName = "N[,N]" };
-        (Option<double?> Option, string Member)[] limits =
-        [
-            (new("--max-failed") { Description = "most failed calls on the way back, in percent (default 1)" }, "maxFailedPercent"),
-            (new("--max-latency") { Description = "longest mean duration, in ms (default 500)" }, "maxMilliseconds"),
-            (new("--max-lag") { Description = "how far the sites may be behind each other, in seconds (default 10)" }, "maxLagSeconds"),
-        ];
+        var limits = new ShiftLimitOptions();
         var command = new Command("set", "Say who decides, and by which limits. What is not said stays.");
-        foreach (var option in times.Select(t => t.Option).Prepend(mode).Append(share)) command.Options.Add(option);
-        foreach (var (option, _) in limits) command.Options.Add(option);
+        foreach (var option in times.Select(t => (Option)t.Option).Prepend(mode).Append(share)) command.Options.Add(option);
+        limits.AddTo(command);
         command.SetAction((parsed, stop) =>
         {
             var body = new JsonObject();
             if (parsed.GetValue(mode) is { } wanted) body["mode"] = wanted;
             foreach (var (option, member) in times)
-                if (parsed.GetValue(option) is { } time) body[member] = Durations.Read(option.Name, time).TotalSeconds;
+                if (parsed.GetValue(option) is { } time) body[member] = time.Span.TotalSeconds;
             if (parsed.GetValue(share) is { } shares)
                 body["share"] = new JsonArray([.. ShiftCommands.Shares(shares).Select(s => JsonValue.Create(s))]);
-            foreach (var (option, member) in limits)
-                if (parsed.GetValue(option) is { } number) body[member] = number;
+            limits.Write(parsed, body);
             if (body.Count == 0) throw new UsageException("say what to set, for instance --mode assisted.");
             return RunAsync(common, parsed, (admin, end) => admin.SetFailoverAsync(body.ToJsonString(), end), stop, isAct: true);
         });

@@ -23,7 +23,7 @@ internal static class LoadCommand
             Description = "shoppers that share them, each one operation at a time", HelpName = "N",
             DefaultValueFactory = _ => 50
         };
-        var duration = new Option<double>("--duration") { Description = "seconds", HelpName = "SECONDS", DefaultValueFactory = _ => 30 };
+        var duration = Durations.Option("--duration", "how long they shop", ("100ms", "24h"), "30s");
         var seed = new Option<int>("--seed") { Description = "same seed, same shopping", HelpName = "N", DefaultValueFactory = _ => 1 };
         var products = new Option<int>("--products")
         { Description = "products to shop for", HelpName = "N", DefaultValueFactory = _ => 20 };
@@ -34,7 +34,6 @@ internal static class LoadCommand
         var noVerify = new Option<bool>("--no-verify") { Description = "do not look for acknowledged writes at the end" };
         rate.Between(0.01, 100_000);
         shoppers.Between(1, 10_000);
-        duration.Between(0.1, 86_400);
         products.Between(1, 1_000);
         run.Validators.Add(result =>
         {
@@ -56,7 +55,7 @@ internal static class LoadCommand
             {
                 Rate = parsed.GetValue(rate),
                 Shoppers = parsed.GetValue(shoppers),
-                Duration = TimeSpan.FromSeconds(parsed.GetValue(duration)),
+                Duration = parsed.Time(duration),
                 Seed = parsed.GetValue(seed),
                 Products = parsed.GetValue(products),
                 RunId = parsed.GetValue(run) ?? TimeProvider.System.GetUtcNow().ToString("yyyyMMddHHmmssfff", CultureInfo.InvariantCulture),
@@ -121,7 +120,7 @@ internal static class LoadCommand
         $"{p.Elapsed.TotalSeconds,6:0} s  {p.Rate,8:0.0}/s  p50 {Ms(p.P50)}  p99 {Ms(p.P99)}  max {Ms(p.Max)}  open {p.Open}  failed "
         + $"{p.Failed}  {Shares(p.Sites)}");
 
-    private static Table Table(LoadProgress p)
+    private static FittedTable Table(LoadProgress p)
     {
         var table = Tables.New(">s", ">per s", ">p50 ms", ">p99 ms", ">max ms", ">open", ">failed", "sites");
         table.AddRow(

@@ -22,6 +22,7 @@ internal static class OperatorCommands
         yield return Fill(common);
         yield return Unfit(common);
         yield return Heal(common);
+        yield return Start(common);
         yield return Drain(common, "drain", "Send new calls to the other sites; running ones finish.", drain: true);
         yield return Drain(common, "undrain", "Take a drain back.", drain: false);
     }
@@ -29,10 +30,10 @@ internal static class OperatorCommands
     private static Command Kill(CommonOptions common)
     {
         var target = Target("silo, gateway or store by name (a-1, gateway-a, store-b), or site:a for a whole site");
-        var seconds = For("how long a killed site stays down; a process is restarted at once");
-        return Make(common, "kill", "Kill a process or a whole site.", [target], [seconds], (p, admin, stop) =>
+        var time = For("how long a killed site stays down; a process is restarted at once");
+        return Make(common, "kill", "Kill a process or a whole site.", [target], [time], (p, admin, stop) =>
             StartAsync(common, p, admin,
-                new FaultRequest { Kind = FaultKinds.Kill, Target = p.GetValue(target)!, DurationSeconds = p.GetValue(seconds) }, stop));
+                new FaultRequest { Kind = FaultKinds.Kill, Target = p.GetValue(target)!, DurationSeconds = Seconds(p, time) }, stop));
     }
 
     private static Command Erase(CommonOptions common)
@@ -45,10 +46,10 @@ internal static class OperatorCommands
     private static Command Pause(CommonOptions common)
     {
         var target = Target("process by name, or site:a for a whole site");
-        var seconds = For("how long it is halted");
-        return Make(common, "pause", "Halt a process (stop signal); it goes on by itself afterwards.", [target], [seconds], (p, admin, stop) =>
+        var time = For("how long it is halted");
+        return Make(common, "pause", "Halt a process (stop signal); it goes on by itself afterwards.", [target], [time], (p, admin, stop) =>
             StartAsync(common, p, admin,
-                new FaultRequest { Kind = FaultKinds.Pause, Target = p.GetValue(target)!, DurationSeconds = p.GetValue(seconds) }, stop));
+                new FaultRequest { Kind = FaultKinds.Pause, Target = p.GetValue(target)!, DurationSeconds = Seconds(p, time) }, stop));
     }
 
     private static Command Resume(CommonOptions common)
@@ -62,7 +63,7 @@ internal static class OperatorCommands
     private static Command Partition(CommonOptions common)
     {
         var target = Target("silo by name (cut off from the other silos of its cluster), or link:a-b (link:a>b for one way)");
-        var seconds = For("how long it lasts");
+        var time = For("how long it lasts");
         var mode = new Option<string>("--mode")
         {
             Description =
@@ -70,7 +71,7 @@ internal static class OperatorCommands
             DefaultValueFactory = _ => FaultKinds.Stall,
         };
         mode.AcceptOnlyFromAmong(FaultKinds.Stall, FaultKinds.Refuse);
-        return Make(common, "partition", "Cut a silo off from its cluster, or the sites from each other.", [target], [mode, seconds], (p, admin, stop) =>
+        return Make(common, "partition", "Cut a silo off from its cluster, or the sites from each other.", [target], [mode, time], (p, admin, stop) =>
         {
             var name = p.GetValue(target)!;
             var isLink = name.StartsWith("link:", StringComparison.Ordinal);
@@ -78,23 +79,23 @@ internal static class OperatorCommands
                 throw new UsageException("a link cannot refuse: leave --mode out, or name a silo.");
             var kind = isLink ? FaultKinds.Cut : p.GetValue(mode)!;
             return StartAsync(
-                common, p, admin, new FaultRequest { Kind = kind, Target = name, DurationSeconds = p.GetValue(seconds) }, stop);
+                common, p, admin, new FaultRequest { Kind = kind, Target = name, DurationSeconds = Seconds(p, time) }, stop);
         });
     }
 
     private static Command Delay(CommonOptions common)
     {
         var target = Target("link:a-b, or link:a>b for one way");
-        var milliseconds = new Argument<double>("MILLISECONDS") { Description = "one-way delay, 0 to 10000" };
-        var seconds = For("how long it lasts");
-        return Make(common, "delay", "Slow the link between the sites down.", [target, milliseconds], [seconds], (p, admin, stop) => StartAsync(
+        var delay = Durations.Argument("one-way delay, such as 40ms; at most 10s", ("0s", "10s"), unit: "ms");
+        var time = For("how long it lasts");
+        return Make(common, "delay", "Slow the link between the sites down.", [target, delay], [time], (p, admin, stop) => StartAsync(
             common,
             p,
             admin,
             new FaultRequest
             {
-                Kind = FaultKinds.Delay, Target = p.GetValue(target)!, DelayMilliseconds = p.GetValue(milliseconds),
-                DurationSeconds = p.GetValue(seconds)
+                Kind = FaultKinds.Delay, Target = p.GetValue(target)!, DelayMilliseconds = p.GetValue(delay)!.Span.TotalMilliseconds,
+                DurationSeconds = Seconds(p, time)
             },
             stop));
     }
@@ -102,23 +103,23 @@ internal static class OperatorCommands
     private static Command Fill(CommonOptions common)
     {
         var target = Target("store by name (store-b); redis-server only");
-        var seconds = For("how long it takes no more");
-        return Make(common, "fill", "Have a store refuse writes, as one without memory does.", [target], [seconds], (p, admin, stop) =>
+        var time = For("how long it takes no more");
+        return Make(common, "fill", "Have a store refuse writes, as one without memory does.", [target], [time], (p, admin, stop) =>
             StartAsync(common, p, admin,
-                new FaultRequest { Kind = FaultKinds.Fill, Target = p.GetValue(target)!, DurationSeconds = p.GetValue(seconds) }, stop));
+                new FaultRequest { Kind = FaultKinds.Fill, Target = p.GetValue(target)!, DurationSeconds = Seconds(p, time) }, stop));
     }
 
     private static Command Unfit(CommonOptions common)
     {
         var target = Target("silo by name, or site:a for all of a site");
-        var seconds = For("how long it lasts");
+        var time = For("how long it lasts");
         var hold = new Option<bool>("--hold") { Description = "their activations do not end, instead of failing" };
-        return Make(common, "unfit", "Have grains whose keys end with -1 fail when they are activated.", [target], [hold, seconds],
+        return Make(common, "unfit", "Have grains whose keys end with -1 fail when they are activated.", [target], [hold, time],
             (p, admin, stop) => StartAsync(
                 common, p, admin, new FaultRequest
                 {
                     Kind = p.GetValue(hold) ? FaultKinds.Hold : FaultKinds.Abort, Target = p.GetValue(target)!,
-                    DurationSeconds = p.GetValue(seconds),
+                    DurationSeconds = Seconds(p, time),
                 }, stop));
     }
 
@@ -129,6 +130,17 @@ internal static class OperatorCommands
         return Make(common, "heal", "End faults.", [target], [], (p, admin, stop) =>
             EndAsync(common, p, admin, f => p.GetValue(target) is not { } wanted || f.Target == wanted || f.Id == wanted,
                 p.GetValue(target) is { } name ? $"no fault is active on {name}" : null, stop));
+    }
+
+    private static Command Start(CommonOptions common)
+    {
+        var name = new Argument<string>("PROCESS") { Description = "silo, gateway, store, hub or member of the arbiter by name (store-b)" };
+        return Make(common, "start", "Start a process again that the local world has given up on.", [name], [], async (p, admin, stop) =>
+        {
+            var path = $"admin/processes/{Uri.EscapeDataString(p.GetValue(name)!)}/start";
+            var process = await admin.SendJsonAsync(HttpMethod.Post, path, null, stop).ConfigureAwait(false);
+            common.Screen(p).Show(process, console => console.WriteLine($"{p.GetValue(name)} starts; 'client doctor' says how it goes"));
+        });
     }
 
     private static Command Drain(CommonOptions common, string name, string description, bool drain)
@@ -145,13 +157,10 @@ internal static class OperatorCommands
 
     private static Argument<string> Target(string description) => new("TARGET") { Description = description };
 
-    private static Option<double?> For(string description)
-    {
-        var option = new Option<double?>("--for")
-        { Description = $"seconds, 0.1 to 600: {description} (default 30)", HelpName = "SECONDS" };
-        option.BetweenIfGiven(0.1, 600, " seconds");
-        return option;
-    }
+    private static Option<GivenTime?> For(string description) =>
+        Durations.Option("--for", $"{description} (default 30s, at most 10m)", ("100ms", "10m"));
+
+    private static double? Seconds(ParseResult parsed, Option<GivenTime?> time) => parsed.GetValue(time)?.Span.TotalSeconds;
 
     private static Command Make(
         CommonOptions common, string name, string description, Argument[] arguments, Option[] options,

@@ -14,12 +14,8 @@ internal static class SecretsCommands
         { Description = "folders with all copies of the keys (default: the local world's)", Arity = ArgumentArity.ZeroOrMore };
         var step = new Option<RotationStep?>("--step")
         { Description = "take one step only, where the files have to be copied to other hosts after each", HelpName = "add|use|drop" };
-        var overlap = new Option<double>("--overlap")
-        {
-            Description = "seconds between two steps: processes read keys within one, and calls under way need the rest",
-            HelpName = "SECONDS", DefaultValueFactory = _ => 15,
-        };
-        overlap.Between(2, 86_400, " seconds");
+        var overlap = Durations.Option(
+            "--overlap", "time between two steps: processes read keys within a second, and calls under way need the rest", ("2s", "24h"), "15s");
         var rotate = new Command(
             "rotate", "Replace keys and the stores' passwords while everything runs. May be repeated after an interruption.")
         { folders, step, overlap };
@@ -29,7 +25,7 @@ internal static class SecretsCommands
             try
             {
                 files.Open(parsed.GetValue(folders) is { Length: > 0 } named ? named : [common.World(parsed).Folder]);
-                await RotateAsync(files, parsed.GetValue(step), TimeSpan.FromSeconds(parsed.GetValue(overlap)), common.Screen(parsed), stop)
+                await RotateAsync(files, parsed.GetValue(step), parsed.Time(overlap), common.Screen(parsed), stop)
                     .ConfigureAwait(false);
                 return ClientProgram.Ok;
             }

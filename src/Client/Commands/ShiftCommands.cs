@@ -21,9 +21,7 @@ internal static class ShiftCommands
             Description = "percent of the calls after each step; 0 gives them back", HelpName = "N[,N]",
             DefaultValueFactory = _ => "10,50,100"
         };
-        var every = new Option<string>(
-            "--every")
-        { Description = "shortest time between two steps: 30s, 5m", HelpName = "TIME", DefaultValueFactory = _ => "30s" };
+        var every = Durations.Option("--every", "shortest time between two steps", usual: "30s");
         (Option<string?> Option, string Member)[] scopes =
         [
             (new("--tenant") { Description = "only calls of this tenant" }, "tenant"),
@@ -33,12 +31,7 @@ internal static class ShiftCommands
             (new("--from-key") { Description = "only keys from this one on" }, "keyFrom"),
             (new("--to-key") { Description = "only keys before this one" }, "keyTo"),
         ];
-        (Option<double?> Option, string Member)[] limits =
-        [
-            (new("--max-failed") { Description = "most failed calls, in percent (default 1)" }, "maxFailedPercent"),
-            (new("--max-latency") { Description = "longest mean duration, in ms (default 500)" }, "maxMilliseconds"),
-            (new("--max-lag") { Description = "how far the site may be behind the others, in seconds (default 10)" }, "maxLagSeconds"),
-        ];
+        var limits = new ShiftLimitOptions();
         var groups = new Option<bool>("--groups") { Description = "hand over the same share of the groups of strong state" };
         var force = new Option<bool>("--force") { Description = "also when the site would be too busy; recorded" };
         var noWait = new Option<bool>("--no-wait") { Description = "only begin it" };
@@ -48,20 +41,19 @@ internal static class ShiftCommands
                 + "its limits. Exit code 1 then.");
         foreach (var option in new Option[] { to, share, every, groups, force, noWait }) command.Options.Add(option);
         foreach (var (option, _) in scopes) command.Options.Add(option);
-        foreach (var (option, _) in limits) command.Options.Add(option);
+        limits.AddTo(command);
         command.SetAction(async (parsed, stop) =>
         {
             var body = new JsonObject
             {
                 ["to"] = parsed.GetValue(to),
                 ["share"] = new JsonArray([.. Shares(parsed.GetValue(share)!).Select(s => JsonValue.Create(s))]),
-                ["everySeconds"] = Durations.Read("--every", parsed.GetValue(every)!).TotalSeconds, ["groups"] = parsed.GetValue(groups),
+                ["everySeconds"] = parsed.Time(every).TotalSeconds, ["groups"] = parsed.GetValue(groups),
                 ["force"] = parsed.GetValue(force),
             };
             foreach (var (option, member) in scopes)
                 if (parsed.GetValue(option) is { } text) body[member] = text;
-            foreach (var (option, member) in limits)
-                if (parsed.GetValue(option) is { } number) body[member] = number;
+            limits.Write(parsed, body);
             using var admin = common.Admin(parsed);
             var traffic = await admin.BeginShiftAsync(body.ToJsonString(), stop).ConfigureAwait(false);
             return parsed.GetValue(noWait)
@@ -90,7 +82,8 @@ internal static class ShiftCommands
     {
         var shares = shift.GetProperty("share").EnumerateArray().Select(s => s.GetInt32()).ToArray();
         var phase = shift.GetProperty("phase").GetString();
-        var now = phase == "went-back" ? shift.GetProperty("before").GetInt32() : shares[shift.GetProperty("step").GetInt32()];
+        var step = shift.GetProperty("step").GetInt32(); // -1 until the first one is made
+        var now = phase == "went-back" || step < 0 ? shift.GetProperty("before").GetInt32() : shares[step];
         var how = phase switch { "running" => "is under way", "done" => "is done", "stopped" => "was stopped", _ => "went back" };
         return string.Create(
             CultureInfo.InvariantCulture, $"the shift to site {shift.GetProperty("to").GetString()} {how}: it has {now} % of the calls")
@@ -153,19 +146,27 @@ internal static class ShiftCommands
             ? percent : throw new UsageException($"--share takes whole numbers from 0 to 100, as 10,50,100; '{part}' is not that."))];
 }
 
-/// <summary>Reads times as people write them.</summary>
-internal static class Durations
+/// <summary>What a site has to keep to while it gets more traffic.</summary>
+internal sealed class ShiftLimitOptions
 {
-    /// <exception cref="UsageException">It is no time.</exception>
-    public static TimeSpan Read(string option, string text)
+    private readonly Option<double?> _failed = new("--max-failed")
+    { Description = "most failed calls, in percent (default 1)", HelpName = "PERCENT" };
+    private readonly Option<GivenTime?> _latency =
+        Durations.Option("--max-latency", "longest mean duration of a call (default 500ms)", unit: "ms");
+    private readonly Option<GivenTime?> _lag = Durations.Option("--max-lag", "how far the sites may be behind each other (default 10s)");
+
+    public ShiftLimitOptions() => _failed.BetweenIfGiven(0, 100);
+
+    public void AddTo(Command command)
     {
-        (string Unit, double Seconds)[] units = [("ms", 0.001), ("s", 1), ("m", 60), ("h", 3600), ("", 1)];
-        var wanted = text.Trim().ToLowerInvariant();
-        foreach (var (unit, seconds) in units)
-            if (wanted.EndsWith(unit, StringComparison.Ordinal)
-                && double.TryParse(wanted[..^unit.Length], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
-                return TimeSpan.FromSeconds(Math.Min(number * seconds, 1e9));
-        return TimeSpan.TryParse(wanted, CultureInfo.InvariantCulture, out var time) && time > TimeSpan.Zero
-            ? time : throw new UsageException($"{option} takes a time such as 30s, 5m or 1h; '{text}' is not that.");
+        foreach (var option in new Option[] { _failed, _latency, _lag }) command.Options.Add(option);
+    }
+
+    /// <summary>Adds those that were given to a request.</summary>
+    public void Write(ParseResult parsed, JsonObject body)
+    {
+        if (parsed.GetValue(_failed) is { } percent) body["maxFailedPercent"] = percent;
+        if (parsed.GetValue(_latency) is { } latency) body["maxMilliseconds"] = latency.Span.TotalMilliseconds;
+        if (parsed.GetValue(_lag) is { } lag) body["maxLagSeconds"] = lag.Span.TotalSeconds;
     }
 }

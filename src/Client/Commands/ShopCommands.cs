@@ -17,8 +17,8 @@ internal sealed partial class ShopCommands
     { Description = "names the change: the same key again takes effect once", HelpName = "KEY", Recursive = true };
     private readonly Option<string?> _session = new("--session")
     { Description = "token of an earlier call, to read what it wrote", HelpName = "TOKEN", Recursive = true };
-    private readonly Option<long?> _staleness = new("--max-staleness")
-    { Description = "oldest replicated state to accept", HelpName = "MILLISECONDS", Recursive = true };
+    private readonly Option<GivenTime?> _staleness =
+        Durations.Option("--max-staleness", "oldest replicated state to accept", unit: "ms").ForSubcommands();
     private readonly Option<bool> _duplicate = new("--allow-duplicate")
     { Description = "let a replicated write be repeated in the other site", Recursive = true };
 
@@ -151,7 +151,7 @@ internal sealed partial class ShopCommands
             ? id : throw new World.UsageException($"--idempotency-key takes 1 to {OperationId.MaxBytes} bytes without control characters.")
             : default,
         PreferSite = parsed.GetValue(_prefer),
-        MaxStaleness = parsed.GetValue(_staleness) is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
+        MaxStaleness = parsed.GetValue(_staleness)?.Span,
         AllowDuplicate = parsed.GetValue(_duplicate),
     };
 

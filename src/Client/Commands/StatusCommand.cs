@@ -66,7 +66,7 @@ internal static class StatusCommand
         console.Write(table);
         foreach (var (gateway, site, trouble) in Troubles(traffic))
             console.WriteLine(
-                $"site {site} is reached and does not serve calls, which other sites take: {trouble.GetProperty("calls")} through "
+                $"site {site} is reached and did not serve some calls, which other sites took: {trouble.GetProperty("calls")} through "
                 + $"{gateway} since {trouble.GetProperty("since").GetDateTimeOffset().ToLocalTime():HH:mm:ss} "
                 + $"({trouble.GetProperty("reason")}: {trouble.GetProperty("detail")})");
     }
@@ -96,7 +96,7 @@ internal static class StatusCommand
         console.Write(table);
     }
 
-    private static Text Member(JsonElement element, string name) =>
+    private static string Member(JsonElement element, string name) =>
         Tables.Text(element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value)
         ? value.ValueKind switch
         {

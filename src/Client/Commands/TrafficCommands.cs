@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActiveActive.Client.Admin;
@@ -15,16 +13,11 @@ namespace ActiveActive.Client.Commands;
 /// <summary><c>traffic</c>: the rules by which calls go to sites, and who would serve a call.</summary>
 internal static class TrafficCommands
 {
-    private static readonly JsonWriterOptions Indented = new()
-    {
-        Indented = true, Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
-
     public static Command Create(CommonOptions common)
     {
         var root = new Command("traffic", "Show and change by which rules calls go to sites; explain one call; shift traffic in steps.");
         root.Subcommands.Add(Show(common));
-        root.Subcommands.Add(Edit(common));
+        root.Subcommands.Add(TrafficEditCommand.Create(common));
         root.Subcommands.Add(
             OfFile(common, "apply", "Put the policy of a file in force, whole or not at all. What it does not say stays.", isCheck: false));
         root.Subcommands.Add(OfFile(common, "check", "Say whether a policy could be put in force, and change nothing.", isCheck: true));
@@ -47,61 +40,6 @@ internal static class TrafficCommands
         return command;
     }
 
-    private static Command Edit(CommonOptions common)
-    {
-        var command = new Command("edit", "Open the policy in your editor ($VISUAL, $EDITOR), and put in force what you save.");
-        command.SetAction(async (parsed, stop) =>
-        {
-            using var admin = common.Admin(parsed);
-            var draft = Draft(await admin.GetTrafficAsync(stop).ConfigureAwait(false));
-            var path = Path.Combine(Path.GetTempPath(), $"traffic-{Guid.NewGuid():N}.json");
-            await File.WriteAllTextAsync(path, draft, stop).ConfigureAwait(false);
-            bool isUnchanged;
-            try
-            {
-                await EditAsync(path, common.Environment, stop).ConfigureAwait(false);
-            }
-            finally
-            {
-                isUnchanged = File.ReadAllText(path) == draft;
-                if (isUnchanged) File.Delete(path);
-            }
-
-            if (isUnchanged)
-            {
-                common.Screen(parsed).Show(new { changed = false }, console => console.WriteLine("nothing was changed"));
-                return ClientProgram.Ok;
-            }
-
-            // Refused, it is still there: nobody types it twice.
-            var text = JsonFile.Read(path);
-            await SendAsync(common, parsed, admin, text, isCheck: false, stop).ConfigureAwait(false);
-            File.Delete(path);
-            return ClientProgram.Ok;
-        });
-        return command;
-    }
-
-    /// <summary>The policy in force as a file to edit.</summary>
-    private static string Draft(JsonElement traffic)
-    {
-        using var written = new MemoryStream();
-        using (var json = new Utf8JsonWriter(written, Indented))
-        {
-            json.WriteStartObject();
-            foreach (var member in traffic.GetProperty("policy").EnumerateObject().Where(m => m.Name is not ("shift" or "failover"))) member.WriteTo(json);
-            if (!traffic.GetProperty("policy").TryGetProperty("rules", out _))
-            {
-                json.WriteStartArray("rules");
-                json.WriteEndArray();
-            }
-
-            json.WriteEndObject();
-        }
-
-        return Encoding.UTF8.GetString(written.ToArray()) + "\n";
-    }
-
     private static Command OfFile(CommonOptions common, string name, string description, bool isCheck)
     {
         var file = new Argument<string>("FILE") { Description = "the policy as JSON; comments are welcome" };
@@ -111,25 +49,31 @@ internal static class TrafficCommands
         {
             var text = JsonFile.Read(parsed.GetValue(file)!);
             using var admin = common.Admin(parsed);
-            await SendAsync(common, parsed, admin, text, isCheck, stop).ConfigureAwait(false);
-            return ClientProgram.Ok;
+            try
+            {
+                await SendAsync(common.Screen(parsed), admin, text, isCheck, stop).ConfigureAwait(false);
+                return ClientProgram.Ok;
+            }
+            catch (AdminException refused)
+            {
+                throw text.Locate(refused);
+            }
         });
         return command;
     }
 
-    private static async Task SendAsync(
-        CommonOptions common, ParseResult parsed, AdminClient admin, JsonFile text, bool isCheck, CancellationToken stop)
+    /// <summary>Has a gateway check a policy or put it in force, and says what it warns of.</summary>
+    public static async Task SendAsync(Screen screen, AdminClient admin, JsonFile text, bool isCheck, CancellationToken stop)
     {
-        try
+        var answer = isCheck ? await admin.CheckTrafficAsync(text.ToJson(), stop).ConfigureAwait(false)
+            : await admin.PutTrafficAsync(text.ToJson(), stop).ConfigureAwait(false);
+        screen.Show(answer, console =>
         {
-            var answer = isCheck ? await admin.CheckTrafficAsync(text.ToJson(), stop).ConfigureAwait(false)
-                : await admin.PutTrafficAsync(text.ToJson(), stop).ConfigureAwait(false);
-            common.Screen(parsed).Show(answer, console => console.WriteLine(isCheck ? "it can be put in force" : "it is in force"));
-        }
-        catch (AdminException refused)
-        {
-            throw text.Locate(refused);
-        }
+            foreach (var warning in GatewayReports.Items(answer, "warnings"))
+                console.WriteLine(
+                    $"warning: {text.At(GatewayReports.Text(warning, "field"), GatewayReports.Text(warning, "text")).In(text.Name)}");
+            console.WriteLine(isCheck ? "it can be put in force" : "it is in force");
+        });
     }
 
     private static Command Explain(CommonOptions common)
@@ -237,7 +181,7 @@ internal static class TrafficCommands
         of.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number
         ? value.GetDouble().ToString("P0", CultureInfo.InvariantCulture) : "";
 
-    private static Text Number(JsonElement of, string name) =>
+    private static string Number(JsonElement of, string name) =>
         Tables.Text(of.GetProperty(name).GetDouble().ToString("0.#", CultureInfo.InvariantCulture));
 
     private static string Conditions(JsonElement rule) =>
@@ -250,27 +194,5 @@ internal static class TrafficCommands
             rule.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value.ToString() : null;
         return Member("forbid") is not null ? "nowhere when they write" : Member("shares") is { } shares ? shares
             : $"site {Member("site")}{(rule.TryGetProperty("only", out var only) && only.GetBoolean() ? " only" : "")}";
-    }
-
-    /// <summary>Runs the editor the user has chosen, as git does.</summary>
-    private static async Task EditAsync(string path, Func<string, string?> environment, CancellationToken stop)
-    {
-        var editor = environment("VISUAL") ?? environment("EDITOR") ?? (OperatingSystem.IsWindows() ? "notepad" : "vi");
-        var start = OperatingSystem.IsWindows()
-            ? new ProcessStartInfo("cmd", ["/c", $"{editor} \"{path}\""])
-            : new ProcessStartInfo("/bin/sh", ["-c", $"{editor} \"$1\"", "sh", path]);
-        start.UseShellExecute = false;
-        try
-        {
-            using var process = Process.Start(start)!;
-            await process.WaitForExitAsync(stop).ConfigureAwait(false);
-            if (process.ExitCode != 0)
-                throw new UsageException(
-                    $"the editor '{editor}' ended with exit code {process.ExitCode}; nothing was changed. Set EDITOR to one that works.");
-        }
-        catch (System.ComponentModel.Win32Exception error)
-        {
-            throw new UsageException($"the editor '{editor}' cannot be started: {error.Message}. Set EDITOR, or use 'traffic apply FILE'.");
-        }
     }
 }

@@ -16,14 +16,8 @@ internal static class VerifyCommand
     {
         var sites = new Option<string?>("--sites")
         { Description = "sites to compare (default: those the gateway knows)", HelpName = "SITE,SITE" };
-        var wait = new Option<double>(
-            "--wait")
-        {
-            Description =
-            "seconds for which what differs is looked at again, since a site that is written "
-            + "to is behind for a moment", HelpName = "SECONDS", DefaultValueFactory = _ => 10
-        };
-        wait.Between(0, 86_400);
+        var wait = Durations.Option(
+            "--wait", "how long what differs is looked at again, since a site that is written to is behind for a moment", ("0s", "24h"), "10s");
         var command = new Command(
             "verify", "Compare the sites' replicated state, state by state. Exit code 0: identical; 1: something differs, "
                 + "or a site did not answer.");
@@ -40,7 +34,7 @@ internal static class VerifyCommand
             var screen = common.Screen(parsed);
             using var progress = new ProgressLines(screen);
             var result = await new StateVerifier(admin, named, TimeProvider.System)
-                .RunAsync(TimeSpan.FromSeconds(parsed.GetValue(wait)), progress.Tell, stop).ConfigureAwait(false);
+                .RunAsync(parsed.Time(wait), progress.Tell, stop).ConfigureAwait(false);
             progress.Dispose();
             screen.Show(result, console => Show(console, result));
             return result.Identical ? ClientProgram.Ok : ClientProgram.Failed;

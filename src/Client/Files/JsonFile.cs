@@ -11,23 +11,39 @@ namespace ActiveActive.Client.Files;
 internal sealed record JsonFile(string Name, byte[] Bytes)
 {
     /// <exception cref="UsageException">The file cannot be read, or is no JSON.</exception>
-    public static JsonFile Read(string path)
+    public static JsonFile Read(string path) =>
+        TryRead(path, out var mistake) ?? throw new UsageException(mistake.In(path));
+
+    /// <summary>Null when it is no JSON, and then where not.</summary>
+    /// <exception cref="UsageException">The file cannot be read.</exception>
+    public static JsonFile? TryRead(string path, out Remark mistake)
     {
+        mistake = default;
         try
         {
-            // As editors save it: UTF-8 or UTF-16, with or without a mark in front.
-            var text = new JsonFile(path, Encoding.UTF8.GetBytes(File.ReadAllText(path)));
+            var text = new JsonFile(path, Encoding.UTF8.GetBytes(WrittenText.Read(File.ReadAllBytes(path))));
             text.ToJson();
             return text;
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new UsageException($"{path} cannot be read: {error.Message}");
         }
+        catch (NotUnicodeException error)
+        {
+            mistake = new(error.Line, error.Message);
+        }
+        catch (Exception error) when ((error.InnerException ?? error) is InvalidOperationException)
+        {
+            mistake = new(1, "this is no JSON: a \\u in it stands for half of a character.");
+        }
         catch (JsonException error)
         {
-            throw new UsageException($"{path}:{error.LineNumber + 1}: this is no JSON: {error.Message.Split(" LineNumber:")[0]}");
+            var what = error.Message.Contains("isFinalBlock", StringComparison.Ordinal) ? "it is empty." : error.Message.Split(" LineNumber:")[0];
+            mistake = new((int)(error.LineNumber ?? 0) + 1, $"this is no JSON: {what}");
         }
+
+        return null;
     }
 
     /// <summary>The same without what only people need.</summary>
@@ -42,5 +58,18 @@ internal sealed record JsonFile(string Name, byte[] Bytes)
 
     /// <summary>What a gateway refused, with the line where it is written.</summary>
     public AdminException Locate(AdminException refused) => refused.Field is not { } field ? refused
-        : new AdminException(refused.Slug, refused.Outcome, $"{Name}:{JsonLines.LineOf(Bytes, field)}: {refused.Message}", refused);
+        : new AdminException(refused.Slug, refused.Outcome, At(field, refused.Message).In(Name), refused);
+
+    /// <summary>What a gateway says of a field, with its line.</summary>
+    public Remark At(string field, string text) =>
+        new(JsonLines.LineOf(Bytes, field), field is "" or "body" or "policy" or "drill" ? text : $"{field}: {text}");
+}
+
+/// <summary>Something that is said of a line of a file.</summary>
+/// <param name="Line">The line, from 1.</param>
+/// <param name="Text">What is said.</param>
+internal readonly record struct Remark(int Line, string Text)
+{
+    /// <summary>As compilers write it, so that editors find the place.</summary>
+    public string In(string file) => $"{file}:{Line}: {Text}";
 }

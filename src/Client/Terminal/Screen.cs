@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -18,14 +19,14 @@ internal sealed class Screen
     private readonly TextWriter _out;
     private readonly TextWriter _error;
 
-    public Screen(TextWriter output, TextWriter error, bool json)
+    public Screen(TextWriter output, TextWriter error, bool json, string? columns = null)
     {
         (_out, _error, IsJson) = (output, error, json);
         Console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output) });
         IsLive = !json && ReferenceEquals(output, System.Console.Out) && !System.Console.IsOutputRedirected;
 
         // A table cut to the width of a pipe loses data that the reader asked for.
-        if (!IsLive) Console.Profile.Width = 200;
+        if (!IsLive) Console.Profile.Width = int.TryParse(columns, CultureInfo.InvariantCulture, out var width) && width >= 20 ? width : 200;
     }
 
     /// <summary>Whether the user asked for JSON.</summary>

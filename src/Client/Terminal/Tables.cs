@@ -1,5 +1,6 @@
 using System.Globalization;
 using Spectre.Console;
+using Spectre.Console.Rendering;
 
 namespace ActiveActive.Client.Terminal;
 
@@ -7,19 +8,101 @@ namespace ActiveActive.Client.Terminal;
 internal static class Tables
 {
     /// <summary>A table with these columns; one that begins with <c>&gt;</c> is aligned right.</summary>
-    public static Table New(params string[] columns)
+    public static FittedTable New(params string[] columns) => new(columns);
+
+    /// <summary>A value as it is: what users typed is never taken for markup.</summary>
+    public static string Text(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
+}
+
+/// <summary>
+/// A table that loses no word on a narrow screen. It has a frame where there is room. Else it has none, and long texts take several lines.
+/// Where even that does not fit, each row is a paragraph of its named values.
+/// </summary>
+internal sealed class FittedTable(string[] columns) : Renderable
+{
+    private const string Gap = "  ";
+
+    /// <summary>A value up to this length, such as a date with its time, stays on one line.</summary>
+    private const int Unbroken = 20;
+
+    private readonly string[] _heads = [.. columns.Select(c => c.TrimStart('>'))];
+    private readonly List<string[]> _rows = [];
+
+    public bool IsEmpty => _rows.Count == 0;
+
+    public void AddRow(params IEnumerable<string> cells) =>
+        _rows.Add([.. cells.Select(c => c.ReplaceLineEndings(" ")).Concat(Enumerable.Repeat("", _heads.Length)).Take(_heads.Length)]);
+
+    protected override IEnumerable<Segment> Render(RenderOptions options, int maxWidth)
+    {
+        int[] whole = [.. _heads.Select((head, i) => _rows.Select(row => row[i]).Append(head).Max(Width))];
+        if (whole.Sum() + (3 * whole.Length) + 1 <= maxWidth) return ((IRenderable)Framed()).Render(options, maxWidth);
+        var lines = Share(whole, maxWidth - (Gap.Length * (whole.Length - 1))) is { } widths ? Bare(widths) : Paragraphs(maxWidth);
+        return lines.Append("").SelectMany(line => new[] { new Segment(line.TrimEnd()), Segment.LineBreak });
+    }
+
+    private Table Framed()
     {
         var table = new Table { Border = TableBorder.Rounded };
-        foreach (var column in columns)
-        {
-            var right = column.StartsWith('>');
-            var shown = new TableColumn(Text(right ? column[1..] : column)) { NoWrap = true };
-            table.AddColumn(right ? shown.RightAligned() : shown);
-        }
-
+        foreach (var (i, head) in _heads.Index())
+            table.AddColumn(new TableColumn(new Text(head)) { NoWrap = true, Alignment = IsRight(i) ? Justify.Right : null });
+        foreach (var row in _rows) table.AddRow(row.Select(cell => new Text(cell)));
         return table;
     }
 
-    /// <summary>A value as it is: what users typed is never taken for markup.</summary>
-    public static Text Text(object? value) => new(Convert.ToString(value, CultureInfo.InvariantCulture) ?? "");
+    /// <summary>Each column gets what it needs at least, and the narrowest of those that want more get the rest. Null: there is too little.</summary>
+    private int[]? Share(int[] whole, int room)
+    {
+        int[] widths = [.. _heads.Select((head, i) => _rows.Select(row => Math.Max(Math.Min(Width(row[i]), Unbroken), LongestWord(row[i])))
+            .Append(LongestWord(head)).Max())];
+        if (widths.Sum() > room) return null;
+        for (var left = Math.Min(room, whole.Sum()) - widths.Sum(); left > 0; left--)
+            widths[Enumerable.Range(0, widths.Length).Where(i => widths[i] < whole[i]).MinBy(i => widths[i])]++;
+        return widths;
+    }
+
+    private IEnumerable<string> Bare(int[] widths)
+    {
+        foreach (var row in _rows.Prepend([.. widths.Select(width => new string('─', width))]).Prepend(_heads))
+        {
+            List<string>[] cells = [.. row.Select((cell, i) => Fill(cell.Split(' '), widths[i]))];
+            for (var line = 0; line < cells.Max(c => c.Count); line++)
+                yield return string.Join(Gap, cells.Select((cell, i) => Pad(cell.ElementAtOrDefault(line) ?? "", i)));
+        }
+
+        string Pad(string text, int column) =>
+            new string(' ', widths[column] - Width(text)) is var rest && IsRight(column) ? rest + text : text + rest;
+    }
+
+    private IEnumerable<string> Paragraphs(int width)
+    {
+        var room = width - Gap.Length;
+        foreach (var row in _rows)
+        {
+            string[] named = [.. _heads.Zip(row).Where(c => c.Second.Length > 0).Select(c => c.First.Length > 0 ? $"{c.First}: {c.Second}" : c.Second)];
+            // A value stays beside its name where both fit into a line.
+            var words = named.Select((text, i) => i < named.Length - 1 ? $"{text};" : text)
+                .SelectMany(text => Width(text) <= room ? [text] : text.Split(' '));
+            foreach (var (i, line) in Fill(words, room).Index()) yield return i == 0 ? line : Gap + line;
+        }
+    }
+
+    /// <summary>Words in lines; one that is longer than a line has one to itself.</summary>
+    private static List<string> Fill(IEnumerable<string> words, int width)
+    {
+        var lines = new List<string>();
+        foreach (var word in words)
+        {
+            if (lines.Count > 0 && Width(lines[^1]) + 1 + Width(word) <= width) lines[^1] += $" {word}";
+            else lines.Add(word);
+        }
+
+        return lines;
+    }
+
+    private bool IsRight(int column) => columns[column].StartsWith('>');
+
+    private static int LongestWord(string text) => text.Split(' ').Max(Width);
+
+    private static int Width(string text) => text.GetCellWidth();
 }

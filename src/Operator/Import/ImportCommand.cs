@@ -90,7 +90,7 @@ internal sealed class ImportCommand(CommonOptions common)
                     .. Columns.Select(name => Tables.Text(state.GetProperty(name).GetString())),
                     .. sites.Select(site => Tables.Text(site.GetProperty("states")[at].GetProperty("isHere").GetBoolean() ? "has the storage" : "does not have it")),
                 ]);
-            if (table.Rows.Count > 0) console.Write(table);
+            if (!table.IsEmpty) console.Write(table);
             else console.WriteLine("no state of this application has ImportFrom: name the storage there that has the old data");
         });
         return ClientProgram.Ok;

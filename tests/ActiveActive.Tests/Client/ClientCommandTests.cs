@@ -57,7 +57,7 @@ public sealed class ClientCommandTests : ClientTests
     [InlineData("replication drop --site a --partition 1", "either --partition and --id, or --all")]
     [InlineData("replication drop --site a --partition 1 --id x --all", "either --partition and --id, or --all")]
     [InlineData("replication drop --site a --partition 64 --id x", "--partition takes 0 to 63")]
-    [InlineData("kill a-1 --for 1000", "--for takes 0.1 to 600")]
+    [InlineData("kill a-1 --for 1000", "--for takes 100ms to 10m")]
     [InlineData("partition a-1 --mode sideways", "sideways")]
     [InlineData("shop cart c --timeout 0", "--timeout takes")]
     [InlineData("shop cart c --gateway not-an-address", "use http://host:port")]

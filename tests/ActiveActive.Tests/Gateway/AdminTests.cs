@@ -18,6 +18,7 @@ public sealed class AdminTests(ShopGateway shop)
         { "POST", "/admin/replication/parked/drop" }, { "POST", "/admin/replication/repair" }, { "GET", "/admin/ownership" },
         { "GET", "/admin/replication/sites" }, { "POST", "/admin/replication/sites/register" },
         { "POST", "/admin/replication/sites/remove" },
+        { "POST", "/admin/drills/check" }, { "POST", "/admin/processes/store-b/start" },
         { "POST", "/admin/ownership/move" }, { "GET", "/no/such/path" },
     };
 
@@ -177,13 +178,13 @@ public sealed class AdminTests(ShopGateway shop)
     [InlineData("""{"weights":{"a":0.5}}""", "weights")]
     [InlineData("""{"weights":{"a":1,"a":2}}""", "weights")]
     [InlineData("""{"weights":{"NO":1}}""", "weights")]
-    [InlineData("""{"weights":{"c":1}}""", "policy")]
-    [InlineData("""{"weights":{"a":0,"b":0}}""", "policy")]
+    [InlineData("""{"weights":{"c":1}}""", "weights")]
+    [InlineData("""{"weights":{"a":0,"b":0}}""", "weights")]
     [InlineData("""{"drained":"a"}""", "drained")]
     [InlineData("""{"drained":[1]}""", "drained")]
     [InlineData("""{"drained":["\ud800"]}""", "drained")]
-    [InlineData("""{"drained":["c"]}""", "policy")]
-    [InlineData("""{"drained":["a","b"]}""", "policy")]
+    [InlineData("""{"drained":["c"]}""", "drained")]
+    [InlineData("""{"drained":["a","b"]}""", "drained")]
     [InlineData("""{"version":1}""", "version")]
     [InlineData("""{"version":{"counter":1}}""", "origin")]
     public async Task Policy_NotLegal_Is400AndChangesNothing(string body, string field)

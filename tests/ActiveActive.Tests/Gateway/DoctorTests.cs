@@ -1,4 +1,6 @@
+using ActiveActive.Drills.Runs;
 using ActiveActive.Gateway.Admin.Doctor;
+using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Traffic;
@@ -28,8 +30,8 @@ public sealed class DoctorTests
 
         Assert.Equal("no gateway reaches site b; 1,204 writes would be lost if a died now", finding.What);
         Assert.Equal(
-            ["store-b is down", "b-1 is down", "1 of 2 groups of strong state have no live owner, and take no calls",
-                "the store of site b lacks 1 groups of strong state: another loss would stop them",
+            ["site b's store does not answer: store-b is down", "b-1 is down", "1 of 2 groups of strong state have no live owner, and take no calls",
+                "the store of site b lacks 1 group of strong state, which another loss would stop",
                 "site b does not say how replication stands: it does not answer"],
             finding.Follows);
     }
@@ -130,7 +132,7 @@ public sealed class DoctorTests
 
         var finding = Assert.Single(Diagnosis.Of(found));
 
-        Assert.Equal("site a gives way to the others: its store is full", finding.What);
+        Assert.Equal("site a's store is full; the other sites take its calls", finding.What);
         Assert.Equal((Now.AddMinutes(-2), "raise its maxmemory", 1), (finding.Since, finding.Remedy, finding.Follows.Count));
     }
 
@@ -147,7 +149,7 @@ public sealed class DoctorTests
         var findings = Diagnosis.Of(found);
 
         Assert.Equal(
-            ["the arbiter cannot be asked: no member answers", "site b could not apply 3 events, and differs by them"],
+            ["the arbiter cannot be asked: no member answers", "site b could not apply 3 events, and differs by that"],
             findings.Select(f => f.What));
         Assert.Single(findings[0].Follows);
     }
@@ -163,6 +165,84 @@ public sealed class DoctorTests
         };
 
         Assert.Equal(2, Diagnosis.Of(found).Count);
+    }
+
+    [Theory]
+    [InlineData("unanswered", 2, null)]
+    [InlineData("unanswered", 1200, "site a answered 1,200 calls too late, which others took")]
+    [InlineData("overloaded", 1, "site a had too much to do for 1 call, which others took")]
+    [InlineData("unavailable", 2, "site a is reached and did not serve 2 calls, which others took: told so")]
+    public void CallsThatOthersTook_AreNothingOrWhatTheyAre(string reason, int calls, string? expected) =>
+        Assert.Equal(expected, Diagnosis.Of(Troubled(new SiteTrouble(reason, "told so", Now, Now, calls))).SingleOrDefault()?.What);
+
+    [Fact]
+    public void AStoreThatIsAway_IsSaidWithSinceWhen()
+    {
+        var found = Troubled(new SiteTrouble("store", "its store cannot be reached", Now.AddMinutes(-2), Now, 0) { Remedy = "look" }) with
+        {
+            World = new WorldDocument { Stores = [Process("store-a", "a", "down")] },
+        };
+
+        var finding = Assert.Single(Diagnosis.Of(found));
+
+        Assert.Equal(("site a's store does not answer: store-a is down", Now.AddMinutes(-2)), (finding.What, finding.Since));
+    }
+
+    /// <summary>It would not come back with the site, so it is not told as something that follows.</summary>
+    [Fact]
+    public void AProcessThatWasGivenUp_IsToldWithItsLastWordsAndTheCommand()
+    {
+        var findings = Diagnosis.Of(World(healthOfB: "down") with
+        {
+            World = new WorldDocument { Silos = [Process("b-1", "b", "down")] },
+            Ended = [new EndedProcess("b-1", Now.AddMinutes(-5), "ended 9 times", IsGivenUp: true, "logs/b-1.log", ["no space left"])],
+        });
+
+        Assert.Equal(["no gateway reaches site b", "b-1 is down (given up: ended 9 times)"], findings.Select(f => f.What));
+        Assert.Equal((Now.AddMinutes(-5), "mend what its log says (logs/b-1.log), then: client start b-1"), (findings[1].Since, findings[1].Remedy));
+        Assert.Equal(["no space left"], findings[1].LastWords);
+    }
+
+    /// <summary>By a process of a local world or by a part of a site, and also when the fault itself is over.</summary>
+    [Theory]
+    [InlineData("site:b")]
+    [InlineData("silo:b")]
+    [InlineData("b-1")]
+    public void ADrill_NamesItselfAsTheCauseOfWhatItDid_AndOfNothingElse(string target)
+    {
+        var findings = Diagnosis.Of(World() with
+        {
+            Drill = Drill(target), World = new WorldDocument { Silos = [Process("a-2", "a", "down"), Process("b-1", "b", "starting")] },
+            Ownership = Owned(("b", false, ["a", "b"])),
+        });
+
+        Assert.Equal([$"the drill loss of ann runs: kill {target}", "a-2 is down"], findings.Select(f => f.What));
+        Assert.Equal(["loss", null], findings.Select(f => f.Drill));
+        Assert.Equal(["b-1 is starting", "1 of 1 groups of strong state have no live owner, and take no calls"], findings[0].Follows);
+    }
+
+    [Fact]
+    public void ADrill_ExplainsItsOwnFaultAndNotAnOperatorsBesideIt()
+    {
+        var findings = Diagnosis.Of(World() with
+        {
+            Drill = Drill("link:a-b"), Ownership = Owned(("a", true, ["a"])),
+            Faults = [.. new[] { "link:a-b", "hub-a" }.Select(t => new FaultStatus { Id = t, Kind = "cut", Target = t, State = "active" })],
+        });
+
+        Assert.Equal([("loss", 2), (null, 0)], findings.Select(f => (f.Drill, f.Follows.Count)));
+    }
+
+    [Fact]
+    public void ADrillOfWhichNothingComes_IsNoFinding() => Assert.Empty(Diagnosis.Of(World() with { Drill = Drill("silo:b") }));
+
+    private static DrillRun Drill(string target) =>
+        new() { Id = "1", Drill = "loss", Gateway = "gateway-a", By = "ann", Faults = [new DrillFault("kill", target, 30, null)] };
+
+    private static Examination Troubled(SiteTrouble ofA)
+    {
+        var found = World();
+        return found with { Traffic = found.Traffic! with { Sites = [found.Traffic.Sites[0] with { Trouble = ofA }, found.Traffic.Sites[1]] } };
     }
 
     private static Examination World(string healthOfB = "up", long lossA = 0, string? arbiterTrouble = null) => new(Now)

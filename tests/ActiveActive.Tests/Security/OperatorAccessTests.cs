@@ -23,7 +23,7 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
             if ((await Answer.SendAsync(Admin, method, path, "[", Key("operate"))).Status == 403) closed.Add($"{method} {path}");
         }
 
-        Assert.Equal(["/admin/traffic/check", "/admin/traffic/explain"], looked);
+        Assert.Equal(["/admin/traffic/check", "/admin/traffic/explain", "/admin/drills/check"], looked);
         Assert.Equal(
             [
                 "DELETE /admin/shop/stock/{sku}/reservations/{handle}/force", "POST /admin/drills", "POST /admin/replication/parked/drop",

@@ -34,7 +34,7 @@ public sealed class StoreTroubleTests(ServicesWorld world) : Worlds.WorldTests(w
                 using var answer = await World.Access.SendAsync(
                     HttpMethod.Get, $"{World.Access.Addresses.Admins["b"]}/admin/doctor", withKey: true);
                 var text = await answer.Content.ReadAsStringAsync();
-                return text.Contains($"its store {told}", StringComparison.Ordinal) ? null : text;
+                return text.Contains($"s store {told}", StringComparison.Ordinal) ? null : text;
             });
         }
         finally

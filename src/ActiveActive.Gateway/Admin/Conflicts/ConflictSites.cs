@@ -61,7 +61,7 @@ internal sealed class ConflictSites(IMultiClusterClient clusters, KnownSites sit
         }
         catch (Exception error) when (error is not InvalidRequestException && !cancellationToken.IsCancellationRequested)
         {
-            return (site, null, error is ActiveActiveException ? error.Message : $"no answer ({error.GetType().Name})");
+            return (site, null, CallWords.Why(error));
         }
     }
 
@@ -106,6 +106,8 @@ internal static class ConflictMerge
                 : new ListedConflict(
                     entry.Id, entry.Grain, entry.State, entry.Path, entry.At, entry.Rule, entry.Kept, entry.Discarded, entry.IsReplayable,
                     [site.Value]);
+            if (entry.ReplayedAt > (found[name].ReplayedAt ?? DateTimeOffset.MinValue))
+                found[name] = found[name] with { ReplayedAt = entry.ReplayedAt };
             taken[site]++;
         }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActiveActive.Drills.Runs;
 using ActiveActive.Traffic;
 using ActiveActive.World;
@@ -9,13 +10,23 @@ namespace ActiveActive.Gateway.Admin.Doctor;
 /// <param name="Since">Since when; null when nobody knows.</param>
 /// <param name="Remedy">What to do.</param>
 /// <param name="Follows">What ends with it.</param>
-internal sealed record Finding(string What, DateTimeOffset? Since, string Remedy, IReadOnlyList<string> Follows);
+internal sealed record Finding(string What, DateTimeOffset? Since, string Remedy, IReadOnlyList<string> Follows)
+{
+    /// <summary>Name of the drill that is the cause; null when none is.</summary>
+    public string? Drill { get; init; }
+
+    /// <summary>The last lines of the log of a process that has ended, oldest first.</summary>
+    public IReadOnlyList<string> LastWords { get; init; } = [];
+}
 
 /// <summary>Finds out what is wrong: causes first, and what follows from them with them. Pure.</summary>
 internal static class Diagnosis
 {
     /// <summary>Writes that wait for less long are on their way.</summary>
     private const long PatientMilliseconds = 10_000;
+
+    /// <summary>Fewer calls that were answered late are chance: a grain's first activation, a busy moment. No alert counts them either.</summary>
+    private const int FewLateCalls = 10;
 
     /// <summary>Everything that is wrong; nothing when all is well.</summary>
     public static IReadOnlyList<Finding> Of(Examination found)
@@ -25,20 +36,59 @@ internal static class Diagnosis
         for (var i = 0; i < symptoms.Length; i++)
         {
             root[i] = i;
-            for (var cause = 0; cause < i && root[i] == i; cause++)
+            for (var cause = 0; cause < i && root[i] == i && !symptoms[i].NeedsAHand; cause++)
                 if (symptoms[cause].Sign < symptoms[i].Sign && symptoms[cause].Explains(symptoms[i])) root[i] = root[cause];
         }
 
-        return
-        [
-            .. symptoms.Select((symptom, i) => (symptom, i)).Where(s => root[s.i] == s.i).Select(s => new Finding(
-                s.symptom.What, s.symptom.Since, s.symptom.Remedy,
-                [.. symptoms.Where((_, other) => other != s.i && root[other] == s.i).Select(f => f.What)])),
-        ];
+        var findings = new List<Finding>();
+        foreach (var (i, cause) in symptoms.Index().Where(s => root[s.Index] == s.Index))
+        {
+            Symptom[] follows = [.. symptoms.Where((_, other) => other != i && root[other] == i)];
+            if (cause.Sign == Sign.Drill && follows.Length == 0) continue;
+            findings.Add(new Finding(cause.What, cause.Since ?? follows.Min(f => f.Since), cause.Remedy, [.. follows.Select(f => f.What)])
+            {
+                Drill = cause.Sign == Sign.Drill ? found.Drill!.Drill : null, LastWords = cause.LastWords,
+            });
+        }
+
+        return findings;
     }
 
+    /// <summary>A number of things, as people say it.</summary>
+    public static string Count(long number, string thing) =>
+        string.Create(CultureInfo.InvariantCulture, $"{number:N0} {thing}{(number == 1 ? "" : "s")}");
+
     private static IEnumerable<Symptom> Look(Examination found) =>
-        [.. Injected(found), .. Sites(found), .. Lost(found), .. Processes(found), .. Owned(found), .. Replicated(found), .. Unknown(found)];
+    [
+        .. Drilled(found), .. Injected(found), .. Sites(found), .. Lost(found), .. Processes(found), .. Owned(found), .. Replicated(found),
+        .. Unknown(found),
+    ];
+
+    private static IEnumerable<Symptom> Drilled(Examination found)
+    {
+        if (found.Drill is not { Faults.Count: > 0 } run) yield break;
+        var done = string.Join(", ", run.Faults.Select(f => $"{f.Kind} {f.Target}").Distinct());
+        yield return new(
+            Sign.Drill, "", $"the drill {run.Drill} of {run.By} runs: {done}",
+            "it puts everything back by itself; to end it now: client drill abort")
+        { Since = run.BeganAt, Acts = [.. run.Faults.SelectMany(fault => Acts(fault.Target, found.World))] };
+    }
+
+    /// <summary>What a fault looks like. Its target is a process of a local world, or a part of a site.</summary>
+    private static IEnumerable<Symptom> Acts(string target, WorldDocument? world)
+    {
+        yield return new(Sign.Injected, "", "", "") { Targets = [target] };
+        var parts = new (string Name, Sign Sign, IReadOnlyList<WorldProcess>? Processes)[]
+        {
+            ("site", Sign.SiteDown, null), ("store", Sign.StoreDown, world?.Stores), ("hub", Sign.HubDown, world?.Hubs),
+            ("silo", Sign.SiloDown, world?.Silos), ("gateway", Sign.GatewayDown, world?.Gateways),
+        };
+        foreach (var (name, sign, processes) in parts)
+        {
+            if (target.StartsWith($"{name}:", StringComparison.Ordinal)) yield return new(sign, target[(name.Length + 1)..], "", "");
+            if (processes?.FirstOrDefault(p => p.Name == target) is { } hit) yield return new(sign, hit.Site, "", "") { Process = target };
+        }
+    }
 
     private static IEnumerable<Symptom> Injected(Examination found) => found.Faults.Where(f => f.State == "active").Select(
         f => new Symptom(
@@ -64,19 +114,36 @@ internal static class Diagnosis
                 yield return new(
                     Sign.SiteUnreached, site.Key, $"no gateway has heard of site {site.Key} yet", "wait for a moment, then look at its silos");
             if (site.Select(v => v.Trouble).FirstOrDefault(t => t is { Remedy: not null }) is { } store)
-                yield return new(Sign.StoreUnwell, site.Key, $"site {site.Key} gives way to the others: {store.Detail}", store.Remedy!)
-                { Since = store.Since, Process = found.World?.Stores.FirstOrDefault(s => s.Site == site.Key)?.Name ?? "" };
-            else if (site.Select(v => v.Trouble).FirstOrDefault(t => t is not null) is { } trouble)
                 yield return new(
-                    Sign.NotServing, site.Key, $"site {site.Key} is reached and does not serve calls, which others take: {trouble.Detail}",
-                    "look at the log of its silos, and at its store")
-                { Since = trouble.Since };
+                    Sign.StoreUnwell, site.Key,
+                    $"site {site.Key}'s {store.Detail.Replace("its store", "store", StringComparison.Ordinal)}; the other sites take its calls",
+                    store.Remedy!)
+                { Since = store.Since, Process = found.World?.Stores.FirstOrDefault(s => s.Site == site.Key)?.Name ?? "" };
+            else if (Unserved(site.Key, [.. site.Select(v => v.Trouble).OfType<SiteTrouble>()]) is { } unserved)
+                yield return unserved;
         }
 
         if (found.ArbiterTrouble is { } arbiter)
             yield return new(
                 Sign.ArbiterAway, "", $"the arbiter cannot be asked: {arbiter}",
                 "bring back a majority of its members: owners of strong state go on until their lease ends");
+    }
+
+    /// <summary>Calls that reached a site and were served by another one, as all gateways have counted them.</summary>
+    private static Symptom? Unserved(string site, SiteTrouble[] troubles)
+    {
+        var calls = troubles.Sum(t => t.Calls);
+        var told = troubles.FirstOrDefault(t => t.Reason != "unanswered");
+        if (told is null && calls < FewLateCalls) return null;
+        var (what, remedy) = told switch
+        {
+            null => ($"answered {Count(calls, "call")} too late, which others took", "see how busy it is: client traffic show"),
+            { Reason: "overloaded" } =>
+                ($"had too much to do for {Count(calls, "call")}, which others took", "add silos, or move traffic: client traffic shift"),
+            _ => ($"is reached and did not serve {Count(calls, "call")}, which others took: {told.Detail}",
+                "look at the log of its silos, and at its store"),
+        };
+        return new(Sign.NotServing, site, $"site {site} {what}", remedy) { Since = troubles.Min(t => t.Since) };
     }
 
     /// <summary>What was decided about lost sites, or waits for an operator.</summary>
@@ -108,17 +175,33 @@ internal static class Diagnosis
             (Sign.StoreDown, world.Stores), (Sign.HubDown, world.Hubs), (Sign.SiloDown, world.Silos), (Sign.GatewayDown, world.Gateways),
         })
             foreach (var process in processes.Where(p => MissingParts.IsMissing(p, world)))
-                yield return new(
-                    sign, process.Site, $"{process.Name} is {process.Status}",
-                    process.Status == WorldStatus.Starting ? "wait for a moment" : "see why in its log, and start it again")
-                { Process = process.Name };
+            {
+                var store = sign == Sign.StoreDown && process.Kind != "postgres" ? $"site {process.Site}'s store does not answer: " : "";
+                yield return WithItsEnd(
+                    new(sign, process.Site, $"{store}{process.Name} is {process.Status}",
+                        process.Status == WorldStatus.Starting ? "wait for a moment" : "see why in its log, and start it again")
+                    { Process = process.Name }, found);
+            }
+
         WorldProcess[] arbiters = [.. world.Arbiters.Where(p => MissingParts.IsMissing(p, world))];
         if (arbiters.Length > 0)
-            yield return new(
-                Sign.ArbitersDown, "", $"{arbiters.Length} of {world.Arbiters.Count} members of the arbiter are missing: "
-                + string.Join(", ", arbiters.Select(m => m.Name)), "start them again: without a majority strong state stops")
-            { Process = arbiters[0].Name };
+            yield return WithItsEnd(
+                new(Sign.ArbitersDown, "", $"{arbiters.Length} of {world.Arbiters.Count} members of the arbiter "
+                    + $"{(arbiters.Length == 1 ? "is" : "are")} missing: {string.Join(", ", arbiters.Select(m => m.Name))}",
+                    "start them again: without a majority strong state stops")
+                { Process = arbiters[0].Name }, found);
     }
+
+    /// <summary>With what the local world knows of a process that has ended by itself.</summary>
+    private static Symptom WithItsEnd(Symptom missing, Examination found) =>
+        found.Ended.FirstOrDefault(e => e.Name == missing.Process) is not { } ended ? missing : missing with
+        {
+            What = $"{missing.What} ({(ended.IsGivenUp ? "given up: " : "")}{ended.Why})", Since = ended.Since, LastWords = ended.LastWords,
+            NeedsAHand = ended.IsGivenUp,
+            Remedy = ended.IsGivenUp
+                ? $"mend what its log says ({ended.Log}), then: client start {ended.Name}"
+                : $"it is started again by itself; its log is {ended.Log}",
+        };
 
     private static IEnumerable<Symptom> Unknown(Examination found) =>
     [
@@ -143,7 +226,7 @@ internal static class Diagnosis
         foreach (var site in sites)
             if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)
                 yield return new(
-                    Sign.GroupsAlone, site, $"the store of site {site} lacks {missing} groups of strong state: another loss would stop them",
+                    Sign.GroupsAlone, site, $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
                     "bring back that store, or the site link; it is filled by itself");
     }
 
@@ -167,7 +250,7 @@ internal static class Diagnosis
                 { Since = report.At.AddMilliseconds(-report.Outbox.OldestMilliseconds) };
             if (report.Parked.Events > 0)
                 yield return new(
-                    Sign.EventsParked, site, $"site {site} could not apply {report.Parked.Events:N0} events, and differs by them",
+                    Sign.EventsParked, site, $"site {site} could not apply {Count(report.Parked.Events, "event")}, and differs by that",
                     "see why with: client replication parked, and then try again: client replication replay");
             if (report.SilentGrains.Count > 0)
                 yield return new(
@@ -178,7 +261,7 @@ internal static class Diagnosis
             foreach (var received in report.Received.Where(r => r.StatePending > 0))
                 yield return new(
                     Sign.StateMissing, site,
-                    $"site {site} still fetches what it lacks of site {received.Origin}: {received.StatePending} partitions",
+                    $"site {site} still fetches what it lacks of site {received.Origin}: {Count(received.StatePending, "partition")}",
                     "wait; if the number does not fall, look at the site link");
             if (!report.Store.IsPowerSafe)
                 yield return new(

@@ -1,9 +1,13 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ActiveActive.Drills.Runs;
+using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Ownership;
 using ActiveActive.Gateway.Admin.Replication;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Gateway.Admin.World;
+using ActiveActive.Traffic;
 using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.Doctor;
@@ -28,8 +32,8 @@ internal sealed partial class DoctorJson : JsonSerializerContext;
 
 /// <summary>Asks everybody, and says what is wrong. The answer is shared by all who look.</summary>
 internal sealed class DoctorReader(
-    TrafficReader traffic, WorldReader world, ReplicationSites replication, OwnershipSites ownership, TimeProvider time,
-    ControlClient? control = null)
+    TrafficReader traffic, WorldReader world, ReplicationSites replication, OwnershipSites ownership, DrillBoard drills,
+    TimeProvider time, ControlClient? control = null)
 {
     private readonly SharedAnswer<DoctorDocument> _answer = new(time);
 
@@ -41,10 +45,13 @@ internal sealed class DoctorReader(
         var unanswered = new List<(string What, string Error)>();
         var (seen, replicated, owned) = (
             world.ReadAsync(CancellationToken.None), replication.ReadAsync(CancellationToken.None), ownership.ReadAsync(CancellationToken.None));
+        var drill = DrillAsync();
         var found = new Examination(time.GetUtcNow())
         {
             Traffic = traffic.Read(), World = await TryAsync("what runs", seen), Replication = await TryAsync("how replication stands", replicated),
-            Ownership = await TryAsync("who owns strong state", owned), Faults = await FaultsAsync(), Unanswered = unanswered,
+            Ownership = await TryAsync("who owns strong state", owned), Unanswered = unanswered,
+            Faults = await AskWorldAsync("faults", WorldJson.Default.IReadOnlyListFaultStatus),
+            Ended = await AskWorldAsync("ended", EndedJson.Default.IReadOnlyListEndedProcess), Drill = await drill,
         };
         var findings = Diagnosis.Of(found);
         return new DoctorDocument(found.At, findings.Count == 0 ? Well(found) : findings[0].What, findings);
@@ -57,20 +64,27 @@ internal sealed class DoctorReader(
             }
             catch (Exception error)
             {
-                unanswered.Add((what, error.Message)); // that is a finding, and no failure of this answer
+                unanswered.Add((what, CallWords.Why(error))); // that is a finding, and no failure of this answer
                 return null;
             }
         }
     }
 
-    /// <summary>Only a local world has any.</summary>
-    private async Task<IReadOnlyList<FaultStatus>> FaultsAsync()
+    /// <summary>The drill that runs now; when the arbiter does not say, the one that ran last.</summary>
+    private async Task<DrillRun?> DrillAsync()
+    {
+        await ((Task)drills.ReadAsync(CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return drills.Running;
+    }
+
+    /// <summary>What only a local world has.</summary>
+    private async Task<IReadOnlyList<T>> AskWorldAsync<T>(string path, JsonTypeInfo<IReadOnlyList<T>> json)
     {
         if (control is null) return [];
         try
         {
-            var answer = await control.SendAsync<FaultRequest>(HttpMethod.Get, "faults", null, null, CancellationToken.None);
-            return JsonSerializer.Deserialize(answer.Body, WorldJson.Default.IReadOnlyListFaultStatus) ?? [];
+            var answer = await control.SendAsync<FaultRequest>(HttpMethod.Get, path, null, null, CancellationToken.None);
+            return JsonSerializer.Deserialize(answer.Body, json) ?? [];
         }
         catch (Exception error) when (error is ActiveActiveException or JsonException)
         {

@@ -1,3 +1,5 @@
+using ActiveActive.Drills.Runs;
+using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Traffic;
 using ActiveActive.World;
@@ -16,6 +18,12 @@ internal sealed record Examination(DateTimeOffset At)
     public OwnershipDocument? Ownership { get; init; }
 
     public IReadOnlyList<FaultStatus> Faults { get; init; } = [];
+
+    /// <summary>Processes of a local world that have ended by themselves.</summary>
+    public IReadOnlyList<EndedProcess> Ended { get; init; } = [];
+
+    /// <summary>The drill that runs; null when none is known to.</summary>
+    public DrillRun? Drill { get; init; }
 
     /// <summary>How all gateways that answer see the sites; the one that was asked comes first.</summary>
     public IEnumerable<(string Site, string Health, SiteTrouble? Trouble)> Views() =>
@@ -41,5 +49,5 @@ internal sealed record Examination(DateTimeOffset At)
     /// <summary>What would be lost with a site, in words; empty when nothing is known to be.</summary>
     public string LossWith(string site) =>
         Replication?.Sites.FirstOrDefault(s => s.Site.Value == site)?.Report?.LostIfDied is { Total: > 0 } loss
-        ? $"{loss.Total:N0} writes would be lost if {site} died now" : "";
+        ? $"{Diagnosis.Count(loss.Total, "write")} would be lost if {site} died now" : "";
 }

@@ -6,6 +6,9 @@ internal enum Sign
     /// <summary>An operator is asked: whatever the cause, this is to be seen first.</summary>
     Asked,
 
+    /// <summary>A drill that has made faults. It is told only with what comes of them.</summary>
+    Drill,
+
     /// <summary>A fault that somebody injected.</summary>
     Injected,
     SiteDown,
@@ -47,9 +50,20 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
     /// <summary>Processes that an injected fault was done to.</summary>
     public IReadOnlyList<string> Targets { get; init; } = [];
 
+    /// <summary>What the faults of a drill look like while they last; what comes of them lasts longer.</summary>
+    public IReadOnlyList<Symptom> Acts { get; init; } = [];
+
+    /// <summary>Whether it stays until somebody acts, also when its cause is gone.</summary>
+    public bool NeedsAHand { get; init; }
+
+    /// <summary>What a process wrote before it ended.</summary>
+    public IReadOnlyList<string> LastWords { get; init; } = [];
+
     /// <summary>Whether that one would be gone without this one.</summary>
     public bool Explains(Symptom other) => Sign switch
     {
+        Sign.Drill => Acts.Any(act => act.IsSameAs(other) || (act.Sign < other.Sign && act.Explains(other))
+            || (act.Sign == Sign.SiloDown && other.Sign == Sign.NotServing && act.Site == other.Site)),
         Sign.Injected => (other.Site.Length > 0 && Targets.Contains($"site:{other.Site}"))
             || Targets.Contains(other.Process)
             || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway && Targets.Any(t => t.StartsWith("arbiter", StringComparison.Ordinal)))
@@ -64,4 +78,7 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
         Sign.SiloDown => (other.Site == Site && other.Sign == Sign.NotReported) || other.Sign == Sign.GroupsUnowned,
         _ => false,
     };
+
+    private bool IsSameAs(Symptom other) => Sign == other.Sign
+        && (Sign == Sign.Injected ? Targets[0] == other.Targets[0] : Site == other.Site && (Process.Length == 0 || Process == other.Process));
 }

@@ -13,16 +13,26 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
 {
     private const int MostReports = 50;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
+    /// <summary>As long as a fault may last.</summary>
+    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly AgreedContent _state = new(clusters, "drill", time);
     private readonly AgreedContent _reports = new(clusters, "drill-reports", time);
 
+    private volatile Sighting? _seen;
+
+    /// <summary>The drill that ran when the arbiter answered last; null when none did, or that is too long ago to say.</summary>
+    /// <remarks>Without asking: a drill may be why the arbiter does not answer. Every gateway reads the state every few seconds.</remarks>
+    public DrillRun? Running =>
+        _seen is { Run.Phase: not DrillPhase.Over } seen && time.GetElapsedTime(seen.At) < Remembered ? seen.Run : null;
+
     /// <summary>The state, and its revision.</summary>
     /// <exception cref="ArbiterUnreachableException">Nobody can tell.</exception>
     public async Task<(long Revision, DrillState State)> ReadAsync(CancellationToken stop) =>
         await _state.ReadAsync(stop) is { } found
-        ? (found.Revision, Parse(found.Content, DrillJson.Default.DrillState) ?? new DrillState())
+        ? (found.Revision, Seen(Parse(found.Content, DrillJson.Default.DrillState) ?? new DrillState()))
         : throw new ArbiterUnreachableException($"drills are agreed on at the arbiter, which cannot be asked: {_state.Trouble}.");
 
     /// <summary>Changes the state. What it returns is on record.</summary>
@@ -38,7 +48,7 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
                 var (revision, state) = await ReadAsync(stop);
                 var wanted = change(state);
                 if (await _state.ReplaceAsync(revision, JsonSerializer.SerializeToUtf8Bytes(wanted, DrillJson.Default.DrillState), stop) > 0)
-                    return wanted;
+                    return Seen(wanted);
             }
             catch (ArbiterUnreachableException) when (time.GetElapsedTime(began) < Patience)
             {
@@ -76,6 +86,12 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
         throw new ArbiterUnreachableException($"the report could not be kept: {_reports.Trouble}.");
     }
 
+    private DrillState Seen(DrillState state)
+    {
+        _seen = new Sighting(state.Run, time.GetTimestamp());
+        return state;
+    }
+
     private async Task<(long Revision, IReadOnlyList<DrillReport> Reports)> ReadReportsAsync(CancellationToken stop)
     {
         if (await _reports.ReadAsync(stop) is not { } found)
@@ -96,4 +112,6 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
                 $"what the gateways agree on about drills has something that this one does not know ({error.Path}): ask a newer one.");
         }
     }
+
+    private sealed record Sighting(DrillRun? Run, long At);
 }

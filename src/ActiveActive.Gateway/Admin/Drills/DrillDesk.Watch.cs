@@ -113,7 +113,7 @@ internal sealed partial class DrillDesk
                 await board.AddAsync(new DrillReport
                 {
                     Id = Guid.NewGuid().ToString("N")[..8], Drill = drill.Drill, By = $"schedule:{drill.Name}", Gateway = _name, BeganAt = now,
-                    EndedAt = now, Outcome = DrillOutcome.Aborted, Why = $"it did not begin: {refused.Message}",
+                    EndedAt = now, IsPractice = drill.IsPractice, Outcome = DrillOutcome.Aborted, Why = $"it did not begin: {refused.Message}",
                 }, stop);
                 LogNotBegun(drill.Drill, drill.Name, refused.Message);
             }

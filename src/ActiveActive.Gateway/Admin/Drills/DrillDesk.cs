@@ -57,12 +57,32 @@ internal sealed partial class DrillDesk(
         {
             var state = (await board.ReadAsync(CancellationToken.None)).State;
             var reports = await board.ReportsAsync(CancellationToken.None);
-            return new DrillListing(state.Run, drills, [.. reports.Select(r => r with { Events = [], Calls = [], Verdicts = [] })], problems);
+            return new DrillListing(state.Run, drills, [.. reports.Select(Listed)], problems);
         }
         catch (ArbiterUnreachableException error)
         {
             return new DrillListing(null, drills, [], problems, error.Message);
         }
+    }
+
+    /// <summary>Without its details. Figures of practice belong to no trend: nothing was lost that callers could have waited for.</summary>
+    internal static DrillReport Listed(DrillReport report) =>
+        report with { Events = [], Calls = [], Verdicts = [], Figures = report.IsPractice ? [] : report.Figures };
+
+    /// <summary>What a drill would do. Nothing is done.</summary>
+    /// <exception cref="InvalidRequestException">It cannot work.</exception>
+    public async Task<DrillPreview> PreviewAsync(DrillRequest asked, CancellationToken stop)
+    {
+        var (plan, made) = await CheckAsync(asked, stop);
+        var waits = TimeSpan.FromTicks(plan.Steps.OfType<WaitStep>().Sum(step => step.Time.Ticks));
+        string?[] warnings =
+        [
+            Elsewhere(plan, made, asked.IsPractice),
+            plan.Steps.Any(step => step is FaultStep or ShiftStep or GroupsStep) ? null : "it takes nothing away and moves nothing, so it proves little.",
+            waits < plan.Longest ? null
+                : $"it waits for {DurationText.Write(waits)}, and is given up after {DurationText.Write(plan.Longest)}: raise longest.",
+        ];
+        return new DrillPreview(plan.Name, [.. plan.Steps.Select(step => step.ToString()!)], [.. warnings.OfType<string>()]);
     }
 
     /// <summary>The report of a drill that is over.</summary>

@@ -1,8 +1,10 @@
 using System.Text.Json;
 using ActiveActive.Drills.Reports;
+using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
+using ActiveActive.Operations;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
@@ -17,6 +19,7 @@ internal static class DrillEndpoints
         admin.MapGet("/drills", async (DrillDesk desk, CancellationToken aborted) =>
             Results.Json(await desk.ListAsync(aborted), DrillJson.Default.DrillListing));
         admin.MapPost("/drills", BeginAsync);
+        admin.MapPost("/drills/check", CheckAsync).WithMetadata(new NeedsRole(OperatorRole.Look));
         admin.MapDelete("/drills", async (HttpContext context, DrillDesk desk) =>
             Results.Json(await desk.AbortAsync(AuditTrail.ActorOf(context), context.RequestAborted), DrillJson.Default.DrillRun));
         admin.MapGet("/drills/{id}", ReportAsync);
@@ -30,12 +33,18 @@ internal static class DrillEndpoints
             statusCode: StatusCodes.Status202Accepted);
     }
 
+    private static async Task<IResult> CheckAsync(HttpContext context, DrillDesk desk, DrillLibrary library, KnownSites sites)
+    {
+        var asked = await JsonBody.ReadAsync(context.Request, fields => Read(fields, library, sites));
+        return Results.Json(await desk.PreviewAsync(asked, context.RequestAborted), DrillJson.Default.DrillPreview);
+    }
+
     private static DrillRequest Read(JsonFields fields, DrillLibrary library, KnownSites sites)
     {
         var drill = fields.Any("drill") switch
         {
             { ValueKind: JsonValueKind.String } name => library.Find(name.GetString()!),
-            { ValueKind: JsonValueKind.Object } own => own.Clone(),
+            { ValueKind: JsonValueKind.Object } own => library.Admit(own),
             _ => throw new InvalidRequestException("drill", "drill is the name of a drill, or a drill."),
         };
         SiteId? site = null;

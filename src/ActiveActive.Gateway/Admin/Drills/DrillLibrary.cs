@@ -23,8 +23,17 @@ internal sealed class DrillLibrary(DrillSettings settings)
             try
             {
                 if (new FileInfo(file).Length > LargestFile) throw new JsonException($"it has more than {LargestFile} bytes");
-                var drill = Parse(File.ReadAllText(file));
+                var drill = Parse(WrittenText.Read(File.ReadAllBytes(file)));
+                if (drill.ValueKind != JsonValueKind.Object) throw new JsonException("a drill is an object, between { and }");
                 all[DrillReader.NameOf(new JsonFields(drill))] = drill;
+            }
+            catch (NotUnicodeException error)
+            {
+                problems.Add($"{file}:{error.Line}: {error.Message}");
+            }
+            catch (JsonException error) when (error.LineNumber is { } line)
+            {
+                problems.Add($"{file}:{line + 1}: this is no JSON; 'client drill check' says why.");
             }
             catch (Exception error) when (error is JsonException or IOException or UnauthorizedAccessException or InvalidRequestException
                 or InvalidOperationException)
@@ -42,8 +51,16 @@ internal sealed class DrillLibrary(DrillSettings settings)
     {
         var (all, problems) = Read();
         return all.TryGetValue(name, out var drill) ? drill : throw new InvalidRequestException(
-            "drill", string.Join("; ", problems.Prepend($"there is no drill '{name}'; there are {string.Join(", ", all.Keys)}")) + ".");
+            "drill", $"there is no drill '{name}'.{NearestName.Ask(name, all.Keys)} There are {string.Join(", ", all.Keys)}."
+                + string.Concat(problems.Select(problem => $" {problem}")));
     }
+
+    /// <summary>A drill that somebody brings along. Under a supplied name its figures would pass for those of that drill.</summary>
+    /// <exception cref="InvalidRequestException">It has such a name, and is another drill than the one that is listed under it.</exception>
+    public JsonElement Admit(JsonElement own) =>
+        own.TryGetProperty("name", out var name) && Supplied.Keys.Contains(name.ToString(), StringComparer.OrdinalIgnoreCase)
+        && !Read().Drills.Values.Any(listed => JsonElement.DeepEquals(listed, own))
+            ? throw new InvalidRequestException("name", $"'{name}' is the name of a supplied drill; give yours another.") : own.Clone();
 
     internal static JsonElement Parse(string text)
     {

@@ -21,6 +21,8 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
     private static readonly TimeSpan LongestFault = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan LongestStep = TimeSpan.FromHours(4);
 
+    private static readonly string[] Kinds = ["wait", "fault", "shift", "groups", "restore", "until"];
+
     private readonly string _other = sites.All.FirstOrDefault(s => s != site, site).Value;
 
     /// <summary>Reads it.</summary>
@@ -35,7 +37,7 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
             Objectives = fields.Any("objectives") is { } objectives ? Object(objectives, "objectives", ReadObjectives) : new DrillObjectives(),
             Longest = Time(fields, "longest", TimeSpan.FromSeconds(10), LongestStep) ?? usual.Longest,
             MostFailed = fields.OptionalNumber("mostFailedPercent", 0, 100),
-            Steps = ReadSteps(fields.Any("steps")),
+            Steps = ReadSteps(fields),
         };
     });
 
@@ -49,10 +51,10 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
         Time(fields, "longestPause", TimeSpan.FromMilliseconds(1), LongestStep), Time(fields, "wholeAgain", TimeSpan.FromSeconds(1), LongestStep),
         fields.OptionalNumber("failedPercent", 0, 100));
 
-    private DrillStep[] ReadSteps(JsonElement? value)
+    private DrillStep[] ReadSteps(JsonFields fields)
     {
-        if (value is not { ValueKind: JsonValueKind.Array } steps || steps.GetArrayLength() is 0 or > DrillPlan.MostSteps)
-            throw new InvalidRequestException("steps", $"steps is an array of 1 to {DrillPlan.MostSteps} steps.");
+        if (fields.Any("steps") is not { ValueKind: JsonValueKind.Array } steps || steps.GetArrayLength() is 0 or > DrillPlan.MostSteps)
+            throw new InvalidRequestException("steps", $"steps is an array of 1 to {DrillPlan.MostSteps} steps.{fields.Misspelt("steps")}");
         return [.. steps.EnumerateArray().Select((step, i) => Object(step, $"steps[{i}]", ReadStep))];
     }
 
@@ -64,12 +66,12 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
             return new ShiftStep(
                 Site(fields, "shift"), ReadShares(fields.Any("share")),
                 Time(fields, "every", TimeSpan.FromSeconds(1), LongestStep) ?? TimeSpan.FromSeconds(10), Flag(fields, "groups"),
-                ShiftRequest.ReadLimits(fields));
+                ReadLimits(fields));
         if (fields.Has("groups")) return new GroupsStep(Site(fields, "groups"));
         if (fields.Has("restore"))
             return Flag(fields, "restore") ? new RestoreStep() : throw new InvalidRequestException("restore", "restore is true.");
         if (!fields.Has("until"))
-            throw new InvalidRequestException("wait", "a step has one of these: wait, fault, shift, groups, restore, until.");
+            throw new InvalidRequestException("wait", $"a step has one of these: {string.Join(", ", Kinds)}.{fields.Misspelt(Kinds)}");
         var condition = Text(fields, "until");
         return new UntilStep(
             condition switch
@@ -78,6 +80,17 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
                 "whole" => DrillCondition.Whole,
                 _ => throw new InvalidRequestException("until", $"'{condition}' is no condition; 'served' and 'whole' are."),
             }, Time(fields, "within", TimeSpan.FromSeconds(1), LongestStep) ?? TimeSpan.FromMinutes(5));
+    }
+
+    /// <summary>Times with their unit, as all others; or as numbers, under the names that they have in a request.</summary>
+    private static ActiveActive.Traffic.ShiftLimits ReadLimits(JsonFields fields)
+    {
+        var limits = ShiftRequest.ReadLimits(fields);
+        return limits with
+        {
+            Latency = Time(fields, "maxLatency", TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(10)) ?? limits.Latency,
+            Lag = Time(fields, "maxLag", TimeSpan.Zero, TimeSpan.FromDays(1)) ?? limits.Lag,
+        };
     }
 
     private FaultStep ReadFault(JsonFields fields)
@@ -121,7 +134,8 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
         if (!fields.Has(name)) return null;
         return fields.Any(name) is { ValueKind: JsonValueKind.String } text && Duration.TryParse(text.GetString(), out var time)
             && time >= least && time <= most
-            ? time : throw new InvalidRequestException(name, $"{name} is a time with its unit, such as 30s or 5m, from {least} to {most}.");
+            ? time : throw new InvalidRequestException(
+                name, $"{name} is a time with its unit, such as 30s or 5m, from {DurationText.Write(least)} to {DurationText.Write(most)}.");
     }
 
     private string Text(JsonFields fields, string name)

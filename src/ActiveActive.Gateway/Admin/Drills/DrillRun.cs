@@ -56,7 +56,7 @@ internal sealed record DrillRun
     /// <summary>Who wants things left as they are, since they cannot be put back; null: nobody.</summary>
     public string? GivenUpBy { get; set; }
 
-    /// <summary>Faults that may be active.</summary>
+    /// <summary>Faults that were begun, and may be active.</summary>
     public IReadOnlyList<DrillFault> Faults { get; set; } = [];
 
     /// <summary>Percent of the traffic that shifts gave to each site before; null when the drill moved none.</summary>
@@ -110,6 +110,12 @@ internal sealed record DrillListing(
 /// <param name="Next">When it begins by itself; null when it does not.</param>
 internal sealed record ListedDrill(string Name, string About, DateTimeOffset? Next);
 
+/// <summary>Answer of <c>POST /admin/drills/check</c>: a drill that can work.</summary>
+/// <param name="Drill">Its name.</param>
+/// <param name="Steps">Its steps in words.</param>
+/// <param name="Warnings">What its author may not have meant.</param>
+internal sealed record DrillPreview(string Drill, IReadOnlyList<string> Steps, IReadOnlyList<string> Warnings);
+
 /// <summary>Serializer contract of drills: camel case, enums by name.</summary>
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, UseStringEnumConverter = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
@@ -117,5 +123,6 @@ internal sealed record ListedDrill(string Name, string About, DateTimeOffset? Ne
 [JsonSerializable(typeof(DrillRun))]
 [JsonSerializable(typeof(DrillReport))]
 [JsonSerializable(typeof(DrillListing))]
+[JsonSerializable(typeof(DrillPreview))]
 [JsonSerializable(typeof(List<DrillReport>))]
 internal sealed partial class DrillJson : JsonSerializerContext;

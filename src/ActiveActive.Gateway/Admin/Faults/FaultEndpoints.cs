@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Admin.World;
 using ActiveActive.Gateway.Requests;
@@ -8,11 +9,13 @@ using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.Faults;
 
-/// <summary><c>/admin/faults</c>: passed on to the local world, which carries faults out; audited here.</summary>
+/// <summary><c>/admin/faults</c> and <c>/admin/processes</c>: passed on to the local world, which carries them out; audited here.</summary>
 internal static class FaultEndpoints
 {
     public static void MapFaults(this IEndpointRouteBuilder admin, ControlClient? control)
     {
+        admin.MapPost("/processes/{name}/start", (string name, HttpContext context, AuditTrail audit) => StartProcessAsync(name, context, control, audit))
+            .WithMetadata(new NeedsRole(OperatorRole.Operate));
         if (control is null)
         {
             admin.Map("/faults/{**rest}", () => ProblemMap.Of(ErrorSlugs.NotYetAvailable,
@@ -44,6 +47,16 @@ internal static class FaultEndpoints
         return Pass(await CarryOutAsync(
             act, () => control.SendAsync<FaultRequest>(
                 HttpMethod.Delete, $"faults/{PathKeys.Escape(key)}", null, null, CancellationToken.None)));
+    }
+
+    private static async Task<IResult> StartProcessAsync(string name, HttpContext context, ControlClient? control, AuditTrail audit)
+    {
+        if (control is null)
+            return ProblemMap.Of(ErrorSlugs.NotYetAvailable, "Only a local world is told to start a process: ask whatever runs yours.").ToResult();
+        var key = PathKeys.Read(nameof(name), name);
+        using var act = audit.Begin(AuditTrail.ActorOf(context), "process.start", key, null, null, WorldJson.Default.FaultStatus);
+        return Pass(await CarryOutAsync(
+            act, () => control.SendAsync<FaultRequest>(HttpMethod.Post, $"processes/{PathKeys.Escape(key)}/start", null, null, CancellationToken.None)));
     }
 
     /// <summary>

@@ -74,7 +74,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         }
         catch (Exception error) when (error is ActiveActiveException or TimeoutException or Orleans.Runtime.OrleansException)
         {
-            return new OwnershipMove(group, false, error.Message);
+            return new OwnershipMove(group, false, CallWords.Why(error));
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
-            return (null, $"site {site}: {(error is ActiveActiveException ? error.Message : $"no answer ({error.GetType().Name})")}");
+            return (null, $"site {site}: {CallWords.Why(error)}");
         }
     }
 

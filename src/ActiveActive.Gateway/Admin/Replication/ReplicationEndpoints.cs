@@ -122,7 +122,7 @@ internal sealed class ReplicationSites(IMultiClusterClient clusters, KnownSites 
         }
         catch (Exception error)
         {
-            return new SiteReplication(site, null, $"the cluster did not complete the call ({error.GetType().Name})");
+            return new SiteReplication(site, null, CallWords.Why(error));
         }
     }
 }

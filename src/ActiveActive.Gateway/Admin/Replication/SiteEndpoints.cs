@@ -1,6 +1,7 @@
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
+using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Replication;
 
@@ -49,9 +50,7 @@ internal static class SiteEndpoints
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)
             {
-                return new SiteRegister(
-                    site, null, error is ActiveActiveException or TimeoutException
-                    ? error.Message : $"the cluster did not complete the call ({error.GetType().Name})");
+                return new SiteRegister(site, null, CallWords.Why(error));
             }
         }))]);
 }

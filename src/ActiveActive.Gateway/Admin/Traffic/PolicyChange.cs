@@ -17,6 +17,9 @@ internal sealed record PolicyChange(
     PolicyVersion? Basis, ImmutableSortedDictionary<SiteId, int>? Weights, ImmutableSortedSet<SiteId>? Drained,
     ImmutableArray<TrafficRule>? Rules)
 {
+    /// <summary>Conditions of its rules that were written as null.</summary>
+    public IReadOnlyList<(int Rule, string Condition)> Nulls { get; private init; } = [];
+
     /// <summary>Reads a body.</summary>
     /// <exception cref="InvalidRequestException">A member is not legal.</exception>
     public static PolicyChange Read(JsonFields fields)
@@ -24,8 +27,21 @@ internal sealed record PolicyChange(
         // Shown with the policy, and changed by what carries them out only.
         fields.Any("shift");
         fields.Any("failover");
+        fields.Any("warnings"); // of the answer to a check
+        var rules = fields.Any("rules");
         return new(ReadVersion(fields.Any("version")), ReadWeights(fields.Any("weights")), ReadDrained(fields.Any("drained")),
-            ReadRules(fields.Any("rules")));
+            ReadRules(rules))
+        { Nulls = rules is { } written ? RuleShape.Nulls(written) : [] };
+    }
+
+    /// <summary>The wanted policy, whose rules are looked at where they were written: before those of a shift are put in front.</summary>
+    /// <exception cref="ConflictException">The policy has changed since.</exception>
+    /// <exception cref="InvalidRequestException">It does not suit the sites.</exception>
+    public TrafficPolicy Apply(TrafficPolicy policy, IReadOnlyCollection<SiteId> sites)
+    {
+        var wanted = Apply(policy);
+        if (Rules is { } written) (wanted with { Rules = written }).Require(sites);
+        return wanted;
     }
 
     /// <summary>The wanted policy.</summary>
@@ -53,9 +69,8 @@ internal sealed record PolicyChange(
         catch (JsonException error)
         {
             // Its path begins with '$' for the array.
-            throw new InvalidRequestException(
-                $"rules{error.Path?.TrimStart('$')}", error.InnerException is null ? error.Message.Split(" Path: ")[0]
-                    : "a value there is of another kind than the rule takes.");
+            throw RuleShape.Mistake(element)
+                ?? new InvalidRequestException($"rules{error.Path?.TrimStart('$')}", "this is there twice, or is nothing that a rule takes.");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Hosting;
@@ -25,21 +26,51 @@ internal static class TrafficEndpoints
         admin.MapPost("/sites/{site}/undrain", Undrain);
     }
 
-    private static async Task<IResult> PutAsync(HttpContext context, PolicyKeeper policies, TrafficReader reader)
+    private static async Task<IResult> PutAsync(
+        HttpContext context, PolicyKeeper policies, TrafficReader reader, KnownSites sites, IMultiClusterClient clusters)
     {
         var change = await JsonBody.ReadAsync(context.Request, PolicyChange.Read, PolicyDocument.MaxBytes);
-        await policies.ChangeAsync(AuditTrail.ActorOf(context), "traffic.put", "", change.Apply, context.RequestAborted);
-        return reader.Answer();
+        await policies.ChangeAsync(
+            AuditTrail.ActorOf(context), "traffic.put", "", policy => change.Apply(policy, sites.All), context.RequestAborted);
+        return Warned(JsonSerializer.SerializeToNode(reader.Read(), TrafficJson.Default.TrafficDocument)!, change, clusters);
     }
 
     /// <summary>Says what would be refused, and changes nothing.</summary>
-    private static async Task<IResult> CheckAsync(HttpContext context, PolicyKeeper policies, KnownSites sites)
+    private static async Task<IResult> CheckAsync(HttpContext context, PolicyKeeper policies, KnownSites sites, IMultiClusterClient clusters)
     {
         var change = await JsonBody.ReadAsync(context.Request, PolicyChange.Read, PolicyDocument.MaxBytes);
-        var wanted = change.Apply(policies.Policy);
+        var wanted = change.Apply(policies.Policy, sites.All);
         wanted.Require(sites.All);
         PolicyDocument.RequireFits(wanted);
-        return Results.Json(PolicyDocument.From(wanted), TrafficJson.Default.PolicyDocument);
+        return Warned(JsonSerializer.SerializeToNode(PolicyDocument.From(wanted), TrafficJson.Default.PolicyDocument)!, change, clusters);
+    }
+
+    /// <summary>An answer with <c>warnings</c>, when there are any.</summary>
+    private static IResult Warned(JsonNode answer, PolicyChange change, IMultiClusterClient clusters)
+    {
+        if (change.Rules is { } rules && RuleWarnings.Of(rules, change.Nulls, GrainTypes(clusters)) is { Count: > 0 } warnings)
+            answer["warnings"] = JsonSerializer.SerializeToNode(warnings, TrafficJson.Default.IReadOnlyListPolicyProblem);
+        return Results.Text(answer.ToJsonString(), "application/json", System.Text.Encoding.UTF8);
+    }
+
+    /// <summary>The grain types of all silos that the clusters have told of.</summary>
+    private static HashSet<string> GrainTypes(IMultiClusterClient clusters)
+    {
+        var types = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var site in clusters.Traffic.Sites)
+        {
+            try
+            {
+                var told = clusters.GetCluster(site.Site).ServiceProvider.GetRequiredService<IClusterManifestProvider>().Current;
+                types.UnionWith(told.Silos.Values.SelectMany(silo => silo.Grains.Keys).Select(type => type.ToString()!));
+            }
+            catch (SiteUnavailableException)
+            {
+                // It was never reached.
+            }
+        }
+
+        return types;
     }
 
     private static async Task<IResult> ExplainAsync(HttpContext context, IMultiClusterClient clusters, KnownSites sites)
@@ -179,6 +210,7 @@ internal sealed class TrafficReader(GatewayReporter reporter, PolicyExchange exc
 [JsonSerializable(typeof(GatewayReport))]
 [JsonSerializable(typeof(PolicyDocument))]
 [JsonSerializable(typeof(IReadOnlyList<RuleDocument>))]
+[JsonSerializable(typeof(IReadOnlyList<PolicyProblem>))]
 [JsonSerializable(typeof(ExplanationDocument))]
 internal sealed partial class TrafficJson : JsonSerializerContext;
 

@@ -1,14 +1,20 @@
-namespace ActiveActive.Operations;
+namespace ActiveActive;
 
 /// <summary>Guesses which name was meant by a misspelt one.</summary>
 internal static class NearestName
 {
+    /// <summary>What is longer is no name that was misspelt, and may come from anybody.</summary>
+    private const int LongestName = 200;
+
     /// <summary>The legal name nearest to the given one; null when none is near enough to be meant.</summary>
-    public static string? Find(string given, IEnumerable<string> legal) => legal
+    public static string? Find(string given, IEnumerable<string> legal) => given.Length > LongestName ? null : legal
         .Select(name => (Name: name, Distance: Distance(given.ToUpperInvariant(), name.ToUpperInvariant())))
         .Where(n => n.Distance <= Math.Max(1, Math.Min(given.Length, n.Name.Length) / 3)
             || n.Name.StartsWith(given, StringComparison.OrdinalIgnoreCase))
         .OrderBy(n => n.Distance).Select(n => n.Name).FirstOrDefault();
+
+    /// <summary>The question that names it, behind a blank; empty when none is near enough.</summary>
+    public static string Ask(string given, IEnumerable<string> legal) => Find(given, legal) is { } meant ? $" Did you mean {meant}?" : "";
 
     /// <summary>Letters to change, add, leave out, or swap with their neighbour (optimal string alignment).</summary>
     private static int Distance(string from, string to)

@@ -1,0 +1,56 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+
+namespace ActiveActive.Client.Commands;
+
+/// <summary>What is wrong with a command line, in the words of whoever typed it.</summary>
+internal static class Mistakes
+{
+    /// <summary>A line for each. A word that was misspelt is the only one: the others come of it.</summary>
+    public static IEnumerable<string> Of(ParseResult parsed) => Misspelt(parsed) is { } guess ? [guess] : parsed.Errors.Select(Plain).Distinct();
+
+    private static string? Misspelt(ParseResult parsed)
+    {
+        var command = parsed.CommandResult.Command;
+        if (command.Subcommands.Count > 0 && parsed.UnmatchedTokens is [[not '-', ..] word, ..]
+            && (Below(command).FirstOrDefault(path => path.EndsWith($" {word}", StringComparison.Ordinal))
+                ?? NearestName.Find(word, command.Subcommands.Select(c => c.Name))) is { } meant)
+            return $"'{word}' is no command: did you mean {meant}?";
+
+        string[] options = [.. command.Options.Concat(Inherited(parsed.CommandResult)).Select(o => o.Name)];
+        // Among all words: one that is no option is taken for an argument where one is wanted. Without its value, which may be a secret.
+        foreach (var name in parsed.Tokens.Select(t => t.Value.Split('=')[0]).Where(t => t is ['-', '-', _, ..]).Except(options))
+            if (NearestName.Find(name[2..], options.Select(o => o.TrimStart('-'))) is { } near)
+                return $"'{name}' is no option: did you mean --{near}?";
+        return null;
+    }
+
+    private static IEnumerable<string> Below(Command command) =>
+        command.Subcommands.SelectMany(group => group.Subcommands.Select(c => $"{group.Name} {c.Name}"));
+
+    private static IEnumerable<Option> Inherited(CommandResult result) =>
+        result.Parent is CommandResult parent ? parent.Command.Options.Where(o => o.Recursive).Concat(Inherited(parent)) : [];
+
+    /// <summary>The parser names the type that it could not make of a value.</summary>
+    private static string Plain(ParseError error)
+    {
+        var (name, type) = error.SymbolResult switch
+        {
+            OptionResult given => (given.Option.Name, given.Option.ValueType),
+            ArgumentResult { Parent: OptionResult given } => (given.Option.Name, given.Option.ValueType),
+            ArgumentResult given => (given.Argument.Name, given.Argument.ValueType),
+            _ => ("", typeof(string)),
+        };
+        type = type.GetElementType() ?? Nullable.GetUnderlyingType(type) ?? type;
+        if (!error.Message.Contains(type.FullName!, StringComparison.Ordinal)) return error.Message;
+        var kind = type.IsEnum ? $"one of {string.Join(", ", Enum.GetNames(type)).ToLowerInvariant()}" : Type.GetTypeCode(type) switch
+        {
+            TypeCode.Int32 or TypeCode.Int64 or TypeCode.UInt64 => "a whole number",
+            TypeCode.Double or TypeCode.Decimal => "a number",
+            TypeCode.Boolean => "true or false",
+            _ => "another kind of value",
+        };
+        var wrong = error.SymbolResult!.Tokens.FirstOrDefault(t => error.Message.Contains($"'{t.Value}'", StringComparison.Ordinal));
+        return wrong is null ? $"{name} takes {kind}." : $"{name} takes {kind}; '{wrong.Value}' is not that.";
+    }
+}
