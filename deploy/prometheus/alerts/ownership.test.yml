@@ -81,7 +81,7 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershipstoresilent
-              summary: 'Stores do not answer site a: 4 requests a second'
+              summary: 'Stores do not answer site a: 4.0 requests a second'
               description: See which in the silo's log. Writes wait for it until it leaves the in-sync set.
       - eval_time: 9m
         alertname: OwnershipWritesRefused
@@ -89,7 +89,7 @@ tests:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershipwritesrefused
-              summary: 'Site b refuses 2 operations on strong state a second'
+              summary: 'Site b refuses 2.0 operations on strong state a second'
               description: Known not applied. A few at every change of owner are in order; many for minutes are not.
 
   - interval: 10m
@@ -107,3 +107,19 @@ tests:
               runbook: docs/alerts.md#ownershiparbiterfillsup
               summary: 'Site a cannot free etcd of what is old'
               description: Within weeks it is full, and then no lease is renewed. The silo's log says what is missing, most often the role root of Arbiter:UserName.
+
+  - name: a drill that has just run is named, and what was counted is a whole number
+    interval: 70s
+    input_series:
+      - { series: 'activeactive_strong_closed_total{site="a",reason="LeaseOver"}', values: '0+5x12' }
+      - { series: 'activeactive_drill_running{site="a",drill="site-loss"}', values: '_x6 1 1 stale' }
+      - { series: 'activeactive_drill_running{site="b",drill="site-loss"}', values: '_x6 1 1 stale' }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: OwnershipChangesOften
+        exp_alerts:
+          - exp_labels: { severity: warning, site: a }
+            exp_annotations:
+              runbook: docs/alerts.md#ownershipchangesoften
+              summary: 'Site a lost 43 holds in ten minutes (the drill site-loss may be the cause)'
+              description: Callers wait at every one. Look at the arbiter, at pauses of the silos, and at the clocks' rate.

@@ -8,7 +8,7 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#ownershipgroupsunowned
-          summary: '{{ $value }} groups have no live owner, as site {{ $labels.site }} knows'
+          summary: '{{ $value | printf "%.0f" }} groups have no live owner, as site {{ $labels.site }} knows{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: What is in them takes no call. A silo whose store is in a group's in-sync set takes it over by itself; when there is none, 'operator take-over' says what may be lost.
 
       - alert: OwnershipGroupsInOneStore
@@ -17,7 +17,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#ownershipgroupsinonestore
-          summary: '{{ $value }} groups of site {{ $labels.site }} are in its store only'
+          summary: '{{ $value | printf "%.0f" }} groups of site {{ $labels.site }} are in its store only{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Another loss would stop them, or lose what is acknowledged. The other site's store or the site link is away; the set is made whole by itself when it is back.
 
       - alert: TransactionsUnfinished
@@ -26,7 +26,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#transactionsunfinished
-          summary: '{{ $value }} states cannot be told of a commit by coordinators in site {{ $labels.site }}'
+          summary: '{{ $value | printf "%.0f" }} states cannot be told of a commit by coordinators in site {{ $labels.site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Nothing is lost. Their group has no owner, or their grain cannot be activated; the log of the coordinator's silo names them.
 
       - alert: OwnershipLeaseNearlyOver
@@ -34,7 +34,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#ownershipleasenearlyover
-          summary: 'Silo {{ $labels.instance }} renewed its lease just before its end, {{ $value | humanize }} times'
+          summary: 'Silo {{ $labels.instance }} renewed its lease just before its end, {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The arbiter is slow or the silo pauses. A little later it would have held nothing any more.
 
       - alert: OwnershipChangesOften
@@ -42,7 +42,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#ownershipchangesoften
-          summary: 'Site {{ $labels.site }} lost {{ $value | humanize }} holds in ten minutes'
+          summary: 'Site {{ $labels.site }} lost {{ $value | printf "%.0f" }} holds in ten minutes{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Callers wait at every one. Look at the arbiter, at pauses of the silos, and at the clocks' rate.
 
       - alert: OwnershipStoreSilent
@@ -51,7 +51,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#ownershipstoresilent
-          summary: 'Stores do not answer site {{ $labels.site }}: {{ $value | humanize }} requests a second'
+          summary: 'Stores do not answer site {{ $labels.site }}: {{ $value | printf "%.1f" }} requests a second{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: See which in the silo's log. Writes wait for it until it leaves the in-sync set.
 
       - alert: OwnershipWritesRefused
@@ -60,7 +60,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#ownershipwritesrefused
-          summary: 'Site {{ $labels.site }} refuses {{ $value | humanize }} operations on strong state a second'
+          summary: 'Site {{ $labels.site }} refuses {{ $value | printf "%.1f" }} operations on strong state a second{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Known not applied. A few at every change of owner are in order; many for minutes are not.
 
       - alert: OwnershipMachineFailed

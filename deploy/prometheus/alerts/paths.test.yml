@@ -77,7 +77,7 @@ tests:
           - exp_labels: { activeactive_site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#trafficshed
-              summary: 'Gateways refuse 5 calls a second to site a'
+              summary: 'Gateways refuse 5.0 calls a second to site a'
               description: As many calls are under way to it as may be. Add silos, or shift load; callers were told when to try again.
       - { eval_time: 30s, alertname: TrafficNearlyFull, exp_alerts: [] }
       - eval_time: 2m
@@ -94,7 +94,7 @@ tests:
           - exp_labels: { activeactive_site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#trafficoutcomesunknown
-              summary: '500m calls a second to site a end without a known outcome'
+              summary: '0.5 calls a second to site a end without a known outcome'
               description: Some at every lost silo are in order. For minutes, silos are frozen or the path loses what it carries.
       - { eval_time: 1m, alertname: SiteLinkDown, exp_alerts: [] }
       - eval_time: 3m
@@ -170,7 +170,7 @@ tests:
           - exp_labels: { site: b, provider: replication-a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#hubreaderbehind
-              summary: 'Site b has 150k events of a hub still to read (replication-a)'
+              summary: 'Site b has 150000 events of a hub still to read (replication-a)'
               description: More comes in than is applied. What is older than the hub's retention when its turn comes is exchanged as state.
       - eval_time: 6m
         alertname: HubCacheFull

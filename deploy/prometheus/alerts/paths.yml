@@ -8,7 +8,7 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#trafficsitedown
-          summary: 'No gateway reaches site {{ $labels.activeactive_site }}'
+          summary: 'No gateway reaches site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Its callers are served by the other site. Replicated state of its own writes is missing there until it is back; strong state is taken over.
 
       - alert: StoreTakesNoWrites
@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#storetakesnowrites
-          summary: 'The store of site {{ $labels.activeactive_site }} takes no writes'
+          summary: 'The store of site {{ $labels.activeactive_site }} takes no writes{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Its callers are served by the other site. 'client doctor' says why, and what to do.
 
       - alert: TrafficSitePartlyDown
@@ -26,7 +26,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficsitepartlydown
-          summary: 'Some gateways do not reach site {{ $labels.activeactive_site }}, and others do'
+          summary: 'Some gateways do not reach site {{ $labels.activeactive_site }}, and others do{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: A path is cut, and not the site. 'client status' at each gateway says who sees what.
 
       - alert: TrafficSiteNotServing
@@ -34,7 +34,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficsitenotserving
-          summary: 'Site {{ $labels.activeactive_site }} is reached and does not serve calls; other sites take them'
+          summary: 'Site {{ $labels.activeactive_site }} is reached and does not serve calls; other sites take them{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Its callers notice nothing yet. 'client status' says why; look at its store first.
 
       - alert: TrafficShed
@@ -43,7 +43,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficshed
-          summary: 'Gateways refuse {{ $value | humanize }} calls a second to site {{ $labels.activeactive_site }}'
+          summary: 'Gateways refuse {{ $value | printf "%.1f" }} calls a second to site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: As many calls are under way to it as may be. Add silos, or shift load; callers were told when to try again.
 
       - alert: TrafficNearlyFull
@@ -52,7 +52,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficnearlyfull
-          summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of the calls under way to site {{ $labels.activeactive_site }} that there may be'
+          summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of the calls under way to site {{ $labels.activeactive_site }} that there may be{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: At 100 % it refuses more. Answers are slow, or the load is too much for the site.
 
       - alert: TrafficOutcomesUnknown
@@ -61,7 +61,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficoutcomesunknown
-          summary: '{{ $value | humanize }} calls a second to site {{ $labels.activeactive_site }} end without a known outcome'
+          summary: '{{ $value | printf "%.1f" }} calls a second to site {{ $labels.activeactive_site }} end without a known outcome{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Some at every lost silo are in order. For minutes, silos are frozen or the path loses what it carries.
 
       - alert: SiteLinkDown
@@ -70,7 +70,7 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#sitelinkdown
-          summary: 'No silo of site {{ $labels.site }} reaches site {{ $labels.peer }}'
+          summary: 'No silo of site {{ $labels.site }} reaches site {{ $labels.peer }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Strong state goes on in one store, and replicated state is not compared. Look at the network, then at the certificates' dates.
 
       - alert: SiteLinkNearlyFull
@@ -79,7 +79,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#sitelinknearlyfull
-          summary: 'A silo of site {{ $labels.site }} has {{ $value | humanizePercentage }} of what may wait to be sent to site {{ $labels.peer }}'
+          summary: 'A silo of site {{ $labels.site }} has {{ $value | humanizePercentage }} of what may wait to be sent to site {{ $labels.peer }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: At 100 % further requests are refused. The path is too narrow or loses too much.
 
       - alert: SiteLinkRefused
@@ -122,7 +122,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#hubnotwritten
-          summary: 'Site {{ $labels.site }} cannot write to its hub ({{ $labels.provider }})'
+          summary: 'Site {{ $labels.site }} cannot write to its hub ({{ $labels.provider }}){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: What is written meanwhile waits in the outbox. See the silo's log for the hub's answer.
 
       - alert: HubNotRead
@@ -131,7 +131,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#hubnotread
-          summary: 'Site {{ $labels.site }} cannot read a hub ({{ $labels.provider }})'
+          summary: 'Site {{ $labels.site }} cannot read a hub ({{ $labels.provider }}){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: What the other site writes does not arrive. It is read later, or, if the hub trims it before that, exchanged as state.
 
       - alert: HubReaderBehind
@@ -140,7 +140,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#hubreaderbehind
-          summary: 'Site {{ $labels.site }} has {{ $value | humanize }} events of a hub still to read ({{ $labels.provider }})'
+          summary: 'Site {{ $labels.site }} has {{ $value | printf "%.0f" }} events of a hub still to read ({{ $labels.provider }})'
           description: More comes in than is applied. What is older than the hub's retention when its turn comes is exchanged as state.
 
       - alert: HubCacheFull

@@ -39,7 +39,7 @@ tests:
           - exp_labels: { site: b, peer: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationdifferedsilently
-              summary: 'Sites b and a had held 1 grains differently without knowing'
+              summary: 'Sites b and a had held 1 grain differently without knowing'
               description: They are repaired. That nothing had noticed before is a mistake somewhere; a write that takes longer than Replication:CompareSettleTime to cross looks the same.
       - eval_time: 10m
         alertname: ReplicationDifferedSilently
@@ -47,7 +47,7 @@ tests:
           - exp_labels: { site: b, peer: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationdifferedsilently
-              summary: 'Sites b and a had held 1 grains differently without knowing'
+              summary: 'Sites b and a had held 1 grain differently without knowing'
               description: They are repaired. That nothing had noticed before is a mistake somewhere; a write that takes longer than Replication:CompareSettleTime to cross looks the same.
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
@@ -60,7 +60,7 @@ tests:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationnotcompared
-              summary: 'A partition of site b was not compared with another site for 4M ms'
+              summary: 'A partition of site b was not compared with another site for 1h 6m 40s'
               description: The site link is away, or comparisons fail. What differs without having been noticed is not repaired meanwhile. Raise the limit when Replication:ComparePeriod is longer than half an hour.
       - { eval_time: 2m, alertname: ReplicationOutboxAging, exp_alerts: [] }
       - eval_time: 4m
@@ -69,7 +69,7 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationoutboxaging
-              summary: 'Site a has not shipped writes for 60k ms'
+              summary: 'Site a has not shipped writes for 1m 0s'
               description: Its hub is away or too slow. Nothing is lost while the site lives; what waits would be lost with it. See 'client replication status'.
       - { eval_time: 3m, alertname: ReplicationOutboxNearlyFull, exp_alerts: [] }
       - eval_time: 6m
@@ -121,7 +121,7 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationtombstonesnotcollected
-              summary: 'Site a cannot forget emptied grains since 7.2M ms'
+              summary: 'Site a cannot forget emptied grains for 2h 0m 0s'
               description: A registered site does not confirm them, so they take space. Bring it back, or, when it will not come back, remove it with 'client sites remove'.
       - { eval_time: 3m, alertname: ReplicationParkedNearlyFull, exp_alerts: [] }
       - eval_time: 6m
@@ -138,7 +138,7 @@ tests:
           - exp_labels: { site: b, origin: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationlaghigh
-              summary: 'What site a writes is at site b after 9.9k ms (99th percentile)'
+              summary: 'What site a writes is at site b after 9.9s (99th percentile)'
               description: By the origin's clock; look at the clocks too.
       - { eval_time: 6m, alertname: ReplicationStateNotReceived, exp_alerts: [] }
       - eval_time: 10m

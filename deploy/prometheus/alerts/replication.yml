@@ -3,12 +3,12 @@ groups:
   - name: replication
     rules:
       - alert: ReplicationOutboxAging
-        expr: max by (site) (activeactive_replication_outbox_age_milliseconds) > 30000
+        expr: (max by (site) (activeactive_replication_outbox_age_milliseconds) > 30000) / 1000
         for: 1m
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationoutboxaging
-          summary: 'Site {{ $labels.site }} has not shipped writes for {{ $value | humanize }} ms'
+          summary: 'Site {{ $labels.site }} has not shipped writes for {{ $value | humanizeDuration }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Its hub is away or too slow. Nothing is lost while the site lives; what waits would be lost with it. See 'client replication status'.
 
       - alert: ReplicationOutboxNearlyFull
@@ -16,7 +16,7 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#replicationoutboxnearlyfull
-          summary: 'A partition of site {{ $labels.site }} has {{ $value | humanizePercentage }} of the grains that may wait'
+          summary: 'A partition of site {{ $labels.site }} has {{ $value | humanizePercentage }} of the grains that may wait{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: At 100 % first writes of further grains are refused (429). Bring the hub back, or raise Replication:MaxDirtyGrains.
 
       - alert: ReplicationEventsParked
@@ -25,7 +25,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationeventsparked
-          summary: 'Site {{ $labels.site }} could not apply {{ $value }} events'
+          summary: 'Site {{ $labels.site }} could not apply {{ $value | printf "%.0f" }} event{{ if ge $value 1.5 }}s{{ end }}'
           description: The sites differ by them. 'client replication parked' says why; 'client replication replay' tries again, e.g. after an upgrade. Quarantined ones (FarFuture) end by themselves and mean that a clock is wrong.
 
       - alert: ReplicationConflictsLost
@@ -33,7 +33,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationconflictslost
-          summary: 'The conflict ledger of site {{ $labels.site }} lost {{ $value | humanize }} records'
+          summary: 'The conflict ledger of site {{ $labels.site }} lost {{ $value | printf "%.0f" }} record{{ if ge $value 1.5 }}s{{ end }}'
           description: What merges discarded could not all be kept. 'client conflicts list' shows what is left; raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or keep both sites from writing the same fields.
 
       - alert: ReplicationParkedNearlyFull
@@ -45,12 +45,12 @@ groups:
           description: At 100 % the partition stands still until some are replayed or dropped.
 
       - alert: ReplicationLagHigh
-        expr: histogram_quantile(0.99, sum by (site, origin, le) (rate(activeactive_replication_lag_milliseconds_bucket[5m]))) > 5000
+        expr: (histogram_quantile(0.99, sum by (site, origin, le) (rate(activeactive_replication_lag_milliseconds_bucket[5m]))) > 5000) / 1000
         for: 5m
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationlaghigh
-          summary: 'What site {{ $labels.origin }} writes is at site {{ $labels.site }} after {{ $value | humanize }} ms (99th percentile)'
+          summary: 'What site {{ $labels.origin }} writes is at site {{ $labels.site }} after {{ $value | humanizeDuration }} (99th percentile){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: By the origin's clock; look at the clocks too.
 
       - alert: ReplicationEventsMissing
@@ -58,7 +58,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationeventsmissing
-          summary: 'Events of site {{ $labels.origin }} were missing at site {{ $labels.site }}'
+          summary: 'Events of site {{ $labels.origin }} were missing at site {{ $labels.site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The hub lost or trimmed them before they were read. Their state is asked for over the site link; 'client verify' says when the sites are the same again.
 
       - alert: ReplicationStateNotReceived
@@ -67,7 +67,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationstatenotreceived
-          summary: 'Site {{ $labels.site }} waits for the state of {{ $value }} partitions of site {{ $labels.origin }}'
+          summary: 'Site {{ $labels.site }} waits for the state of {{ $value | printf "%.0f" }} partition{{ if ge $value 1.5 }}s{{ end }} of site {{ $labels.origin }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The site link is away, or some of that state is refused (written by newer code, or by a clock far ahead).
 
       # Of what a store had damaged there is no peer: the site has it again from any other.
@@ -78,25 +78,25 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationdifferedsilently
-          summary: '{{ if $labels.peer }}Sites {{ $labels.site }} and {{ $labels.peer }} had held {{ $value | humanize }} grains differently without knowing{{ else }}The store of site {{ $labels.site }} had damaged what grains had written, {{ $value | humanize }} times{{ end }}'
+          summary: '{{ if $labels.peer }}Sites {{ $labels.site }} and {{ $labels.peer }} had held {{ $value | printf "%.0f" }} grain{{ if ge $value 1.5 }}s{{ end }} differently without knowing{{ else }}The store of site {{ $labels.site }} had damaged what grains had written, {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ end }}'
           description: '{{ if $labels.peer }}They are repaired. That nothing had noticed before is a mistake somewhere; a write that takes longer than Replication:CompareSettleTime to cross looks the same.{{ else }}Look at its disk and memory. What another site had is whole again; calls of a grain that no site could give back fail, and say why. The command client repair reads every state, and mends those that are damaged.{{ end }}'
 
       - alert: ReplicationNotCompared
-        expr: max by (site) (activeactive_replication_compared_age_milliseconds) > 3600000
+        expr: (max by (site) (activeactive_replication_compared_age_milliseconds) > 3600000) / 1000
         for: 5m
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationnotcompared
-          summary: 'A partition of site {{ $labels.site }} was not compared with another site for {{ $value | humanize }} ms'
+          summary: 'A partition of site {{ $labels.site }} was not compared with another site for {{ $value | humanizeDuration }}'
           description: The site link is away, or comparisons fail. What differs without having been noticed is not repaired meanwhile. Raise the limit when Replication:ComparePeriod is longer than half an hour.
 
       - alert: ReplicationTombstonesNotCollected
-        expr: max by (site) (activeactive_replication_tombstones_overdue_milliseconds) > 3600000
+        expr: (max by (site) (activeactive_replication_tombstones_overdue_milliseconds) > 3600000) / 1000
         for: 10m
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationtombstonesnotcollected
-          summary: 'Site {{ $labels.site }} cannot forget emptied grains since {{ $value | humanize }} ms'
+          summary: 'Site {{ $labels.site }} cannot forget emptied grains for {{ $value | humanizeDuration }}'
           description: A registered site does not confirm them, so they take space. Bring it back, or, when it will not come back, remove it with 'client sites remove'.
 
       - alert: ReplicationLossAtStake
@@ -105,7 +105,7 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationlossatstake
-          summary: 'Losing site {{ $labels.site }} now would lose {{ $value }} grains and events'
+          summary: 'Losing site {{ $labels.site }} now would lose {{ $value | printf "%.0f" }} grains and events{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Acknowledged there and not known to be at the other site. 'client replication status' has it by grain type.
 
       - alert: ReplicationStoreNotPowerSafe
