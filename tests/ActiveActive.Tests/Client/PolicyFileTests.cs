@@ -9,7 +9,7 @@ public sealed class PolicyFileTests(ShopGateway shop) : ClientTests
     [Theory]
     [InlineData("""{"name":"x","stie":"b"}""", "rules[1].stie: no such member is known here. Did you mean site?")]
     [InlineData("""{"name":"x","site":"b","match":{"tennant":"t"}}""", "rules[1].match.tennant: no such member is known here. Did you mean tenant?")]
-    [InlineData("""{"site":"b"}""", "rules[1].name: name is missing.")]
+    [InlineData("""{"site":"b"}""", "rules[1]: name is missing.")]
     [InlineData("""{"name":null,"site":"b"}""", "rules[1].name: name is a text in quotes.")]
     [InlineData("""{"name":"x","site":2}""", "rules[1].site: site is a text in quotes.")]
     [InlineData("""{"name":"x","site":"b","site":"a"}""", "rules[1].site: the member is there twice.")]

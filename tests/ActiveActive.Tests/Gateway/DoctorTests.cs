@@ -212,7 +212,8 @@ public sealed class DoctorTests
     {
         var findings = Diagnosis.Of(World() with
         {
-            Drill = Drill(target), World = new WorldDocument { Silos = [Process("a-2", "a", "down"), Process("b-1", "b", "starting")] },
+            Drill = Drill(target),
+            World = new WorldDocument { Silos = [Process("a-2", "a", "down"), Process("b-1", "b", "starting")] },
             Ownership = Owned(("b", false, ["a", "b"])),
         });
 
@@ -226,7 +227,8 @@ public sealed class DoctorTests
     {
         var findings = Diagnosis.Of(World() with
         {
-            Drill = Drill("link:a-b"), Ownership = Owned(("a", true, ["a"])),
+            Drill = Drill("link:a-b"),
+            Ownership = Owned(("a", true, ["a"])),
             Faults = [.. new[] { "link:a-b", "hub-a" }.Select(t => new FaultStatus { Id = t, Kind = "cut", Target = t, State = "active" })],
         });
 

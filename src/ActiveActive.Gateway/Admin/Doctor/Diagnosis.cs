@@ -196,7 +196,9 @@ internal static class Diagnosis
     private static Symptom WithItsEnd(Symptom missing, Examination found) =>
         found.Ended.FirstOrDefault(e => e.Name == missing.Process) is not { } ended ? missing : missing with
         {
-            What = $"{missing.What} ({(ended.IsGivenUp ? "given up: " : "")}{ended.Why})", Since = ended.Since, LastWords = ended.LastWords,
+            What = $"{missing.What} ({(ended.IsGivenUp ? "given up: " : "")}{ended.Why})",
+            Since = ended.Since,
+            LastWords = ended.LastWords,
             NeedsAHand = ended.IsGivenUp,
             Remedy = ended.IsGivenUp
                 ? $"mend what its log says ({ended.Log}), then: client start {ended.Name}"

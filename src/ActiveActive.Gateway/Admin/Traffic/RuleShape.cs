@@ -33,7 +33,7 @@ internal static class RuleShape
         rule.ValueKind != JsonValueKind.Object ? new($"rules[{i}]", "a rule is an object.")
         : Mistake(rule, $"rules[{i}]", OfRule)
             ?? (Member(rule, "match") is { ValueKind: JsonValueKind.Object } match ? Mistake(match, $"rules[{i}].match", OfMatch) : null)
-            ?? (Member(rule, "name") is null ? new($"rules[{i}].name", "name is missing.") : null))
+            ?? (Member(rule, "name") is null ? new($"rules[{i}]", "name is missing.") : null))
         .FirstOrDefault(mistake => mistake is not null);
 
     /// <summary>The conditions that are written as null, with the number of their rule.</summary>
