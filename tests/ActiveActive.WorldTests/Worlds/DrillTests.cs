@@ -99,6 +99,17 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         using var admin = Admin();
         var (id, _) = await AtStepAsync(admin, 4);
 
+        // Both gateways name it, for people and for alerts.
+        foreach (var url in World.Access.Addresses.Admins.Values)
+            await EventuallyAsync($"{url} to name the drill as a cause", async () =>
+            {
+                using var doctor = await World.Access.SendAsync(HttpMethod.Get, $"{url}/admin/doctor", withKey: true);
+                var found = await doctor.Content.ReadAsStringAsync();
+                if (!found.Contains("\"drill\":\"there-and-back\"", StringComparison.Ordinal)) return found;
+                return (await World.Access.Http.GetStringAsync($"{url}/metrics")).Contains("\nactiveactive_drill_running{", StringComparison.Ordinal)
+                    ? null : "no metric says that it runs";
+            });
+
         // The second drill is told of the first.
         var refused = await Assert.ThrowsAsync<AdminException>(() => BeginOnceAsync(admin));
         await admin.AbortDrillAsync(TestContext.Current.CancellationToken);
