@@ -41,7 +41,8 @@ internal sealed class FailoverWatch(
             var (isReached, isHeard) = (IsReached(site), IsHeard(site, told));
             var isOut = policy.Of(site).Phase is not (FailoverPhase.Serving or FailoverPhase.LossProposed);
             var lag = isOut && isReached == true ? await LagAsync(policy, site, stop) : null;
-            var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop) : null;
+            // This look is the last one for a moment after the site is lost, and must not say then that it lacks nothing.
+            var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop) : "it was not looked at since it was lost";
             var now = time.GetElapsedTime(_began);
             seen[site] = new FailoverSight
             {

@@ -1,12 +1,22 @@
 // A site is lost and comes back, by the buttons alone.
 import assert from 'node:assert/strict';
+import { after } from 'node:test';
 import { admin, buttonOf, card, isOff, open, pageTest, press, sayYes, shows, underWay, until } from './desk.mjs';
 
 const siteB = async () => (await admin('GET', 'failover')).sites.find(s => s.site === 'b');
 const setMode = (page, Mode, asks) => press(page, 'Change the mode', { choices: { Mode }, asks, says: new RegExp(`is ${Mode}`) });
 
+// Also after a failure: the other files need both sites.
+const { policy: { sites, ...usual } } = await admin('GET', 'failover');
+after(async () => {
+  await admin('PUT', 'failover', usual);
+  for (const { id, state } of await admin('GET', 'faults')) if (state === 'active') await admin('DELETE', `faults/${id}`);
+  await until('the groups to be at home', async () => {
+    assert.deepEqual((await admin('POST', 'ownership/move', { back: true })).items.filter(move => !move.moved), []);
+  });
+});
+
 pageTest('Failover_OfASiteThatIsKilled_IsApprovedReturnedStoppedAndGivenBack', async page => {
-  const { policy: { sites, ...usual } } = await admin('GET', 'failover');
   // Quick decisions, and a return that stays at its first step whatever the machine does.
   await admin('PUT', 'failover', {
     lostAfterSeconds: 1, backAfterSeconds: 1, share: [50, 100], everySeconds: 3600, maxFailedPercent: 100, maxMilliseconds: 600_000,
@@ -42,9 +52,4 @@ pageTest('Failover_OfASiteThatIsKilled_IsApprovedReturnedStoppedAndGivenBack', a
   await setMode(page, 'manual', /None move now/);
   await press(page, 'Take callers away: site B', { asks: /Its callers go to site A[^]*Give callers back/, says: /counts as lost/ });
   await shows(card(page, 'Who serves what now'), /Site B\s+counts as lost/);
-
-  await admin('PUT', 'failover', usual);
-  await until('the groups to be at home', async () => {
-    assert.deepEqual((await admin('POST', 'ownership/move', { back: true })).items.filter(move => !move.moved), []);
-  });
 });

@@ -49,6 +49,7 @@ pageTest('Cut_LeavesWritesToLoseAndAConflict_WhoseValueIsBroughtBack', async pag
   const label = await bringBack.getAttribute('aria-label'), [discarded] = /Cup [ab]/.exec(label);
   await assertAccessible(page, 'the front page with drills, faults and a conflict');
   await press(page, label, { asks: /is written again[^]*The merge had kept .*Cup/, says: /is back/ });
+  await shows(card(page, 'Conflicts'), /brought back \d/);
   await until('both sites to show it', async () => assert.deepEqual([await nameAt('a'), await nameAt('b')], [discarded, discarded]));
 });
 
