@@ -47,7 +47,9 @@ public sealed record ConflictEntry
     [Id(9)]
     public required string Place { get; init; }
 
-    /// <summary>When the discarded value was last written again at this site; null when it was not, or a thousand others were since.</summary>
+    /// <summary>
+    /// When the discarded value was last written again at this site; null when it was not, or a thousand others were since.
+    /// </summary>
     [Id(10)]
     internal DateTimeOffset? ReplayedAt { get; init; }
 }

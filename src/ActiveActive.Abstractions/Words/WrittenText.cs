@@ -10,7 +10,9 @@ internal static class WrittenText
     private const int Shown = 20;
 
     /// <summary>Reads UTF-8, or UTF-16 with its mark in front.</summary>
-    /// <remarks>An older encoding is not guessed: the same byte is another letter in each of them, and a tenant's name must not be.</remarks>
+    /// <remarks>
+    /// An older encoding is not guessed: the same byte is another letter in each of them, and a tenant's name must not be.
+    /// </remarks>
     /// <exception cref="NotUnicodeException">It is neither.</exception>
     public static string Read(byte[] bytes)
     {

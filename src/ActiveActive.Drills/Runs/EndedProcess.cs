@@ -3,7 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace ActiveActive.Drills.Runs;
 
-/// <summary>A process of a local world that has ended by itself, and has not served since: an item of the launcher's <c>GET /ended</c>.</summary>
+/// <summary>
+/// A process of a local world that has ended by itself, and has not served since: an item of the launcher's <c>GET /ended</c>.
+/// </summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Since">When it ended first.</param>
 /// <param name="Why">How it ended last, or why it was given up.</param>

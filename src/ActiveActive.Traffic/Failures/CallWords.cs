@@ -1,6 +1,8 @@
 namespace ActiveActive.Traffic;
 
-/// <summary>Why a call to a cluster failed, for operators. Orleans' own messages name addresses of messages and types of programs.</summary>
+/// <summary>
+/// Why a call to a cluster failed, for operators. Orleans' own messages name addresses of messages and types of programs.
+/// </summary>
 internal static class CallWords
 {
     /// <summary>What follows a colon.</summary>

@@ -145,7 +145,8 @@ internal static class ConflictCommands
                 string.Create(CultureInfo.InvariantCulture,
                     $"{name}: '{side.Value}' of site {side.Site}{(side.At is { } at ? $", {at:O}" : "")}, write {side.Write}"));
         if (conflict.ReplayedAt is { } replayed)
-            console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"it was replayed {replayed:O}: the discarded value was written again"));
+            console.WriteLine(
+                string.Create(CultureInfo.InvariantCulture, $"it was replayed {replayed:O}: the discarded value was written again"));
         console.WriteLine(
             conflict.IsReplayable ? $"'conflicts replay {conflict.Id[..ShownId]}' brings the discarded value back" : "nothing to replay");
     }

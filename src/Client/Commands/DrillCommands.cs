@@ -51,7 +51,8 @@ internal static class DrillCommands
             using var admin = drill.Admin(common, parsed);
             try
             {
-                var plan = await admin.SendJsonAsync(HttpMethod.Post, "admin/drills/check", body.ToJsonString(), stop).ConfigureAwait(false);
+                var plan = await admin.SendJsonAsync(
+                    HttpMethod.Post, "admin/drills/check", body.ToJsonString(), stop).ConfigureAwait(false);
                 common.Screen(parsed).Show(plan, console =>
                 {
                     console.WriteLine($"{Text(plan, "drill")} can be run:");
@@ -267,7 +268,8 @@ internal static class DrillCommands
 
     private static bool IsPractice(JsonElement of) => of.TryGetProperty("isPractice", out var flag) && flag.GetBoolean();
 
-    private static string Outcome(JsonElement report) => $"{(IsPractice(report) ? "practice " : "")}{Text(report, "outcome").ToLowerInvariant()}";
+    private static string Outcome(JsonElement report) =>
+        $"{(IsPractice(report) ? "practice " : "")}{Text(report, "outcome").ToLowerInvariant()}";
 
     /// <summary>The largest of a report's figures whose name begins so.</summary>
     private static string Longest(JsonElement report, string name) =>
@@ -302,7 +304,8 @@ internal static class DrillCommands
             var file = File.Exists(named) || named.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ? JsonFile.Read(named) : null;
             var body = new JsonObject
             {
-                ["drill"] = file is null ? JsonValue.Create(named) : JsonNode.Parse(file.ToJson()), ["practice"] = parsed.GetValue(_practice),
+                ["drill"] = file is null
+                    ? JsonValue.Create(named) : JsonNode.Parse(file.ToJson()), ["practice"] = parsed.GetValue(_practice),
             };
             if (parsed.GetValue(_site) is { } about) body["site"] = about;
             return (body, file);

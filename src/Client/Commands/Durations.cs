@@ -5,7 +5,9 @@ using ActiveActive.Client.World;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary>Times on the command line: with their unit, as everywhere. A number alone is of the unit that its option has always had.</summary>
+/// <summary>
+/// Times on the command line: with their unit, as everywhere. A number alone is of the unit that its option has always had.
+/// </summary>
 internal static class Durations
 {
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1e9);

@@ -36,7 +36,8 @@ internal static class FailoverCommands
         (Option<GivenTime?> Option, string Member)[] times =
         [
             (Durations.Option("--lost-after", "how long a site has to be gone (default 10s)"), "lostAfterSeconds"),
-            (Durations.Option("--back-after", "how long it has to be whole before its callers come back (default 1m); doubles with each loss "
+            (Durations.Option(
+                "--back-after", "how long it has to be whole before its callers come back (default 1m); doubles with each loss "
                 + "within a day"), "backAfterSeconds"),
             (Durations.Option("--back-after-at-most", "up to this (default 1h)"), "backAfterAtMostSeconds"),
             (Durations.Option("--every", "shortest time between two steps back (default 30s)"), "everySeconds"),

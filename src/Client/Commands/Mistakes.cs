@@ -7,7 +7,8 @@ namespace ActiveActive.Client.Commands;
 internal static class Mistakes
 {
     /// <summary>A line for each. A word that was misspelt is the only one: the others come of it.</summary>
-    public static IEnumerable<string> Of(ParseResult parsed) => Misspelt(parsed) is { } guess ? [guess] : parsed.Errors.Select(Plain).Distinct();
+    public static IEnumerable<string> Of(ParseResult parsed) =>
+        Misspelt(parsed) is { } guess ? [guess] : parsed.Errors.Select(Plain).Distinct();
 
     private static string? Misspelt(ParseResult parsed)
     {

@@ -71,7 +71,8 @@ internal static class OperatorCommands
             DefaultValueFactory = _ => FaultKinds.Stall,
         };
         mode.AcceptOnlyFromAmong(FaultKinds.Stall, FaultKinds.Refuse);
-        return Make(common, "partition", "Cut a silo off from its cluster, or the sites from each other.", [target], [mode, time], (p, admin, stop) =>
+        return Make(common,
+            "partition", "Cut a silo off from its cluster, or the sites from each other.", [target], [mode, time], (p, admin, stop) =>
         {
             var name = p.GetValue(target)!;
             var isLink = name.StartsWith("link:", StringComparison.Ordinal);

@@ -42,7 +42,8 @@ internal static class TrafficEditCommand
             await File.WriteAllBytesAsync(path, draft, stop).ConfigureAwait(false);
             try
             {
-                if (await EditUntilInForceAsync(screen, admin, path, draft, common.Environment, stop).ConfigureAwait(false)) File.Delete(path);
+                if (await EditUntilInForceAsync(screen, admin, path, draft, common.Environment, stop).ConfigureAwait(false)) File.Delete(
+                    path);
                 else screen.Show(new { changed = false }, console => console.WriteLine("nothing was changed"));
                 return ClientProgram.Ok;
             }
@@ -94,7 +95,9 @@ internal static class TrafficEditCommand
     private static byte[] Saved(string path) => !File.Exists(path) ? [] : Encoding.Latin1.GetBytes(
         string.Join('\n', Lines(File.ReadAllBytes(path)).Where(line => !line.TrimStart().StartsWith(Marker, StringComparison.Ordinal))));
 
-    /// <summary>The file with a mistake in a comment above its line. One with a mark of its encoding in front has to keep that there.</summary>
+    /// <summary>
+    /// The file with a mistake in a comment above its line. One with a mark of its encoding in front has to keep that there.
+    /// </summary>
     private static byte[] Marked(byte[] saved, Remark mistake)
     {
         if (saved.Contains((byte)0) || (saved is [0xef, ..] && mistake.Line == 1)) return saved;
@@ -114,7 +117,8 @@ internal static class TrafficEditCommand
         using (var json = new Utf8JsonWriter(written, Indented))
         {
             json.WriteStartObject();
-            foreach (var member in traffic.GetProperty("policy").EnumerateObject().Where(m => m.Name is not ("shift" or "failover"))) member.WriteTo(json);
+            foreach (var member in traffic.GetProperty("policy").EnumerateObject().Where(m =>
+                m.Name is not ("shift" or "failover"))) member.WriteTo(json);
             if (!traffic.GetProperty("policy").TryGetProperty("rules", out _))
             {
                 json.WriteStartArray("rules");

@@ -39,7 +39,8 @@ internal sealed record JsonFile(string Name, byte[] Bytes)
         }
         catch (JsonException error)
         {
-            var what = error.Message.Contains("isFinalBlock", StringComparison.Ordinal) ? "it is empty." : error.Message.Split(" LineNumber:")[0];
+            var what = error.Message.Contains("isFinalBlock", StringComparison.Ordinal)
+                ? "it is empty." : error.Message.Split(" LineNumber:")[0];
             mistake = new((int)(error.LineNumber ?? 0) + 1, $"this is no JSON: {what}");
         }
 

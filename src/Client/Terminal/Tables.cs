@@ -50,7 +50,9 @@ internal sealed class FittedTable(string[] columns) : Renderable
         return table;
     }
 
-    /// <summary>Each column gets what it needs at least, and the narrowest of those that want more get the rest. Null: there is too little.</summary>
+    /// <summary>
+    /// Each column gets what it needs at least, and the narrowest of those that want more get the rest. Null: there is too little.
+    /// </summary>
     private int[]? Share(int[] whole, int room)
     {
         int[] widths = [.. _heads.Select((head, i) => _rows.Select(row => Math.Max(Math.Min(Width(row[i]), Unbroken), LongestWord(row[i])))
@@ -79,7 +81,8 @@ internal sealed class FittedTable(string[] columns) : Renderable
         var room = width - Gap.Length;
         foreach (var row in _rows)
         {
-            string[] named = [.. _heads.Zip(row).Where(c => c.Second.Length > 0).Select(c => c.First.Length > 0 ? $"{c.First}: {c.Second}" : c.Second)];
+            string[] named = [.. _heads.Zip(row).Where(c =>
+                c.Second.Length > 0).Select(c => c.First.Length > 0 ? $"{c.First}: {c.Second}" : c.Second)];
             // A value stays beside its name where both fit into a line.
             var words = named.Select((text, i) => i < named.Length - 1 ? $"{text};" : text)
                 .SelectMany(text => Width(text) <= room ? [text] : text.Split(' '));

@@ -75,7 +75,8 @@ internal sealed partial class SupervisedProcess(
                 if (_ended is not var (since, why)) return null;
                 // What it wrote last may arrive after the news of its end. The lines of a stack trace would leave no room for their reason.
                 var said = (_state.Identity is null ? log.Tail : _saidBefore).Select(line => Secrets.Mask(line.Trim()))
-                    .Where(line => line.Length > 0 && !line.StartsWith("at ", StringComparison.Ordinal) && !line.StartsWith("--- End", StringComparison.Ordinal));
+                    .Where(line => line.Length > 0
+                        && !line.StartsWith("at ", StringComparison.Ordinal) && !line.StartsWith("--- End", StringComparison.Ordinal));
                 return new EndedProcess(
                     spec.Name, since, why, _state.Final, log.Path,
                     [.. said.TakeLast(LastWords).Select(line => line.Length > LongestLine ? $"{line[..LongestLine]}…" : line)]);

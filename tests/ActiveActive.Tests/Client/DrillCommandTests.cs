@@ -21,7 +21,8 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
             }
             """, TestContext.Current.CancellationToken);
 
-        Assert.Contains($"{file}:5: steps[1].until: 'happy' is no condition", await FailAsync(ClientProgram.Failed, ["drill", "run", file, .. At()]), StringComparison.Ordinal);
+        Assert.Contains($"{file}:5: steps[1].until: 'happy' is no condition",
+            await FailAsync(ClientProgram.Failed, ["drill", "run", file, .. At()]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -53,7 +54,8 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
 
     [Fact]
     public async Task Run_ADrillThatIsNotThere_NamesThoseThatAre() => Assert.Contains(
-        "there is no drill 'site-los'. Did you mean site-loss? There are arbiter-loss", await FailAsync(ClientProgram.Failed, ["drill", "run", "site-los", .. At()]),
+        "there is no drill 'site-los'. Did you mean site-loss? There are arbiter-loss", await FailAsync(
+            ClientProgram.Failed, ["drill", "run", "site-los", .. At()]),
         StringComparison.Ordinal);
 
     /// <summary>The sites of this test have no arbiter, by which one drill runs at a time.</summary>

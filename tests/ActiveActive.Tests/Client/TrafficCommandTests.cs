@@ -56,7 +56,8 @@ public sealed class TrafficCommandTests(ShopGateway shop) : ClientTests
         await File.WriteAllTextAsync(file, Policy, Encoding.Unicode, TestContext.Current.CancellationToken);
 
         var refused = await FailAsync(ClientProgram.Failed, ["traffic", "check", file, .. at]);
-        Assert.Contains($"{file}:7: rules[1].match.keyTo: rule 'vips': no key is from 'v' on and before 'u'", refused, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{file}:7: rules[1].match.keyTo: rule 'vips': no key is from 'v' on and before 'u'", refused, StringComparison.Ordinal);
         await File.WriteAllTextAsync(
             file, Policy.Replace("\"u\"", "\"w\"", StringComparison.Ordinal), TestContext.Current.CancellationToken);
         await OkAsync(["traffic", "check", file, .. at]);

@@ -78,7 +78,8 @@ public sealed class DrillReaderTests
             Assert.Contains("broken.json", Assert.Single(library.Read().Problems), StringComparison.Ordinal);
             Assert.Contains("broken.json", Assert.Throws<InvalidRequestException>(() => library.Find("broken")).Message, StringComparison.Ordinal);
 
-            File.WriteAllText(Path.Combine(folder, "broken.json"), "{\n\"name\": \"x\", \"about\": \"Übung\" }", System.Text.Encoding.Latin1);
+            File.WriteAllText(
+                Path.Combine(folder, "broken.json"), "{\n\"name\": \"x\", \"about\": \"Übung\" }", System.Text.Encoding.Latin1);
             Assert.Contains("broken.json:2: what follows", Assert.Single(library.Read().Problems), StringComparison.Ordinal);
         }
         finally

@@ -30,7 +30,8 @@ public sealed class DoctorTests
 
         Assert.Equal("no gateway reaches site b; 1,204 writes would be lost if a died now", finding.What);
         Assert.Equal(
-            ["site b's store does not answer: store-b is down", "b-1 is down", "1 of 2 groups of strong state have no live owner, and take no calls",
+            ["site b's store does not answer: store-b is down",
+                "b-1 is down", "1 of 2 groups of strong state have no live owner, and take no calls",
                 "the store of site b lacks 1 group of strong state, which another loss would stop",
                 "site b does not say how replication stands: it does not answer"],
             finding.Follows);
@@ -199,7 +200,8 @@ public sealed class DoctorTests
         });
 
         Assert.Equal(["no gateway reaches site b", "b-1 is down (given up: ended 9 times)"], findings.Select(f => f.What));
-        Assert.Equal((Now.AddMinutes(-5), "mend what its log says (logs/b-1.log), then: client start b-1"), (findings[1].Since, findings[1].Remedy));
+        Assert.Equal((Now.AddMinutes(-5), "mend what its log says (logs/b-1.log), then: client start b-1"),
+            (findings[1].Since, findings[1].Remedy));
         Assert.Equal(["no space left"], findings[1].LastWords);
     }
 
@@ -244,7 +246,8 @@ public sealed class DoctorTests
     private static Examination Troubled(SiteTrouble ofA)
     {
         var found = World();
-        return found with { Traffic = found.Traffic! with { Sites = [found.Traffic.Sites[0] with { Trouble = ofA }, found.Traffic.Sites[1]] } };
+        return found with { Traffic = found.Traffic! with { Sites = [found.Traffic.Sites[0] with { Trouble = ofA },
+            found.Traffic.Sites[1]] } };
     }
 
     private static Examination World(string healthOfB = "up", long lossA = 0, string? arbiterTrouble = null) => new(Now)

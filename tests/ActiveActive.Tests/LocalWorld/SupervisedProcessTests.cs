@@ -19,7 +19,8 @@ public sealed class SupervisedProcessTests : IAsyncDisposable
             new ProcessSpec
             {
                 Name = "store-b", Site = "b", Kind = "test", Role = ProcessRole.Store, FileName = "/bin/sh", Probe = new Exists(Mended),
-                Arguments = ["-c", "test -e \"$0\" && exec tail -f \"$0\"; echo 'no room: password=hunter2'; echo '   at Main()'; exit 2", Mended],
+                Arguments = ["-c",
+                    "test -e \"$0\" && exec tail -f \"$0\"; echo 'no room: password=hunter2'; echo '   at Main()'; exit 2", Mended],
             },
             new RotatingLog(Path.Combine(_folder, "log"), TimeProvider.System), new Children(), TimeProvider.System, NullLogger.Instance);
         _supervisor = new Supervisor([_process]);
@@ -42,7 +43,8 @@ public sealed class SupervisedProcessTests : IAsyncDisposable
         await UntilAsync(state => state.Status == WorldStatus.Up);
 
         Assert.Null(_process.Ended);
-        Assert.Contains("was not given up", Assert.Throws<ConflictException>(() => _supervisor.StartAgain("store-b")).Message, StringComparison.Ordinal);
+        Assert.Contains("was not given up",
+            Assert.Throws<ConflictException>(() => _supervisor.StartAgain("store-b")).Message, StringComparison.Ordinal);
         Assert.Throws<NotFoundException>(() => _supervisor.StartAgain("store-c"));
     }
 

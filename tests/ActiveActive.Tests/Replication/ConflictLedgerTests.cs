@@ -76,7 +76,8 @@ public sealed class ConflictLedgerTests
         Assert.Equal((0, "replayed"), (replayed.Code, JsonDocument.Parse(replayed.Output).RootElement.GetProperty("fate").GetString()));
         Assert.Equal(1, (await gateway.RunAsync("conflicts", "replay", "ffffffff")).Code);
         Assert.DoesNotContain("replayed", listed.Output + shown.Output, StringComparison.Ordinal);
-        Assert.Single((await gateway.RunAsync("conflicts", "list", "--since", "1h")).Output.Split('\n'), l => l.Contains("replayed", StringComparison.Ordinal));
+        Assert.Single((await gateway.RunAsync("conflicts", "list", "--since", "1h")).Output.Split('\n'), l =>
+            l.Contains("replayed", StringComparison.Ordinal));
         Assert.Contains("was replayed", (await gateway.RunAsync("conflicts", "show", id)).Output, StringComparison.Ordinal);
 
         var audit = (await gateway.Http.GetFromJsonAsync<JsonElement>("/admin/audit")).GetProperty("items").EnumerateArray()

@@ -106,7 +106,8 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
                 using var doctor = await World.Access.SendAsync(HttpMethod.Get, $"{url}/admin/doctor", withKey: true);
                 var found = await doctor.Content.ReadAsStringAsync();
                 if (!found.Contains("\"drill\":\"there-and-back\"", StringComparison.Ordinal)) return found;
-                return (await World.Access.Http.GetStringAsync($"{url}/metrics")).Contains("\nactiveactive_drill_running{", StringComparison.Ordinal)
+                return (await World.Access.Http.GetStringAsync($"{url}/metrics")).Contains(
+                    "\nactiveactive_drill_running{", StringComparison.Ordinal)
                     ? null : "no metric says that it runs";
             });
 

@@ -20,7 +20,8 @@ public sealed partial class OperatorDeskTests(EmbeddedWorld world) : WorldTests(
     [Fact]
     public async Task Readme_ItsCommands_WorkAsPrinted()
     {
-        var lines = File.ReadLines(Path.Combine(Repository.Root, "README.md")).Where(l => l.StartsWith("./client ", StringComparison.Ordinal)).ToArray();
+        var lines = File.ReadLines(Path.Combine(Repository.Root, "README.md")).Where(l =>
+            l.StartsWith("./client ", StringComparison.Ordinal)).ToArray();
         Assert.NotEmpty(lines);
         foreach (var line in lines)
         {
@@ -59,7 +60,8 @@ public sealed partial class OperatorDeskTests(EmbeddedWorld world) : WorldTests(
             await EventuallyAsync("the doctor to say so", async () =>
             {
                 var (_, text) = await RunAsync(["doctor"]);
-                Assert.DoesNotContain("Exception", string.Concat(text.Split('\n').Where(l => !l.StartsWith("  log:", StringComparison.Ordinal))), StringComparison.Ordinal);
+                Assert.DoesNotContain("Exception", string.Concat(
+                    text.Split('\n').Where(l => !l.StartsWith("  log:", StringComparison.Ordinal))), StringComparison.Ordinal);
                 return GivenUp().IsMatch(text.ReplaceLineEndings(" ")) ? null : text;
             });
         }
@@ -83,10 +85,12 @@ public sealed partial class OperatorDeskTests(EmbeddedWorld world) : WorldTests(
     private async Task AbortDrillAsync()
     {
         await EventuallyAsync("the drill to be aborted", async () =>
-            await RunAsync(["drill", "abort"]) is (not ClientProgram.Ok, var text) && !text.Contains("no drill runs", StringComparison.Ordinal)
+            await RunAsync(["drill", "abort"]) is (not ClientProgram.Ok, var text)
+                && !text.Contains("no drill runs", StringComparison.Ordinal)
                 ? text : null);
         await EventuallyAsync("its report", async () =>
-            (await RunAsync(["drill", "watch"])).Text is var text && text.Contains("client drill report", StringComparison.Ordinal) ? null : text);
+            (await RunAsync(["drill", "watch"])).Text is var text
+                && text.Contains("client drill report", StringComparison.Ordinal) ? null : text);
     }
 
     /// <param name="args">The command line.</param>
@@ -96,7 +100,8 @@ public sealed partial class OperatorDeskTests(EmbeddedWorld world) : WorldTests(
         using var leave = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         using var screen = new Watched(leaveAt, leave);
         var code = await ClientProgram.RunAsync(
-            args, screen, screen, name => name switch { "ACTIVEACTIVE_WORLD" => World.Launcher.Data, "COLUMNS" => "80", _ => null }, leave.Token);
+            args, screen, screen, name =>
+                name switch { "ACTIVEACTIVE_WORLD" => World.Launcher.Data, "COLUMNS" => "80", _ => null }, leave.Token);
         TestContext.Current.TestOutputHelper?.WriteLine($"client {string.Join(' ', args)} (exit code {code})\n{screen}");
         return (code, screen.ToString());
     }

@@ -25,7 +25,9 @@ internal static class Diagnosis
     /// <summary>Writes that wait for less long are on their way.</summary>
     private const long PatientMilliseconds = 10_000;
 
-    /// <summary>Fewer calls that were answered late are chance: a grain's first activation, a busy moment. No alert counts them either.</summary>
+    /// <summary>
+    /// Fewer calls that were answered late are chance: a grain's first activation, a busy moment. No alert counts them either.
+    /// </summary>
     private const int FewLateCalls = 10;
 
     /// <summary>Everything that is wrong; nothing when all is well.</summary>

@@ -80,5 +80,6 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
     };
 
     private bool IsSameAs(Symptom other) => Sign == other.Sign
-        && (Sign == Sign.Injected ? Targets[0] == other.Targets[0] : Site == other.Site && (Process.Length == 0 || Process == other.Process));
+        && (Sign == Sign.Injected
+            ? Targets[0] == other.Targets[0] : Site == other.Site && (Process.Length == 0 || Process == other.Process));
 }

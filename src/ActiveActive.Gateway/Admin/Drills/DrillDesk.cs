@@ -78,7 +78,8 @@ internal sealed partial class DrillDesk(
         string?[] warnings =
         [
             Elsewhere(plan, made, asked.IsPractice),
-            plan.Steps.Any(step => step is FaultStep or ShiftStep or GroupsStep) ? null : "it takes nothing away and moves nothing, so it proves little.",
+            plan.Steps.Any(step => step is FaultStep or ShiftStep or GroupsStep)
+                ? null : "it takes nothing away and moves nothing, so it proves little.",
             waits < plan.Longest ? null
                 : $"it waits for {DurationText.Write(waits)}, and is given up after {DurationText.Write(plan.Longest)}: raise longest.",
         ];

@@ -14,7 +14,8 @@ internal static class FaultEndpoints
 {
     public static void MapFaults(this IEndpointRouteBuilder admin, ControlClient? control)
     {
-        admin.MapPost("/processes/{name}/start", (string name, HttpContext context, AuditTrail audit) => StartProcessAsync(name, context, control, audit))
+        admin.MapPost("/processes/{name}/start", (string name, HttpContext context, AuditTrail audit) =>
+            StartProcessAsync(name, context, control, audit))
             .WithMetadata(new NeedsRole(OperatorRole.Operate));
         if (control is null)
         {
@@ -52,11 +53,13 @@ internal static class FaultEndpoints
     private static async Task<IResult> StartProcessAsync(string name, HttpContext context, ControlClient? control, AuditTrail audit)
     {
         if (control is null)
-            return ProblemMap.Of(ErrorSlugs.NotYetAvailable, "Only a local world is told to start a process: ask whatever runs yours.").ToResult();
+            return ProblemMap.Of(
+                ErrorSlugs.NotYetAvailable, "Only a local world is told to start a process: ask whatever runs yours.").ToResult();
         var key = PathKeys.Read(nameof(name), name);
         using var act = audit.Begin(AuditTrail.ActorOf(context), "process.start", key, null, null, WorldJson.Default.FaultStatus);
         return Pass(await CarryOutAsync(
-            act, () => control.SendAsync<FaultRequest>(HttpMethod.Post, $"processes/{PathKeys.Escape(key)}/start", null, null, CancellationToken.None)));
+            act, () => control.SendAsync<FaultRequest>(HttpMethod.Post,
+                $"processes/{PathKeys.Escape(key)}/start", null, null, CancellationToken.None)));
     }
 
     /// <summary>

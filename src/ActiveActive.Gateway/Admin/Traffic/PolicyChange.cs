@@ -70,7 +70,8 @@ internal sealed record PolicyChange(
         {
             // Its path begins with '$' for the array.
             throw RuleShape.Mistake(element)
-                ?? new InvalidRequestException($"rules{error.Path?.TrimStart('$')}", "this is there twice, or is nothing that a rule takes.");
+                ?? new InvalidRequestException(
+                    $"rules{error.Path?.TrimStart('$')}", "this is there twice, or is nothing that a rule takes.");
         }
     }
 

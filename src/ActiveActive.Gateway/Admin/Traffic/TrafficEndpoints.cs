@@ -36,7 +36,8 @@ internal static class TrafficEndpoints
     }
 
     /// <summary>Says what would be refused, and changes nothing.</summary>
-    private static async Task<IResult> CheckAsync(HttpContext context, PolicyKeeper policies, KnownSites sites, IMultiClusterClient clusters)
+    private static async Task<IResult> CheckAsync(
+        HttpContext context, PolicyKeeper policies, KnownSites sites, IMultiClusterClient clusters)
     {
         var change = await JsonBody.ReadAsync(context.Request, PolicyChange.Read, PolicyDocument.MaxBytes);
         var wanted = change.Apply(policies.Policy, sites.All);
