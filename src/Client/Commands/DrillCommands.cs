@@ -304,8 +304,8 @@ internal static class DrillCommands
             var file = File.Exists(named) || named.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ? JsonFile.Read(named) : null;
             var body = new JsonObject
             {
-                ["drill"] = file is null
-                    ? JsonValue.Create(named) : JsonNode.Parse(file.ToJson()), ["practice"] = parsed.GetValue(_practice),
+                ["drill"] = file is null ? JsonValue.Create(named) : JsonNode.Parse(file.ToJson()),
+                ["practice"] = parsed.GetValue(_practice),
             };
             if (parsed.GetValue(_site) is { } about) body["site"] = about;
             return (body, file);

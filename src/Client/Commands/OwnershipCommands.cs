@@ -46,8 +46,8 @@ internal static class OwnershipCommands
         command.Options.Add(back);
         command.Validators.Add(result =>
         {
-            var (isBack, isAll,
-                areNamed) = (result.GetValue(back), result.GetValue(all), result.GetResult(groups) is { Tokens.Count: > 0 });
+            var (isBack, isAll) = (result.GetValue(back), result.GetValue(all));
+            var areNamed = result.GetResult(groups) is { Tokens.Count: > 0 };
             if (isBack == (result.GetValue(to) is not null)) result.AddError("move takes either a SITE or --back.");
             else if (isAll ? areNamed : !areNamed && !isBack)
                 result.AddError("move takes either --group or --all.");

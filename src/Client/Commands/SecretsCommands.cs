@@ -15,8 +15,8 @@ internal static class SecretsCommands
         var step = new Option<RotationStep?>("--step")
         { Description = "take one step only, where the files have to be copied to other hosts after each", HelpName = "add|use|drop" };
         var overlap = Durations.Option(
-            "--overlap", "time between two steps: processes read keys within a second, and calls under way need the rest", ("2s",
-                "24h"), "15s");
+            "--overlap", "time between two steps: processes read keys within a second, and calls under way need the rest",
+            ("2s", "24h"), "15s");
         var rotate = new Command(
             "rotate", "Replace keys and the stores' passwords while everything runs. May be repeated after an interruption.")
         { folders, step, overlap };

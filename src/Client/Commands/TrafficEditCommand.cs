@@ -42,8 +42,8 @@ internal static class TrafficEditCommand
             await File.WriteAllBytesAsync(path, draft, stop).ConfigureAwait(false);
             try
             {
-                if (await EditUntilInForceAsync(screen, admin, path, draft, common.Environment, stop).ConfigureAwait(false)) File.Delete(
-                    path);
+                if (await EditUntilInForceAsync(screen, admin, path, draft, common.Environment, stop).ConfigureAwait(false))
+                    File.Delete(path);
                 else screen.Show(new { changed = false }, console => console.WriteLine("nothing was changed"));
                 return ClientProgram.Ok;
             }
@@ -117,8 +117,8 @@ internal static class TrafficEditCommand
         using (var json = new Utf8JsonWriter(written, Indented))
         {
             json.WriteStartObject();
-            foreach (var member in traffic.GetProperty("policy").EnumerateObject().Where(m =>
-                m.Name is not ("shift" or "failover"))) member.WriteTo(json);
+            foreach (var member in traffic.GetProperty("policy").EnumerateObject().Where(m => m.Name is not ("shift" or "failover")))
+                member.WriteTo(json);
             if (!traffic.GetProperty("policy").TryGetProperty("rules", out _))
             {
                 json.WriteStartArray("rules");

@@ -17,8 +17,8 @@ internal static class VerifyCommand
         var sites = new Option<string?>("--sites")
         { Description = "sites to compare (default: those the gateway knows)", HelpName = "SITE,SITE" };
         var wait = Durations.Option(
-            "--wait", "how long what differs is looked at again, since a site that is written to is behind for a moment", ("0s",
-                "24h"), "10s");
+            "--wait", "how long what differs is looked at again, since a site that is written to is behind for a moment",
+            ("0s", "24h"), "10s");
         var command = new Command(
             "verify", "Compare the sites' replicated state, state by state. Exit code 0: identical; 1: something differs, "
                 + "or a site did not answer.");

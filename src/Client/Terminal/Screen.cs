@@ -26,8 +26,8 @@ internal sealed class Screen
         IsLive = !json && ReferenceEquals(output, System.Console.Out) && !System.Console.IsOutputRedirected;
 
         // A table cut to the width of a pipe loses data that the reader asked for.
-        if (!IsLive) Console.Profile.Width = int.TryParse(columns, CultureInfo.InvariantCulture, out var width)
-            && width >= 20 ? width : 200;
+        if (!IsLive)
+            Console.Profile.Width = int.TryParse(columns, CultureInfo.InvariantCulture, out var width) && width >= 20 ? width : 200;
     }
 
     /// <summary>Whether the user asked for JSON.</summary>

@@ -81,8 +81,8 @@ internal sealed class FittedTable(string[] columns) : Renderable
         var room = width - Gap.Length;
         foreach (var row in _rows)
         {
-            string[] named = [.. _heads.Zip(row).Where(c =>
-                c.Second.Length > 0).Select(c => c.First.Length > 0 ? $"{c.First}: {c.Second}" : c.Second)];
+            string[] named = [.. _heads.Zip(row).Where(c => c.Second.Length > 0)
+                .Select(c => c.First.Length > 0 ? $"{c.First}: {c.Second}" : c.Second)];
             // A value stays beside its name where both fit into a line.
             var words = named.Select((text, i) => i < named.Length - 1 ? $"{text};" : text)
                 .SelectMany(text => Width(text) <= room ? [text] : text.Split(' '));

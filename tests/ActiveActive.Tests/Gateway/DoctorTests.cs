@@ -246,8 +246,8 @@ public sealed class DoctorTests
     private static Examination Troubled(SiteTrouble ofA)
     {
         var found = World();
-        return found with { Traffic = found.Traffic! with { Sites = [found.Traffic.Sites[0] with { Trouble = ofA },
-            found.Traffic.Sites[1]] } };
+        var sites = found.Traffic!.Sites;
+        return found with { Traffic = found.Traffic with { Sites = [sites[0] with { Trouble = ofA }, sites[1]] } };
     }
 
     private static Examination World(string healthOfB = "up", long lossA = 0, string? arbiterTrouble = null) => new(Now)
