@@ -37,6 +37,10 @@ internal sealed class ChildProcess : IDisposable
     private readonly Process _process;
     private readonly TaskCompletionSource<int> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Its two streams and its owner: whichever is done last disposes of the process.</summary>
+    private int _users = 3;
+    private int _isDisposed;
+
     private ChildProcess(Process process) => _process = process;
 
     /// <summary>Which process it is.</summary>
@@ -59,8 +63,8 @@ internal sealed class ChildProcess : IDisposable
         var process = new Process { StartInfo = start, EnableRaisingEvents = true };
         var child = new ChildProcess(process);
         process.Exited += (_, _) => child._exit.TrySetResult(process.ExitCode);
-        process.OutputDataReceived += (_, line) => Log(line.Data, log);
-        process.ErrorDataReceived += (_, line) => Log(line.Data, log);
+        process.OutputDataReceived += (_, line) => child.Log(line.Data, log);
+        process.ErrorDataReceived += (_, line) => child.Log(line.Data, log);
         try
         {
             log.BeginTail();
@@ -103,11 +107,20 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>Sends a signal; false when it has ended.</summary>
     public bool Signal(PosixSignal signal) => !Exit.IsCompleted && Identity.Signal(signal);
 
-    /// <inheritdoc/>
-    public void Dispose() => _process.Dispose();
-
-    private static void Log(string? line, RotatingLog log)
+    /// <summary>Lets go of it once all that it wrote is read: its end is known sooner than its last words.</summary>
+    public void Dispose()
     {
-        if (line is not null) log.Write(line);
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 0) Leave();
+    }
+
+    private void Log(string? line, RotatingLog log)
+    {
+        if (line is null) Leave();
+        else log.Write(line);
+    }
+
+    private void Leave()
+    {
+        if (Interlocked.Decrement(ref _users) == 0) _process.Dispose();
     }
 }
