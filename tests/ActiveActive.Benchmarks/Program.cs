@@ -31,12 +31,14 @@ var quick = new Option<bool>(
 var inFlight = new Option<int?>("--in-flight") { Description = "b1: only this number of writes in flight, e.g. 64", Recursive = true };
 var overAmqp = new Option<bool>("--amqp") { Description = "b8: replicate over AMQP, and not over Kafka's protocol", Recursive = true };
 var rate = new Option<int?>("--rate") { Description = "b8: writes a second; half of what both take by default", Recursive = true };
+var minutes = new Option<int?>("--minutes") { Description = "idle, growth: how long; 5 and 30 by default", Recursive = true };
 var siloSettings = new Option<string[]>("--silo-setting")
 {
     Description = "b16: a setting of the world's silos, KEY=VALUE, e.g. Replication:ShipInterval=00:00:00.1; may be given again",
     Recursive = true
 };
 inFlight.Validators.Add(r => { if (r.GetValueOrDefault<int?>() is < 1 or > 4096) r.AddError("--in-flight is 1 to 4096"); });
+minutes.Validators.Add(r => { if (r.GetValueOrDefault<int?>() is < 1 or > 1440) r.AddError("--minutes is 1 to 1440"); });
 pairs.Validators.Add(r => { if (r.GetValueOrDefault<int>() is < 2 or > 1000) r.AddError("--pairs is 2 to 1000"); });
 slice.Validators.Add(r => { if (r.GetValueOrDefault<double>() is < 0.1 or > 60) r.AddError("--slice is 0.1 to 60 seconds"); });
 callers.Validators.Add(r => { if (r.GetValueOrDefault<int>() is < 1 or > 1024) r.AddError("--callers is 1 to 1024"); });
@@ -65,6 +67,9 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
         + "whole world, on both profiles", WorldWriteBenchmark.RunAsync),
     ("b17", "a transfer in one transaction over two strong writes in a whole world, beside Orleans' own transactions",
         TransactionBenchmark.RunAsync),
+    ("idle", "processor and memory of a whole world that nobody calls, minute by minute", WorldLifeBenchmark.IdleAsync),
+    ("growth", "a world's first minute over its third; then processor, lag and memory while it grows to a million grains",
+        WorldLifeBenchmark.GrowthAsync),
     ("tls", "replicated writes in a whole world with mutual TLS on Orleans' ports over one without", TlsBenchmark.RunAsync),
     ("traffic", "what callers notice of a shift between the sites and of a site's death; how soon gateways follow, and answer DNS",
         TrafficBenchmark.RunAsync),
@@ -78,7 +83,7 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
 
 var root = new RootCommand(
     "Benchmarks: ratios against a baseline measured in the same run.") { pairs, slice, quick, callers, inFlight, overAmqp, rate, siloSettings, seed,
-    folder };
+    folder, minutes };
 foreach (var benchmark in benchmarks)
 {
     var command = new Command(benchmark.Name, benchmark.What);
@@ -86,11 +91,11 @@ foreach (var benchmark in benchmarks)
     root.Add(command);
 }
 
-var all = new Command("all", "every benchmark in turn");
+var all = new Command("all", "every benchmark in turn, but for growth");
 all.SetAction(async (parsed, _) =>
 {
     var worst = 0;
-    foreach (var benchmark in benchmarks.Where(b => b.Name is not ("router" or "gateway-http" or "b3" or "b45" or "b6")))
+    foreach (var benchmark in benchmarks.Where(b => b.Name is not ("router" or "gateway-http" or "b3" or "b45" or "b6" or "growth")))
         worst = Math.Max(worst, await RunAsync(parsed, benchmark.Name, benchmark.Run));
     return worst;
 });
@@ -158,7 +163,8 @@ async Task<int> RunAsync(ParseResult parsed, string name, Func<BenchmarkOptions,
     var options = new BenchmarkOptions(
         isQuick ? 6 : parsed.GetValue(pairs), TimeSpan.FromSeconds(isQuick ? 0.5 : parsed.GetValue(slice)), parsed.GetValue(callers),
         parsed.GetValue(seed), parsed.GetValue(folder)!,
-        parsed.GetValue(inFlight), parsed.GetValue(siloSettings) ?? [], parsed.GetValue(overAmqp), parsed.GetValue(rate));
+        parsed.GetValue(inFlight), parsed.GetValue(siloSettings) ?? [], parsed.GetValue(overAmqp), parsed.GetValue(rate),
+        parsed.GetValue(minutes) ?? (isQuick ? 1 : null));
     var comparisons = await run(options, line => Console.Error.WriteLine($"{name}: {line}"));
     if (comparisons.Count == 0) return 0; // it has said what it found
     await Report.WriteAsync(options.Folder, name, comparisons);
