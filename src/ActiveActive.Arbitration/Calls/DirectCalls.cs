@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.ExceptionServices;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Transactions;
 using Orleans;
 using Orleans.CodeGeneration;
+using Orleans.Metadata;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
 
@@ -14,8 +16,10 @@ namespace ActiveActive.Arbitration;
 /// of an activation and one more message, and most calls of a transaction may cross between the sites.
 /// </summary>
 internal sealed class DirectCalls(
-    StrongStateRuntime runtime, SiteLinkCalls link, IEnumerable<IOutgoingGrainCallFilter> filters, IGrainContextAccessor caller)
+    StrongStateRuntime runtime, SiteLinkCalls link, IEnumerable<IOutgoingGrainCallFilter> filters, IGrainContextAccessor caller,
+    GrainPropertiesResolver types)
 {
+    private readonly ConcurrentDictionary<GrainType, bool> _areStrong = new();
     private readonly IOutgoingGrainCallFilter[] _filters = [.. filters];
 
     /// <summary>Whether a request may go this way. Orleans cancels a <see cref="GrainCancellationToken"/> only where it sent it.</summary>
@@ -32,6 +36,8 @@ internal sealed class DirectCalls(
     /// <returns>Null when it was not applied, and is to go the usual way.</returns>
     public async ValueTask<Response?> TryCallAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
     {
+        // Nobody waits for a one-way call, and here its caller would.
+        if ((options & InvokeMethodOptions.OneWay) != 0 || !IsStrong(grain.GrainId.Type)) return null;
         var group = runtime.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
             || runtime.Engine.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
@@ -66,6 +72,13 @@ internal sealed class DirectCalls(
             }
         }
     }
+
+    /// <summary>
+    /// References come by here whose type was not known when they were made. The other site has another grain of an ordinary one's name.
+    /// </summary>
+    private bool IsStrong(GrainType type) => _areStrong.TryGetValue(type, out var isStrong) ? isStrong
+        : types.TryGetGrainProperties(type, out var found)
+            && _areStrong.GetOrAdd(type, found.Properties.ContainsKey(StrongGroups.GrainProperty));
 
     /// <summary>
     /// Runs the outgoing filters as Orleans does: the application's, then the request's own, which joins the call to its transaction.

@@ -80,9 +80,9 @@ ACTS['drill-stop'] = {
   role: 'operate',
   about: () => isStoppable(runningDrill()) && runningDrill(),
   question: run => ({
-    title: `Stop ${run.drill}?`, yes: 'Stop the drill', does: 'Its faults end, and everything is put back.',
+    title: `Stop ${run.drill}?`, yes: 'Stop the drill', basis: run.id, does: 'Its faults end, and everything is put back.',
     callers: `Those that it has moved go back. All sites together serve ${callsInWords(allCalls())} now.`,
     groups: `Those that it has moved go back; ${groupsInWords(groupsAway())} away from home now.`, undo: 'Begin it again.',
-    run: () => call('DELETE', 'admin/drills').then(() => `${run.drill} ends, and puts everything back.`),
+    run: () => call('DELETE', 'admin/drills?putBack=true').then(() => `${run.drill} ends, and puts everything back.`),
   }),
 };

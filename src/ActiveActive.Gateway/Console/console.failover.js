@@ -46,13 +46,16 @@ ACTS.mode = {
   question: (_, { mode }) => {
     const freed = mode === 'off' ? inPhase('lost', 'return-proposed', 'returning') : [];
     const approved = mode === 'automatic' ? inPhase('loss-proposed', 'return-proposed') : [];
+    const moved = [...freed, ...approved];
+    const back = s => `“${s.phase === 'loss-proposed' ? 'Give callers back' : 'Take callers away'}” for ${siteName(s.site)}`;
     return {
       title: `Set fail-over to ${mode}?`, yes: 'Set the mode', does: sentence(MODES[mode]),
+      basis: moved.map(s => `${s.site} ${s.phase}`).join(), danger: moved.length > 0,
       callers: freed.length > 0 ? `${capital(namesOf(freed))} gets all its callers back at once, ready or not.`
         : approved.length > 0 ? `What is proposed for ${namesOf(approved)} is done at once.` : 'None move now.',
       groups: mode === 'off' || mode === 'automatic' ? 'When a site is lost, the others take its groups over by themselves.'
         : 'When a site is lost, its groups have no owner until an operator acts.',
-      undo: `Set it to ${state.failover.policy.mode} again.`,
+      undo: `Set it to ${state.failover.policy.mode} again${moved.map(s => `, then press ${back(s)}`).join('')}.`,
       run: () => call('PUT', 'admin/failover', { mode }).then(() => `Fail-over is ${mode}.`),
     };
   },

@@ -79,8 +79,9 @@ ACTS.fault = {
   ].filter(Boolean),
   question: ({ kind, target }, { seconds, delay }) => ({
     title: `${FAULTS[kind].verb} ${targetName(target)}?`, yes: FAULTS[kind].verb, danger: true, ...faultReach(target),
-    does: target.startsWith('site:') ? 'Every silo, the store and the gateway of the site end at once, without warning.'
-      : FAULTS[kind].does,
+    does: !target.startsWith('site:') ? FAULTS[kind].does
+      : 'Every silo and all else of the site ends at once: gateway, store, hub, and its member of the arbiter. '
+        + 'While another member is away, that stops strong state in both sites.',
     undo: !seconds ? 'The supervisor starts it again.' : `It ends by itself after ${duration(seconds * 1000)}, or with “End now”`
       + (target === `site:${ownSite()}` ? ' in the console of another site: this one goes with it.' : '.'),
     run: async () => {

@@ -4,6 +4,7 @@
 // when that is gone; and 'choices(subject)'. Its 'question(subject, chosen)' answers with
 //   title, yes: the question, and the button that says yes; danger: whether that is red
 //   does, callers, groups, undo: what it will do, to whom, and how it is undone
+//   basis: what the answer rests on beside the title; when that has changed meanwhile, yes does nothing
 //   run(): does it, and says what was done
 // or with nothing when there is nothing to do any more.
 const ACTS = {};
@@ -68,7 +69,10 @@ async function sayYes() {
   if (!$('ask').open || !asked.isArmed) return;
   const { act, json, question } = asked;
   $('ask').close();
-  if (questionNow()?.title !== question.title) return tell('Nothing was done: things changed while the question was open.', 'down');
+  if (state.error) return tell('Nothing was done: the gateway does not answer.', 'down');
+  const now = questionNow();
+  if (now?.title !== question.title || now.basis !== question.basis)
+    return tell('Nothing was done: things changed while the question was open.', 'down');
   state.busy.add(act + json);
   tell(`${question.yes} …`);
   const outcome = await question.run().then(text => [text], error => [whyItFailed(error), 'down']);

@@ -113,7 +113,7 @@ ACTS['shift-stop'] = {
   role: 'operate',
   about: () => shiftIn('running'),
   question: shift => ({
-    title: `Stop the shift to ${siteName(shift.to)}?`, yes: 'Stop the shift',
+    title: `Stop the shift to ${siteName(shift.to)}?`, yes: 'Stop the shift', basis: shift.id,
     does: `It makes no further step. ${siteTitle(shift.to)} keeps the share that it has: now ${shareOf(shift)} %.`,
     callers: `None move. ${siteTitle(shift.to)} serves ${callsOf(shift.to)}.`, groups: NONE_MOVES,
     undo: '“Take the shift back” returns what it has moved; client traffic shift goes on from here.',
@@ -124,8 +124,9 @@ ACTS['shift-back'] = {
   role: 'operate',
   about: () => shiftIn('running', 'done', 'stopped'),
   question: shift => ({
-    title: `Take the shift to ${siteName(shift.to)} back?`, yes: 'Take it back',
-    does: `The share of ${siteName(shift.to)} goes from ${shareOf(shift)} % to ${shift.before} % of ${shiftedCalls(shift)}, at once.`,
+    title: `Take the shift to ${siteName(shift.to)} back?`, yes: 'Take it back', basis: shift.id,
+    does: `What the shift sends to ${siteName(shift.to)} goes from ${shareOf(shift)} % to ${shift.before} % of ${shiftedCalls(shift)}, `
+      + 'at once. The rest go where they went before, also to this site.',
     callers: `${siteTitle(shift.to)} serves ${callsOf(shift.to)} now.`,
     groups: shift.groups ? `What it has moved goes home: up to ${groupsInWords(guestsOf(shift.to))}.` : NONE_MOVES,
     undo: `Shift again: client traffic shift --to ${shift.to}.`,

@@ -41,10 +41,6 @@ public sealed class PracticeTests
     }
 
     [Fact]
-    public void Listing_OfPractice_HasNoFiguresForATrend() =>
-        Assert.Equal((1, 0), (DrillDesk.Listed(Drill).Figures.Count, DrillDesk.Listed(Practice).Figures.Count));
-
-    [Fact]
     public void Reports_OfPractice_SaySoInTheirHead()
     {
         Assert.Contains("<title>site-loss: practice passed</title>", HtmlReport.Write(Practice), StringComparison.Ordinal);

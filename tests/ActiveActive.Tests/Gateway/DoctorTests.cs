@@ -240,6 +240,26 @@ public sealed class DoctorTests
     [Fact]
     public void ADrillOfWhichNothingComes_IsNoFinding() => Assert.Empty(Diagnosis.Of(World() with { Drill = Drill("silo:b") }));
 
+    [Fact]
+    public void ADrill_ThatWasAborted_IsNotToBeAbortedAgain()
+    {
+        var found = World(healthOfB: "down") with { Drill = Drill("site:b") with { AbortedBy = "bob" } };
+
+        Assert.Equal("it was aborted and puts everything back: wait", Assert.Single(Diagnosis.Of(found)).Remedy);
+    }
+
+    [Fact]
+    public void ADrill_DoesNotExplainWhatWasThereBeforeIt()
+    {
+        var found = World() with
+        {
+            Drill = Drill("hub-a") with { BeganAt = Now },
+            Faults = [new() { Id = "f1", Kind = "pause", Target = "hub-a", State = "active", Since = Now.AddMinutes(-3) }],
+        };
+
+        Assert.Null(Assert.Single(Diagnosis.Of(found)).Drill);
+    }
+
     private static DrillRun Drill(string target) =>
         new() { Id = "1", Drill = "loss", Gateway = "gateway-a", By = "ann", Faults = [new DrillFault("kill", target, 30, null)] };
 

@@ -56,6 +56,13 @@ public sealed class HistoryTests(ShopGateway shop) : IDisposable
         Assert.Equal([40, 10_000, 20_000, 27_000, 0, null], seen.Select(gauge.Look).ToArray());
     }
 
+    [Theory]
+    [InlineData(0, true, 0L)]
+    [InlineData(0, false, null)]
+    [InlineData(7, false, 7L)]
+    public void Loss_ThatIsOnlyALowerBound_IsNeverDrawnAsNone(long total, bool isComplete, long? drawn) =>
+        Assert.Equal(drawn, SiteSample.Known(Replication(0, total, 0, 0).Sites[0].Report!.LostIfDied with { IsComplete = isComplete }));
+
     [Fact]
     public void Marks_OfWhatLastsAndOfWhatCameAndWent_AreOneEach()
     {

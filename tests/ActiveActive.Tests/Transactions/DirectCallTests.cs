@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using ActiveActive.Arbitration;
 using ActiveActive.Tests.Strong;
+using Orleans.CodeGeneration;
 using Orleans.Runtime;
 using static ActiveActive.Tests.Transactions.Bank;
 
@@ -52,6 +54,18 @@ public sealed class DirectCallTests
 
         Assert.Equal(["Add ", "Get 5"], seen);
         Assert.Equal(5, await Account(a, ann).Get());
+    }
+
+    [Theory]
+    [InlineData("test.strong-account", InvokeMethodOptions.OneWay)]
+    [InlineData("test.local-account", InvokeMethodOptions.None)]
+    public async Task Call_OneWayOrOfAnOrdinaryGrain_GoesTheUsualWay(string type, InvokeMethodOptions options)
+    {
+        await using var bank = await StartAsync();
+        await bank.KnownAsync();
+        var grain = (GrainReference)bank.Sites.A.Grains.GetGrain<IAccount>(GrainId.Create(type, bank.KeyAt(bank.Sites.B, type)));
+
+        Assert.Null(await bank.Sites.A.Services.GetRequiredService<DirectCalls>().TryCallAsync(grain, request: null!, options));
     }
 
     [Fact]

@@ -6,13 +6,16 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.Consoles;
 
 /// <summary>A small world of the shop, for the console's buttons to move and break.</summary>
-public sealed class ConsoleWorld() : SmallWorld("Silo");
+public sealed class ConsoleWorld() : SmallWorld("Silo")
+{
+    protected override string[] GatewaySettings => [$"Drills:Folder={Path.Combine(ConsoleTests.Folder, "drills")}"];
+}
 
 /// <summary>The real page in Chromium. Each <c>Browser/*.test.mjs</c> is one case, and finds the world whole.</summary>
 [Collection(AloneTests.Name)]
 public sealed class ConsoleTests(ConsoleWorld world) : IClassFixture<ConsoleWorld>
 {
-    private static readonly string Folder = Path.Combine(Repository.Root, "tests", "ActiveActive.WorldTests", "Consoles", "Browser");
+    internal static readonly string Folder = Path.Combine(Repository.Root, "tests", "ActiveActive.WorldTests", "Consoles", "Browser");
 
     public static TheoryData<string> Files => [.. Directory.GetFiles(Folder, "*.test.mjs").Select(file => Path.GetFileName(file)).Order()];
 

@@ -39,7 +39,8 @@ internal static class Diagnosis
         {
             root[i] = i;
             for (var cause = 0; cause < i && root[i] == i && !symptoms[i].NeedsAHand; cause++)
-                if (symptoms[cause].Sign < symptoms[i].Sign && symptoms[cause].Explains(symptoms[i])) root[i] = root[cause];
+                if (symptoms[cause].Sign < symptoms[i].Sign && symptoms[cause].Explains(symptoms[i])
+                    && !(symptoms[cause].Sign == Sign.Drill && symptoms[i].Since < symptoms[cause].Since)) root[i] = root[cause];
         }
 
         var findings = new List<Finding>();
@@ -72,7 +73,9 @@ internal static class Diagnosis
         var done = string.Join(", ", run.Faults.Select(f => $"{f.Kind} {f.Target}").Distinct());
         yield return new(
             Sign.Drill, "", $"the drill {run.Drill} of {run.By} runs: {done}",
-            "it puts everything back by itself; to end it now: client drill abort")
+            // A second abort would leave things as they are.
+            run.AbortedBy is null ? "it puts everything back by itself; to end it now: client drill abort"
+                : "it was aborted and puts everything back: wait")
         { Since = run.BeganAt, Acts = [.. run.Faults.SelectMany(fault => Acts(fault.Target, found.World))] };
     }
 

@@ -65,9 +65,8 @@ internal sealed partial class DrillDesk(
         }
     }
 
-    /// <summary>Without its details. Figures of practice belong to no trend: nothing was lost that callers could have waited for.</summary>
-    internal static DrillReport Listed(DrillReport report) =>
-        report with { Events = [], Calls = [], Verdicts = [], Figures = report.IsPractice ? [] : report.Figures };
+    /// <summary>Without its details.</summary>
+    private static DrillReport Listed(DrillReport report) => report with { Events = [], Calls = [], Verdicts = [] };
 
     /// <summary>What a drill would do. Nothing is done.</summary>
     /// <exception cref="InvalidRequestException">It cannot work.</exception>
@@ -137,8 +136,11 @@ internal sealed partial class DrillDesk(
     /// <summary>
     /// Has the drill that runs end, wherever it does, and everything be put back. Asked again while that is done, has things left as they are.
     /// </summary>
+    /// <param name="actor">Who asks.</param>
+    /// <param name="mayGiveUp">False for who may not know that somebody else has aborted it just now.</param>
+    /// <param name="stop">Gives up asking.</param>
     /// <exception cref="ConflictException">None runs.</exception>
-    public async Task<DrillRun> AbortAsync(string actor, CancellationToken stop)
+    public async Task<DrillRun> AbortAsync(string actor, bool mayGiveUp, CancellationToken stop)
     {
         using var act = audit.Begin(actor, "drill.abort", "", null, null, DrillJson.Default.DrillRun);
         // At the first look: a change that was made and not answered is looked at again, and is no second wish.
@@ -150,7 +152,8 @@ internal sealed partial class DrillDesk(
                 if (state.Run is not { Phase: DrillPhase.Running or DrillPhase.Restoring } run) throw new ConflictException("no drill runs.");
                 wasAborted ??= run.AbortedBy is not null;
                 if (run.AbortedBy is null) return state with { Run = run with { AbortedBy = actor } };
-                return wasAborted.Value && run.Phase == DrillPhase.Restoring ? state with { Run = run with { GivenUpBy = run.GivenUpBy ?? actor } } : state;
+                return mayGiveUp && wasAborted.Value && run.Phase == DrillPhase.Restoring
+                    ? state with { Run = run with { GivenUpBy = run.GivenUpBy ?? actor } } : state;
             }, stop);
             act.Done(state.Run, DrillJson.Default.DrillRun);
             _listing.Outdate();

@@ -20,8 +20,9 @@ internal static class DrillEndpoints
             Results.Json(await desk.ListAsync(aborted), DrillJson.Default.DrillListing));
         admin.MapPost("/drills", BeginAsync);
         admin.MapPost("/drills/check", CheckAsync).WithMetadata(new NeedsRole(OperatorRole.Look));
-        admin.MapDelete("/drills", async (HttpContext context, DrillDesk desk) =>
-            Results.Json(await desk.AbortAsync(AuditTrail.ActorOf(context), context.RequestAborted), DrillJson.Default.DrillRun));
+        admin.MapDelete("/drills", async (bool? putBack, HttpContext context, DrillDesk desk) => Results.Json(
+            await desk.AbortAsync(AuditTrail.ActorOf(context), mayGiveUp: putBack != true, context.RequestAborted),
+            DrillJson.Default.DrillRun));
         admin.MapGet("/drills/{id}", ReportAsync);
     }
 

@@ -41,7 +41,7 @@ internal sealed partial class HistoryRecorder(
                 .. calls.Select(of => of.Calls with
                 {
                     LagMilliseconds = _lags[of.Site].Look(replicated),
-                    Lost = replicated.Sites.FirstOrDefault(s => s.Site == of.Site)?.Report?.LostIfDied.Total,
+                    Lost = SiteSample.Known(replicated.Sites.FirstOrDefault(s => s.Site == of.Site)?.Report?.LostIfDied),
                 }),
             ],
             _marks.Look(now, traffic.Read().Policy, await drill, await faults ?? []));

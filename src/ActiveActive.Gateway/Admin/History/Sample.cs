@@ -23,7 +23,11 @@ internal sealed record Sample(DateTimeOffset At, IReadOnlyList<SiteSample> Sites
 /// <param name="Milliseconds">Their mean duration; null without calls.</param>
 /// <param name="LagMilliseconds">See <see cref="LagGauge"/>.</param>
 /// <param name="Lost">Writes that would be lost if the site died.</param>
-internal sealed record SiteSample(string Site, double Calls, double Failures, double? Milliseconds, long? LagMilliseconds, long? Lost);
+internal sealed record SiteSample(string Site, double Calls, double Failures, double? Milliseconds, long? LagMilliseconds, long? Lost)
+{
+    /// <summary>"At least none" is nothing known.</summary>
+    public static long? Known(LossFigures? lost) => lost is { IsComplete: true } or { Total: > 0 } ? lost.Total : null;
+}
 
 /// <summary>Something that explains a bend in a chart.</summary>
 /// <param name="Id">The same in every sample that has it.</param>

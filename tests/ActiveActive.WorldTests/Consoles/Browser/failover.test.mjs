@@ -1,7 +1,7 @@
 // A site is lost and comes back, by the buttons alone.
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
-import { admin, buttonOf, card, isOff, open, pageTest, press, sayYes, shows, underWay, until } from './desk.mjs';
+import { admin, buttonOf, card, isOff, open, pageTest, press, pretend, sayYes, shows, underWay, until } from './desk.mjs';
 
 const siteB = async () => (await admin('GET', 'failover')).sites.find(s => s.site === 'b');
 const setMode = (page, Mode, asks) => press(page, 'Change the mode', { choices: { Mode }, asks, says: new RegExp(`is ${Mode}`) });
@@ -14,6 +14,15 @@ after(async () => {
   await until('the groups to be at home', async () => {
     assert.deepEqual((await admin('POST', 'ownership/move', { back: true })).items.filter(move => !move.moved), []);
   });
+});
+
+pageTest('Question_WhoseGroundChangesWhileItIsOpen_DoesNothing', async page => {
+  await open(page, 'Change the mode', /None move now/, { Mode: 'off' });
+
+  await pretend(page, 'admin/failover', ({ sites }) => Object.assign(sites.find(s => s.site === 'b'), { phase: 'lost', share: 0 }));
+  await shows(page.locator('#failover'), /Site B: lost/);
+
+  assert.match(await sayYes(page), /Nothing was done: things changed/);
 });
 
 pageTest('Failover_OfASiteThatIsKilled_IsApprovedReturnedStoppedAndGivenBack', async page => {
@@ -48,7 +57,7 @@ pageTest('Failover_OfASiteThatIsKilled_IsApprovedReturnedStoppedAndGivenBack', a
   await until('the callers to be given back', () => press(page, 'Give callers back', { asks: /site B/, says: /Callers return/ }));
   assert.equal((await siteB()).phase, 'returning');
 
-  await setMode(page, 'off', /Site B gets all its callers back at once/);
+  await setMode(page, 'off', /Site B gets all its callers back at once[^]*then press “Take callers away” for site B/);
   await setMode(page, 'manual', /None move now/);
   await press(page, 'Take callers away: site B', { asks: /Its callers go to site A[^]*Give callers back/, says: /counts as lost/ });
   await shows(card(page, 'Who serves what now'), /Site B\s+counts as lost/);

@@ -11,23 +11,27 @@ async function end(page, fault) {
   await until(`the end of the ${fault}`, async () => assert.deepEqual(await activeFaults(), []));
 }
 
+// The world's Drills:Folder is the one beside this file.
 pageTest('Drill_PractisedOrRun_IsAskedShowsItsStepsAndIsStopped', async page => {
   await isOff(buttonOf(page, 'Run fail-back'));
   await arm(page);
   for (const [verb, isPractice, asks] of [['Practise', true, /really move them/], ['Run', false, /Its faults are real/]]) {
     // It is refused while something is missing, as for a moment after the one before.
     await until('the drill to begin', async () => {
-      await open(page, `${verb} site-evacuation`, asks, { Site: 'Site B' });
-      assert.match(await sayYes(page), /site-evacuation has begun/);
+      await open(page, `${verb} long-move`, asks, { Site: 'Site B' });
+      assert.match(await sayYes(page), /long-move has begun/);
     });
     const { run } = await admin('GET', 'drills');
-    assert.deepEqual([run.drill, run.isPractice], ['site-evacuation', isPractice]);
-    await shows(underWay(page), /site-evacuation step \d of 4/);
+    assert.deepEqual([run.drill, run.isPractice], ['long-move', isPractice]);
+    await shows(underWay(page), /long-move step 2 of 2/);
 
     await press(page, 'Stop the drill', { asks: /everything is put back/, says: /puts everything back/ });
+    // As the consoles of others would, which have not heard of it yet.
+    await until('the drill to end', () => assert.rejects(admin('DELETE', 'drills?putBack=true'), /no drill runs/));
+    assert.equal((await admin('GET', 'drills')).run.givenUpBy, undefined);
 
     await shows(card(page, 'Drills'), new RegExp(`lately\\s+${isPractice ? 'practice: ' : ''}aborted`, 'i'));
-    assert.deepEqual((await admin('GET', 'traffic')).policy.rules ?? [], []);
+    await until('site b to own groups again', async () => assert.ok((await admin('GET', 'ownership')).groups.some(g => g.owner === 'b')));
   }
 });
 
