@@ -49,7 +49,7 @@ public sealed class SiteStoreTests : IAsyncLifetime
     /// <summary>S5: the other site may take the call at once.</summary>
     [Theory]
     [InlineData("maxmemory", "1", "OOM")]
-    [InlineData("min-replicas-to-write", "1", "NOREPLICAS")]
+    [InlineData("min-replicas-to-write", "2", "NOREPLICAS")] // it has one, which counts once it has caught up
     public async Task Store_TakesNoWrites_GrainStateIsKnownNotToBeWritten(string setting, string value, string answer)
     {
         using var silo = new TestSilo(store: _first.ConnectionString()).WithPatience();
