@@ -39,17 +39,17 @@ internal sealed partial class PartitionReceiver(
             if (_buffer is null && !await TryStartAsync(cancellationToken))
                 return Nothing;
             var buffer = _buffer!;
-            await buffer.WhenReadable().WaitAsync(readers.Options.PollWait, readers.Time, cancellationToken);
+            var readable = buffer.WhenReadable().WaitAsync(readers.Options.PollWait, readers.Time, cancellationToken);
+            // An idle partition times out every second, and a throw costs more than the rest of the poll.
+            await readable.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            if (!readable.IsCompletedSuccessfully)
+                return Nothing;
             var taken = buffer.Take(readers.Options.MaxBatchBytes, out var resume);
             if (resume)
                 readers.Consumer.Resume(partition);
             if (taken.Count == 0 && buffer.Fault is { } fault)
                 Stop(fault);
             return Contain(taken);
-        }
-        catch (TimeoutException)
-        {
-            return Nothing;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

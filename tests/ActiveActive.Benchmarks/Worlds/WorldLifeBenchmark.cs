@@ -32,21 +32,28 @@ internal static class WorldLifeBenchmark
         return [];
     }
 
-    public static async Task<IReadOnlyList<Comparison>> GrowthAsync(BenchmarkOptions options, Action<string> progress)
+    public static async Task<IReadOnlyList<Comparison>> ColdAsync(BenchmarkOptions options, Action<string> progress)
     {
         using var world = await BenchmarkWorld.StartAsync("services", options.SiloSettings);
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, UseCookies = false }) { BaseAddress = world.Gateway };
-        var busy = Writes("busy", Busy);
-        progress($"three minutes of {options.Callers} callers on {Busy} grains");
+        using var http = Caller(world);
+        var writes = Writes(http, "cold", 2_000);
+        progress($"three minutes of {options.Callers} callers");
         var rates = new List<double>();
         for (var i = 0; i < 18; i++)
-            rates.Add((await new SliceRunner(options.Callers, Minute / 6, world.Processes).RunAsync(busy)).PerSecond);
+            rates.Add((await new SliceRunner(options.Callers, Minute / 6, world.Processes).RunAsync(writes)).PerSecond);
         var warm = rates.TakeLast(6).Average();
         Say($"Of the third minute's {warm:N0} writes a second, the first 10 s have {rates[0] / warm:0.00}.");
-        Say($"The first minute has {rates.Take(6).Average() / warm:0.00}.\n");
+        Say($"The first minute has {rates.Take(6).Average() / warm:0.00}.");
+        return [];
+    }
 
+    public static async Task<IReadOnlyList<Comparison>> GrowthAsync(BenchmarkOptions options, Action<string> progress)
+    {
+        // With three silos a site, two cores do not keep up with the rate.
+        using var world = await BenchmarkWorld.StartAsync("services", options.SiloSettings, "--silos", "1");
+        using var http = Caller(world);
         var minutes = options.Minutes ?? 30;
-        var mixed = Paced(busy, Writes("once", NewPerSecond * 60 * minutes));
+        var mixed = Paced(Writes(http, "busy", Busy), Writes(http, "once", NewPerSecond * 60 * minutes));
         Say($"| minute | grains | writes/s | processor, µs a write | lag p50, p99, ms | memory, MB |\n|---|---|---|---|---|---|");
         for (var minute = 1; minute <= minutes; minute++)
         {
@@ -59,10 +66,13 @@ internal static class WorldLifeBenchmark
         }
 
         return [];
-
-        Variant Writes(string name, int grains) => WorldWriteBenchmark.Write(
-            name, http, HttpMethod.Post, "test/replicated/counter", [.. Enumerable.Range(0, grains).Select(k => $"{name}{k}")], "delta");
     }
+
+    private static HttpClient Caller(BenchmarkWorld world) =>
+        new(new SocketsHttpHandler { UseProxy = false, UseCookies = false }) { BaseAddress = world.Gateway };
+
+    private static Variant Writes(HttpClient http, string name, int grains) => WorldWriteBenchmark.Write(
+        name, http, HttpMethod.Post, "test/replicated/counter", [.. Enumerable.Range(0, grains).Select(k => $"{name}{k}")], "delta");
 
     /// <summary>At a fixed rate, so that every minute has the same share of what an idle world costs.</summary>
     private static Variant Paced(Variant busy, Variant once)

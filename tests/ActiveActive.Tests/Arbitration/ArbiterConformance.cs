@@ -174,6 +174,30 @@ public abstract class ArbiterConformance
         Assert.Equal(["g/10", "g/2"], list.Entries.Select(Text));
     }
 
+    /// <summary>A client may build a listing on the one before, and is not told of deletions.</summary>
+    [Fact]
+    public async Task List_AgainAfterEachKindOfChange_IsWhatReadingTheKeysGives()
+    {
+        var arbiter = await ConnectAsync();
+        string[] keys = [.. Enumerable.Range(10, 40).Select(i => Key($"many/{i}"))];
+        (int[] Put, int[] Delete)[] changes =
+            [([.. Enumerable.Range(5, 30)], []), ([7], []), ([0, 39], []), ([], [8]), ([1], [9]), ([9], []), ([7], [0, 39])];
+
+        foreach (var (put, delete) in changes)
+        {
+            var before = (await ReadAsync(arbiter, keys)).Entries;
+            var change = put.Aggregate(
+                ArbiterTransaction.Empty, (t, i) => t.Put(keys[i], before[i].Revision, Bytes($"{before[i].Revision}")));
+            await CommitAsync(arbiter, delete.Aggregate(change, (t, i) => t.Delete(keys[i], before[i].Revision)));
+
+            var listed = await AnsweredAsync(() => arbiter.ListAsync(Key("many/"), Cancellation));
+
+            Assert.Equal(
+                (await ReadAsync(arbiter, keys)).Entries.Where(e => e.Exists).Select(e => (e.Key, e.Revision, Text(e))),
+                listed.Entries.Select(e => (e.Key, e.Revision, Text(e))));
+        }
+    }
+
     [Fact]
     public async Task Commit_ConcurrentIncrements_LoseNone()
     {

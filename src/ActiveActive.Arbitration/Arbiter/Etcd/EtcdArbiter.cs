@@ -20,6 +20,7 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
     private readonly EtcdJson _json;
     private readonly ILogger _logger;
     private string? _token;
+    private EtcdListing? _listing;
 
     /// <summary>Connects to nothing yet; the first call does.</summary>
     /// <exception cref="ArgumentException">The options cannot work.</exception>
@@ -57,12 +58,18 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
     public async Task<ArbiterRead> ListAsync(string prefix, CancellationToken cancellationToken)
     {
         ArbiterLimits.RequireKey(prefix);
-        var exchange = await SendAsync("/v3/kv/range", _json.List(prefix), isRepeatable: true, cancellationToken);
-        if (exchange.Verdict != ArbiterVerdict.Answered) return ArbiterRead.Unavailable(exchange.Reason);
-        using var answer = JsonDocument.Parse(exchange.Body);
-        var revision = EtcdJson.Revision(answer.RootElement);
-        CompactWhenDue(revision);
-        return ArbiterRead.Found(revision, _json.Entries(answer.RootElement));
+        var askedAt = _time.GetTimestamp();
+        if (Volatile.Read(ref _listing) is { } last && last.IsBaseFor(prefix, _time))
+        {
+            // A listing that fails leaves nothing to build on.
+            Volatile.Write(ref _listing, null);
+            var (changes, count) = await ListAsync(prefix, last.Read.Revision, cancellationToken);
+            if (!changes.IsAvailable) return changes;
+            if (last.Update(changes, count, askedAt) is { } updated) return Keep(updated);
+        }
+
+        var (all, _) = await ListAsync(prefix, ArbiterRevision.Absent, cancellationToken);
+        return all.IsAvailable ? Keep(new(prefix, all, askedAt)) : all;
     }
 
     /// <inheritdoc/>
@@ -88,6 +95,23 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _members.Dispose();
+
+    private async Task<(ArbiterRead Written, long Count)> ListAsync(
+        string prefix, ArbiterRevision after, CancellationToken cancellationToken)
+    {
+        var exchange = await SendAsync("/v3/kv/range", _json.List(prefix, after), isRepeatable: true, cancellationToken);
+        if (exchange.Verdict != ArbiterVerdict.Answered) return (ArbiterRead.Unavailable(exchange.Reason), 0);
+        using var answer = JsonDocument.Parse(exchange.Body);
+        var revision = EtcdJson.Revision(answer.RootElement);
+        CompactWhenDue(revision);
+        return (ArbiterRead.Found(revision, _json.Entries(answer.RootElement)), EtcdJson.Count(answer.RootElement));
+    }
+
+    private ArbiterRead Keep(EtcdListing listing)
+    {
+        if (listing.Read.Entries.Count >= EtcdListing.FewestKeys) Volatile.Write(ref _listing, listing);
+        return listing.Read;
+    }
 
     private async IAsyncEnumerable<ArbiterHint> WatchAsync(string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

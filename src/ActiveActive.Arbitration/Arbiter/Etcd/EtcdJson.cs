@@ -17,8 +17,9 @@ internal sealed class EtcdJson(string prefix)
         json.WriteEndArray();
     });
 
-    public byte[] List(string below) => Write(json =>
+    public byte[] List(string below, ArbiterRevision writtenAfter) => Write(json =>
     {
+        if (!writtenAfter.IsAbsent) json.WriteString("min_mod_revision", (writtenAfter.Value + 1).ToString(CultureInfo.InvariantCulture));
         json.WriteBase64String("key", Key(below));
         json.WriteBase64String("range_end", EndOf(Key(below)));
         json.WriteString("sort_order", "ASCEND");
@@ -63,6 +64,9 @@ internal sealed class EtcdJson(string prefix)
 
     public static ArbiterRevision Revision(JsonElement answer) =>
         new(answer.TryGetProperty("header", out var header) ? Int64(header, "revision") : 0);
+
+    /// <summary>How many keys a range has, those that its filters left out included.</summary>
+    public static long Count(JsonElement range) => Int64(range, "count");
 
     /// <summary>The answers of a transaction's ranges, one entry per key, missing ones included.</summary>
     public IReadOnlyList<ArbiterEntry> Ranges(JsonElement answer, IEnumerable<string> keys)

@@ -8,9 +8,10 @@ namespace ActiveActive.Protocol.Ownership;
 /// </summary>
 internal sealed class OwnershipView
 {
-    private readonly Dictionary<string, SeenSession> _sessions = new(StringComparer.Ordinal);
+    private readonly Dictionary<(SiteId Site, string Silo), SeenSession> _sessions = [];
     private readonly Dictionary<GroupId, (GroupRecord Record, ArbiterRevision Revision, MonotonicTime SeenAt)> _groups = [];
     private readonly Dictionary<GroupId, (Epoch Epoch, ForcedTakeOverNote Note)> _notes = [];
+    private GroupId[] _ordered = [];
     private ArbiterRevision _takeOversAt;
 
     /// <summary>When the last listing was answered.</summary>
@@ -21,9 +22,10 @@ internal sealed class OwnershipView
     /// <summary>Whether groups are taken over from other sites. One that cannot be read changes nothing.</summary>
     public TakeOverRule TakeOvers { get; private set; } = TakeOverRule.Initial;
 
-    public IEnumerable<GroupId> Groups => _groups.Keys.OrderBy(g => g.Value);
+    /// <summary>By number. Every tick goes through them, and none is ever removed: they are sorted when one was added.</summary>
+    public IEnumerable<GroupId> Groups => _ordered.Length == _groups.Count ? _ordered : _ordered = [.. _groups.Keys.OrderBy(g => g.Value)];
 
-    public SeenSession? Session(SiteId site, string silo) => _sessions.GetValueOrDefault(OwnershipKeys.Session(site, silo));
+    public SeenSession? Session(SiteId site, string silo) => _sessions.GetValueOrDefault((site, silo));
 
     public (GroupRecord Record, ArbiterRevision Revision) Group(GroupId group)
     {
@@ -44,9 +46,9 @@ internal sealed class OwnershipView
         ListedAt = answeredAt;
         foreach (var entry in entries) OnEntry(entry, answeredAt);
         // One that began behind the listing is not in it, and is there all the same.
-        var gone = _sessions.Values.Where(s => s.Revision.CompareTo(revision) <= 0).Select(s => s.Key)
-            .Except(entries.Select(e => e.Key), StringComparer.Ordinal);
-        foreach (var key in gone.ToArray()) _sessions.Remove(key);
+        var gone = _sessions.Values.Where(s => s.Revision.CompareTo(revision) <= 0)
+            .ExceptBy(entries.Select(e => e.Key), s => s.Key, StringComparer.Ordinal);
+        foreach (var session in gone.ToArray()) _sessions.Remove((session.Site, session.Silo));
     }
 
     /// <summary>Takes one entry of a linearizable answer. A session that has moved is counted anew from the answer that shows it.</summary>
@@ -55,15 +57,15 @@ internal sealed class OwnershipView
         if (!entry.Exists)
         {
             // Removed since; if this answer is older than another run of that silo, the next listing shows it.
-            _sessions.Remove(entry.Key);
+            if (OwnershipKeys.TryParseSession(entry.Key, out var itsSite, out var itsSilo)) _sessions.Remove((itsSite, itsSilo));
             return;
         }
 
         if (OwnershipKeys.TryParseSession(entry.Key, out var site, out var silo))
         {
-            if (_sessions.TryGetValue(entry.Key, out var seen) && seen.Revision.CompareTo(entry.Revision) >= 0) return;
+            if (_sessions.TryGetValue((site, silo), out var seen) && seen.Revision.CompareTo(entry.Revision) >= 0) return;
             var record = OwnershipRecords.DecodeSession(entry.Value.Span);
-            _sessions[entry.Key] = new(
+            _sessions[(site, silo)] = new(
                 entry.Key, site, silo, record, entry.Revision, answeredAt,
                 seen?.Record.Nonce == record.Nonce ? seen.FirstSeenAt : answeredAt);
         }
