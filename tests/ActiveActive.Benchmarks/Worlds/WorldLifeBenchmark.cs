@@ -53,8 +53,13 @@ internal static class WorldLifeBenchmark
         using var world = await BenchmarkWorld.StartAsync("services", options.SiloSettings, "--silos", "1");
         using var http = Caller(world);
         var minutes = options.Minutes ?? 30;
-        var mixed = Paced(Writes(http, "busy", Busy), Writes(http, "once", NewPerSecond * 60 * minutes));
-        Say($"| minute | grains | writes/s | processor, µs a write | lag p50, p99, ms | memory, MB |\n|---|---|---|---|---|---|");
+        var failed = 0;
+        var mixed = Paced(Writes(http, "busy", Busy), Writes(http, "once", NewPerSecond * 60 * minutes), failure =>
+        {
+            if (Interlocked.Increment(ref failed) == 1) progress(failure.Message);
+        });
+        Say($"| minute | grains | writes/s | processor, µs a write | lag p50, p99, ms | memory, MB | failed |");
+        Say($"|---|---|---|---|---|---|---|");
         for (var minute = 1; minute <= minutes; minute++)
         {
             var slice = await new SliceRunner(options.Callers, Minute, world.Processes).RunAsync(mixed);
@@ -62,7 +67,8 @@ internal static class WorldLifeBenchmark
             var lag = other?.Received.SelectMany(from => from.Types).MaxBy(type => type.Applied);
             var cpu = slice.CpuOfProcesses.Skip(1).Sum() * 1e6 / slice.Operations;
             var (grains, memory) = (other?.Store.Grains, Megabytes(world.Processes));
-            Say($"| {minute} | {grains:N0} | {slice.PerSecond:N0} | {cpu:N0} | {lag?.LagP50}, {lag?.LagP99} | {memory:N0} |");
+            var failures = Interlocked.Exchange(ref failed, 0);
+            Say($"| {minute} | {grains:N0} | {slice.PerSecond:N0} | {cpu:N0} | {lag?.LagP50}, {lag?.LagP99} | {memory:N0} | {failures} |");
         }
 
         return [];
@@ -75,7 +81,7 @@ internal static class WorldLifeBenchmark
         name, http, HttpMethod.Post, "test/replicated/counter", [.. Enumerable.Range(0, grains).Select(k => $"{name}{k}")], "delta");
 
     /// <summary>At a fixed rate, so that every minute has the same share of what an idle world costs.</summary>
-    private static Variant Paced(Variant busy, Variant once)
+    private static Variant Paced(Variant busy, Variant once, Action<Exception> onFailure)
     {
         const int PerSecond = BusyPerSecond + NewPerSecond;
         var (began, made) = (Stopwatch.GetTimestamp(), 0L);
@@ -84,7 +90,14 @@ internal static class WorldLifeBenchmark
             var number = Interlocked.Increment(ref made);
             var early = TimeSpan.FromSeconds(number / (double)PerSecond) - Stopwatch.GetElapsedTime(began);
             if (early > TimeSpan.Zero) await Task.Delay(early);
-            await (number * BusyPerSecond % PerSecond < BusyPerSecond ? busy : once).Operation();
+            try
+            {
+                await (number * BusyPerSecond % PerSecond < BusyPerSecond ? busy : once).Operation();
+            }
+            catch (InvalidOperationException failure)
+            {
+                onFailure(failure); // a result, and no reason to lose half an hour of them
+            }
         });
     }
 
