@@ -1,3 +1,5 @@
+using Orleans.Runtime;
+
 namespace ActiveActive.Traffic;
 
 /// <summary>Where one call stands between its attempts. Decides; does nothing. Not for concurrent use.</summary>
@@ -102,4 +104,88 @@ internal readonly record struct CallStep(GivenUp? GivenUp, TimeSpan Wait, bool R
 
     /// <summary>Another attempt.</summary>
     public static CallStep After(TimeSpan wait, bool replan) => new(null, wait, replan);
+}
+
+/// <summary>
+/// What the caller of a failed call is told: what is known of its effect, why there was no further attempt, and what to do.
+/// </summary>
+internal static class CallVerdict
+{
+    /// <summary>Makes the exception.</summary>
+    public static Exception Of(in CallProgress call, GivenUp why, GrainId grain, bool readOnly, MultiClusterClientOptions options)
+    {
+        var cause = Tell(call.Last);
+        if (call.IsBound)
+            return new OutcomeUnknownException(
+                $"the call to {grain} may have been applied: {cause} {Reason(why, call, options)} Retry "
+                + $"with the same operation id.", call.Last);
+        if (why == GivenUp.Shed)
+            return new OverloadedException(
+                $"the call to {grain} was shed and not applied: every site has all it can take ({options.MaxInFlightPerSite} "
+                + $"calls under way from here).", options.RetryAfter);
+        if (call.Last is OwnerUnreachableException or ArbiterUnreachableException) return call.Last;
+        if (call.Last is NotOwnerException owner)
+            return new OwnerUnreachableException(
+                $"the call to {grain} was not applied: site {owner.OwnerSite}, which owns its state, cannot be reached. "
+                + $"{Reason(why, call, options)}", owner);
+        return new SiteUnavailableException(
+            $"no site answered the call to {grain}; {(readOnly ? "it changes nothing" : "it was not applied")}: {cause} "
+            + $"{Reason(why, call, options)}", call.Last);
+    }
+
+    /// <summary>
+    /// Orleans' own messages name addresses of silos and types of the application, and this one reaches the application's callers. Programs
+    /// have them in the inner exception.
+    /// </summary>
+    private static string Tell(Exception? last) => last switch
+    {
+        null => "no cluster that could take it is connected.",
+        ActiveActiveException known => known.Message,
+        TimeoutException => "the silo did not answer in time.",
+        _ => "the connection to its silo was lost, or the silo could not take it.",
+    };
+
+    private static string Reason(GivenUp why, in CallProgress call, MultiClusterClientOptions options) => why switch
+    {
+        GivenUp.NotRepeatable => "It was not repeated, because nothing says that a repeat does no harm.",
+        GivenUp.Attempts => $"It was tried {options.MaxAttempts} times ({call.Attempts} of them sent).",
+        GivenUp.Deadline => $"No further attempt fits into {options.CallTimeout.TotalSeconds:0.#} s.",
+        GivenUp.Budget => "Retries of all calls together have reached their limit.",
+        _ => string.Empty,
+    };
+}
+
+/// <summary>
+/// What may be done after a failed attempt. Pure: never repeats what may have been applied, unless a repeat does no harm there.
+/// </summary>
+internal static class RetryRule
+{
+    /// <summary>Decides.</summary>
+    /// <param name="failure">How the attempt failed.</param>
+    /// <param name="readOnly">The method changes nothing: it may be repeated anywhere.</param>
+    /// <param name="idempotent">The caller vouches for a repeat in the same site.</param>
+    public static RetryTarget After(CallFailure failure, bool readOnly, bool idempotent) => failure switch
+    {
+        CallFailure.NotApplied or CallFailure.Overloaded => RetryTarget.NextSite,
+        CallFailure.Redirected => RetryTarget.Owner,
+        CallFailure.Unknown or CallFailure.UnknownToGrain when readOnly => RetryTarget.NextSite,
+        CallFailure.Unknown or CallFailure.UnknownToGrain when idempotent => RetryTarget.SameSite,
+        _ => RetryTarget.None,
+    };
+}
+
+/// <summary>Where a failed call may be sent again.</summary>
+internal enum RetryTarget
+{
+    /// <summary>Nowhere.</summary>
+    None = 0,
+
+    /// <summary>To the site it failed at.</summary>
+    SameSite = 1,
+
+    /// <summary>To the next site in order; after the last, to the first again.</summary>
+    NextSite = 2,
+
+    /// <summary>To the site that owns the state, by what is known now.</summary>
+    Owner = 3,
 }

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Orleans.CodeGeneration;
@@ -9,7 +11,7 @@ namespace ActiveActive.Traffic;
 /// <summary>Carries one call through: candidates from the snapshot, attempts, and the rule for repeating.</summary>
 /// <remarks>The request made by the routed reference is handed to the chosen client as it is. A client reads it and does not change or keep
 /// it, so that it can be handed to another one after a failure.</remarks>
-internal sealed partial class CallRouter(
+internal sealed class CallRouter(
     MultiClusterClientOptions options, TrafficState state, IReadOnlyList<ClusterConnection> clusters, TrafficMetrics metrics,
     TimeProvider time)
 {
@@ -18,21 +20,20 @@ internal sealed partial class CallRouter(
     private readonly StickySites _enumerations = new();
     private readonly RequestShapes _shapes = new();
     private readonly OwnerDirectory _owners = new();
-    private readonly SettledSites _settled = new(clusters, time);
+
+    /// <summary>Whether a grain is known to have strong state.</summary>
+    public bool IsStrong(GrainReference reference) => _owners.GroupOf(reference.GrainId, _clusters) != OwnerDirectory.NoGroup;
+
+    /// <summary>Index of the site that a call for replicated state would try first.</summary>
+    public int FirstSite(GrainReference reference, in RouteWish wish, bool isWrite, int session) =>
+        Candidates(reference, OwnerDirectory.NoGroup, wish, isWrite, session)[0].Index;
 
     /// <summary>
-    /// Routes and carries out a call. The first attempt is here, and what follows a failure elsewhere: every local that lives across the
-    /// wait is copied for every call.
+    /// Routes and makes a call. <paramref name="session"/> is the index of the site that <see cref="RecencyRouter"/> chose for it, or -1.
     /// </summary>
-    public ValueTask<T?> InvokeAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions) =>
-        reference is IAsyncEnumerableGrainExtension ? InvokeAsync<T>(reference, request, methodOptions, session: -1)
-        : SessionScope.Current is { } session ? InvokeInSessionAsync<T>(session, reference, request, methodOptions)
-        : IsBounded(methodOptions) ? InvokeBoundedAsync<T>(reference, request, methodOptions, session: -1)
-        : InvokeAsync<T>(reference, request, methodOptions, session: -1);
-
+    /// <remarks>Retries are in a method of their own: every local that lives across the await here is copied for every call.</remarks>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<T?> InvokeAsync<T>(
-        GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int session)
+    public async ValueTask<T?> InvokeAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int session)
     {
         var started = time.GetTimestamp();
         _budget.Call(started / time.TimestampFrequency);
@@ -41,7 +42,7 @@ internal sealed partial class CallRouter(
         var isWrite = (methodOptions & InvokeMethodOptions.ReadOnly) == 0;
         var candidates = Candidates(reference, group, RouteScope.Current?.Wish ?? default, isWrite, session);
         var attempt = Begin(candidates[0], methodOptions);
-        Exception? error;
+        Exception? error = null;
         if (attempt.Connected is not null)
         {
             if (group != OwnerDirectory.NoGroup) AskForRedirects(reference, group, attempt);
@@ -60,10 +61,6 @@ internal sealed partial class CallRouter(
             {
                 attempt.Connected.Owner.InFlight.Exit();
             }
-        }
-        else
-        {
-            error = null;
         }
 
         return await GoOnAsync<T>(reference, request, methodOptions, group, candidates, started, attempt, error, session)
@@ -254,51 +251,75 @@ internal sealed partial class CallRouter(
     }
 }
 
-/// <summary>
-/// What the caller of a failed call is told: what is known of its effect, why there was no further attempt, and what to do.
-/// </summary>
-internal static class CallVerdict
+/// <summary>Knows the shape of every kind of request; each is worked out once.</summary>
+internal sealed class RequestShapes
 {
-    /// <summary>Makes the exception.</summary>
-    public static Exception Of(in CallProgress call, GivenUp why, GrainId grain, bool readOnly, MultiClusterClientOptions options)
+    private readonly ConcurrentDictionary<Type, RequestShape> _shapes = new();
+
+    /// <summary>The shape of a request.</summary>
+    /// <exception cref="NotSupportedException">It hands an observer over. An observer is reached through the client that made it, and so by
+    /// one cluster only: the grain would take it and its notifications would go nowhere. One inside another argument is not
+    /// seen.</exception>
+    public RequestShape Of(IInvokable request)
     {
-        var cause = Tell(call.Last);
-        if (call.IsBound)
-            return new OutcomeUnknownException(
-                $"the call to {grain} may have been applied: {cause} {Reason(why, call, options)} Retry "
-                + $"with the same operation id.", call.Last);
-        if (why == GivenUp.Shed)
-            return new OverloadedException(
-                $"the call to {grain} was shed and not applied: every site has all it can take ({options.MaxInFlightPerSite} "
-                + $"calls under way from here).", options.RetryAfter);
-        if (call.Last is OwnerUnreachableException or ArbiterUnreachableException) return call.Last;
-        if (call.Last is NotOwnerException owner)
-            return new OwnerUnreachableException(
-                $"the call to {grain} was not applied: site {owner.OwnerSite}, which owns its state, cannot be reached. "
-                + $"{Reason(why, call, options)}", owner);
-        return new SiteUnavailableException(
-            $"no site answered the call to {grain}; {(readOnly ? "it changes nothing" : "it was not applied")}: {cause} "
-            + $"{Reason(why, call, options)}", call.Last);
+        if (!_shapes.TryGetValue(request.GetType(), out var shape)) shape = Learn(request);
+        if ((shape & RequestShape.TakesObserver) != 0) RefuseObservers(request);
+        return shape;
     }
 
-    /// <summary>
-    /// Orleans' own messages name addresses of silos and types of the application, and this one reaches the application's callers. Programs
-    /// have them in the inner exception.
-    /// </summary>
-    private static string Tell(Exception? last) => last switch
+    private static void RefuseObservers(IInvokable request)
     {
-        null => "no cluster that could take it is connected.",
-        ActiveActiveException known => known.Message,
-        TimeoutException => "the silo did not answer in time.",
-        _ => "the connection to its silo was lost, or the silo could not take it.",
-    };
+        for (var i = 0; i < request.GetArgumentCount(); i++)
+            if (request.GetArgument(i) is GrainReference reference && reference.GrainId.IsClient())
+                throw new NotSupportedException(
+                    $"{request.GetInterfaceName()}.{request.GetMethodName()} was given an observer on the routed client, but an observer "
+                    + $"belongs to one cluster: make it, and the call, on GetCluster(site).");
+    }
 
-    private static string Reason(GivenUp why, in CallProgress call, MultiClusterClientOptions options) => why switch
+    private RequestShape Learn(IInvokable request) => _shapes[request.GetType()] = request.GetMethod() is { } method
+        ? method.GetParameters().Aggregate(RequestShape.Plain, static (shape, parameter) => shape | ShapeOf(parameter))
+        : RequestShape.TakesObserver | RequestShape.TakesGrainToken;
+
+    private static RequestShape ShapeOf(ParameterInfo parameter) =>
+        typeof(IGrainObserver).IsAssignableFrom(parameter.ParameterType) ? RequestShape.TakesObserver
+        : parameter.ParameterType == typeof(GrainCancellationToken) ? RequestShape.TakesGrainToken
+        : RequestShape.Plain;
+}
+
+/// <summary>What the parameters of a grain method ask of the router.</summary>
+[Flags]
+internal enum RequestShape
+{
+    /// <summary>Nothing.</summary>
+    Plain = 0,
+
+    /// <summary>It can take an observer.</summary>
+    TakesObserver = 1,
+
+    /// <summary>
+    /// It takes a <see cref="GrainCancellationToken"/>, which sends its cancellation to the reference it was handed over with.
+    /// </summary>
+    TakesGrainToken = 2,
+}
+
+/// <summary>
+/// Remembers which site an <c>IAsyncEnumerable</c> is served by: an enumeration lives in one activation, so its later calls go where the
+/// first one was answered, whatever policy and health say meanwhile.
+/// </summary>
+/// <remarks>Each enumeration has a reference of its own, made by the runtime; the entry lives as long as that. Safe for concurrent
+/// use.</remarks>
+internal sealed class StickySites
+{
+    private readonly ConditionalWeakTable<GrainReference, Site> _sites = [];
+
+    /// <summary>Index of the site that serves the enumeration of this reference, or -1.</summary>
+    public int SiteOf(GrainReference enumeration) => _sites.TryGetValue(enumeration, out var site) ? site.Index : -1;
+
+    /// <summary>A call of the enumeration was answered.</summary>
+    public void Answered(GrainReference enumeration, int site)
     {
-        GivenUp.NotRepeatable => "It was not repeated, because nothing says that a repeat does no harm.",
-        GivenUp.Attempts => $"It was tried {options.MaxAttempts} times ({call.Attempts} of them sent).",
-        GivenUp.Deadline => $"No further attempt fits into {options.CallTimeout.TotalSeconds:0.#} s.",
-        GivenUp.Budget => "Retries of all calls together have reached their limit.",
-        _ => string.Empty,
-    };
+        if (!_sites.TryGetValue(enumeration, out _)) _sites.TryAdd(enumeration, new Site(site));
+    }
+
+    private sealed record Site(int Index);
 }

@@ -1,0 +1,258 @@
+using Orleans.CodeGeneration;
+using Orleans.Runtime;
+using Orleans.Serialization.Invocation;
+
+namespace ActiveActive.Traffic;
+
+/// <summary>
+/// Finds a site whose replicated state is recent enough for a call: read-your-writes for a session (T3), bounded staleness for a read that
+/// asks for it. <see cref="CallRouter"/> then makes the call.
+/// </summary>
+internal sealed class RecencyRouter(CallRouter router, TrafficState state, IReadOnlyList<ClusterConnection> clusters, TimeProvider time)
+{
+    /// <summary>How long a read waits for its site to be recent enough while another one is, and while none is known to be.</summary>
+    private static readonly (TimeSpan ForItsSite, TimeSpan ForAny) BoundedWait =
+        (TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(500));
+
+    /// <summary>What is told when an answer may be older, or nobody knows.</summary>
+    private static readonly TimeSpan LongestBehind = TimeSpan.FromDays(1);
+
+    private readonly SettledSites _settled = new(clusters, time);
+
+    /// <summary>Makes a call. One without a session or a bound goes straight to the router, and so does an enumeration.</summary>
+    public ValueTask<T?> InvokeAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions) =>
+        reference is IAsyncEnumerableGrainExtension ? router.InvokeAsync<T>(reference, request, methodOptions, session: -1)
+        : SessionScope.Current is { } session ? InvokeInSessionAsync<T>(session, reference, request, methodOptions)
+        : IsBounded(methodOptions) ? InvokeBoundedAsync<T>(reference, request, methodOptions, session: -1)
+        : router.InvokeAsync<T>(reference, request, methodOptions, session: -1);
+
+    private static bool IsBounded(InvokeMethodOptions methodOptions) =>
+        (methodOptions & InvokeMethodOptions.ReadOnly) != 0 && RouteScope.Current?.Wish.MaxStaleness is not null;
+
+    /// <summary>Makes sure that the site has what the session wrote, or that the call goes to one that has, or is told.</summary>
+    private async ValueTask<T?> InvokeInSessionAsync<T>(
+        SessionScope session, GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions)
+    {
+        var (outer, isWrite) = (RouteScope.Current, (methodOptions & InvokeMethodOptions.ReadOnly) == 0);
+        var wish = outer?.Wish ?? default;
+        // Of an owner there is one, and it has everything.
+        var lacksNothing = wish.NeedsNothing || router.IsStrong(reference);
+        var site = lacksNothing || session.Marks.IsEmpty ? -1 : await ChooseAsync(session, reference, isWrite, wish).ConfigureAwait(false);
+        // Before it is sent: what arrives there meanwhile may not be in the answer.
+        var known = _settled.Read();
+        using var scope = RouteScope.Begin(wish);
+        var isApplied = true;
+        try
+        {
+            if (IsBounded(methodOptions))
+                return await InvokeBoundedAsync<T>(reference, request, methodOptions, site).ConfigureAwait(false);
+            return await router.InvokeAsync<T>(reference, request, methodOptions, site).ConfigureAwait(false);
+        }
+        catch (ActiveActiveException refused) when (refused.Outcome == CallOutcome.NotApplied)
+        {
+            isApplied = false;
+            throw;
+        }
+        finally
+        {
+            if (!scope.Site.IsNone)
+            {
+                outer?.Record(scope.Site, scope.Reason, scope.Attempts);
+                var now = time.GetUtcNow();
+                // What a strong grain does at its site, such as emptying a cart, is replicated state, too.
+                session.Called(
+                    isWrite && isApplied ? scope.Site : default, now,
+                    !lacksNothing && Missed(session.Marks, state.Snapshot.IndexOf(scope.Site), known) is { } mark
+                        ? now - DateTimeOffset.FromUnixTimeMilliseconds(mark.Time) : null);
+            }
+        }
+    }
+
+    /// <summary>The site that the session has to be sent to; -1 when it may go where it would anyway.</summary>
+    private async ValueTask<int> ChooseAsync(SessionScope session, GrainReference reference, bool isWrite, RouteWish wish)
+    {
+        var snapshot = state.Snapshot;
+        if (!wish.Pin.IsNone || session.WhenBehind == WhenBehind.Answer) return -1;
+        var next = router.FirstSite(reference, wish, isWrite, session: -1);
+        if (Missed(session.Marks, next, _settled.Read()) is not { } mark) return -1;
+        var other = snapshot.IndexOf(mark.Site);
+        // Who is away neither says how far the others are, nor takes the call.
+        if (snapshot.Sites[other].Health == SiteHealth.Down) return -1;
+        if (session.WhenBehind == WhenBehind.WaitAndForward) await _settled.WaitAsync(other, mark.Time, session.Wait).ConfigureAwait(false);
+        var known = _settled.Read();
+        // Who names a site gets it, and is told that it is behind. So is who wrote at both.
+        return Missed(session.Marks, next, known) is null || !wish.PreferSite.IsNone || Missed(session.Marks, other, known) is not null
+            ? -1 : other;
+    }
+
+    /// <summary>The newest write of a session at another site that this one may lack; null when there is none.</summary>
+    private SiteMark? Missed(SessionMarks marks, int site, long[] known)
+    {
+        var snapshot = state.Snapshot;
+        foreach (var mark in marks.Writes)
+            if (snapshot.IndexOf(mark.Site) is >= 0 and var other && other != site && !SettledSites.Has(known, other, mark.Time)) return mark;
+        return null;
+    }
+
+    /// <summary>
+    /// Sends a read to a site that is known to have everything up to its bound. When there is none it fails, unless its session wants to be
+    /// answered all the same, and told.
+    /// </summary>
+    private async ValueTask<T?> InvokeBoundedAsync<T>(
+        GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int session)
+    {
+        var outer = RouteScope.Current!;
+        var began = outer.Wish.AskedAt > 0 ? outer.Wish.AskedAt : time.GetTimestamp();
+        if (router.IsStrong(reference))
+            return await router.InvokeAsync<T>(reference, request, methodOptions, session).ConfigureAwait(false);
+        var (wish, bound) = (outer.Wish, outer.Wish.MaxStaleness!.Value);
+        if (bound < TimeSpan.Zero) throw new InvalidRequestException("MaxStaleness", "MaxStaleness is not below 0.");
+        var next = router.FirstSite(reference, wish, isWrite: false, session);
+        await _settled.WaitAsync(next, began, bound, BoundedWait.ForItsSite, BoundedWait.ForAny).ConfigureAwait(false);
+        var ages = _settled.Ages(began);
+        var (known, marks) = (_settled.Read(), SessionScope.Current?.Marks ?? SessionMarks.None);
+        if (ages[next] > bound && wish.Pin.IsNone && session < 0)
+            for (var other = 0; other < ages.Length && session < 0; other++)
+                if (ages[other] <= bound && state.Snapshot.Sites[other].Health != SiteHealth.Down && Missed(marks, other, known) is null)
+                    session = next = other;
+
+        var isTold = SessionScope.Current is { WhenBehind: WhenBehind.Answer };
+        if (ages[next] > bound && !isTold) throw TooOld(next, ages[next], bound);
+        // What a grain remembers has to be younger than the answers that say what its site has. For the call of this method only.
+        RequestContext.Set(ReplicatedCalls.MaxMemoryAge, _settled.SinceAnswered() is var since && since < bound ? since : bound);
+        using var scope = RouteScope.Begin(wish);
+        try
+        {
+            var result = await router.InvokeAsync<T>(reference, request, methodOptions, session).ConfigureAwait(false);
+            var answered = state.Snapshot.IndexOf(scope.Site);
+            if (ages[answered] <= bound) return result;
+            if (!isTold) throw TooOld(answered, ages[answered], bound);
+            SessionScope.Current!.Called(default, default, ages[answered] < LongestBehind ? ages[answered] : LongestBehind);
+            return result;
+        }
+        catch (Exception answer) when (answer is not (ActiveActiveException or OperationCanceledException) && !isTold
+            && state.Snapshot.IndexOf(scope.Site) is >= 0 and var site && ages[site] > bound)
+        {
+            throw TooOld(site, ages[site], bound); // "not found", for instance, may be as old
+        }
+        finally
+        {
+            outer.Record(scope.Site, scope.Reason, scope.Attempts);
+        }
+    }
+
+    private SiteUnavailableException TooOld(int site, TimeSpan age, TimeSpan bound) => new(
+        $"site {clusters[site].Site} may lack what other sites acknowledged "
+        + (age == TimeSpan.MaxValue ? "lately: they do not say what it has. " : $"in the last {age.TotalMilliseconds:0} ms. ")
+        + $"The call asked for at most {bound.TotalMilliseconds:0} ms: repeat it, or allow more.");
+}
+
+/// <summary>
+/// Up to when everything that a site has acknowledged is known to be at the others, in ms of Unix time. Asks only while a session needs to
+/// know. Safe for concurrent use.
+/// </summary>
+internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, TimeProvider time)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private readonly long[] _until = new long[clusters.Count];
+
+    /// <summary>The same by this process's clock: up to when, and when that was answered. Under the lock.</summary>
+    private readonly (long Until, long Answered)?[] _recent = new (long, long)?[clusters.Count];
+    private readonly Task[] _asking = [.. clusters.Select(_ => Task.CompletedTask)];
+
+    /// <summary>What is known at this moment, by site.</summary>
+    public long[] Read()
+    {
+        var known = new long[_until.Length];
+        for (var i = 0; i < known.Length; i++) known[i] = Interlocked.Read(ref _until[i]);
+        return known;
+    }
+
+    /// <summary>Asks a site until its writes of a time are at the others, or the wait is over.</summary>
+    public async Task WaitAsync(int site, long at, TimeSpan wait)
+    {
+        // Nobody can say so before the margin has passed.
+        if (at + SessionScope.ClockMargin.TotalMilliseconds > (time.GetUtcNow() + wait).ToUnixTimeMilliseconds()) return;
+        for (var started = time.GetTimestamp(); !Has(Read(), site, at) && wait > time.GetElapsedTime(started);)
+        {
+            var left = wait - time.GetElapsedTime(started);
+            await Task.WhenAny(Ask(site), Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, time)).ConfigureAwait(false);
+            if (!Has(Read(), site, at)) await Task.Delay(Pause, time).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Whether a site's writes of a time are at the others.</summary>
+    public static bool Has(long[] known, int site, long at) => known[site] - (long)SessionScope.ClockMargin.TotalMilliseconds >= at;
+
+    /// <summary>
+    /// For each site, how long before a moment it had all that the others had acknowledged; <see cref="TimeSpan.MaxValue"/> where one of them
+    /// has never said so.
+    /// </summary>
+    public TimeSpan[] Ages(long moment)
+    {
+        var ages = new TimeSpan[_recent.Length];
+        lock (_gate)
+            for (var site = 0; site < ages.Length; site++)
+                for (var other = 0; other < ages.Length; other++)
+                {
+                    if (other == site) continue;
+                    var age = _recent[other] is { } known ? time.GetElapsedTime(known.Until, moment) : TimeSpan.MaxValue;
+                    if (age > ages[site]) ages[site] = age;
+                }
+
+        return ages;
+    }
+
+    /// <summary>How long ago the last site answered of those whose answers <see cref="Ages"/> goes by.</summary>
+    public TimeSpan SinceAnswered()
+    {
+        lock (_gate)
+            return _recent.Max(r => r?.Answered) is { } answered ? time.GetElapsedTime(answered) : TimeSpan.MaxValue;
+    }
+
+    /// <summary>Asks until a site is known to have all that the others acknowledged up to a bound, or the wait is over.</summary>
+    /// <param name="site">The site.</param>
+    /// <param name="moment">Of which the bound counts back.</param>
+    /// <param name="bound">How much it may lack.</param>
+    /// <param name="wait">How long to wait while another site has it.</param>
+    /// <param name="longest">How long to wait while none is known to.</param>
+    public async Task WaitAsync(int site, long moment, TimeSpan bound, TimeSpan wait, TimeSpan longest)
+    {
+        for (var started = time.GetTimestamp(); ;)
+        {
+            var ages = Ages(moment);
+            var left = (ages.Any(age => age <= bound) ? wait : longest) - time.GetElapsedTime(started);
+            if (ages[site] <= bound || left <= TimeSpan.Zero) return;
+            await Task.WhenAny(Task.WhenAll(Enumerable.Range(0, ages.Length).Select(Ask)), Task.Delay(left, time)).ConfigureAwait(false);
+            if (Ages(moment)[site] > bound) await Task.Delay(Pause, time).ConfigureAwait(false);
+        }
+    }
+
+    private Task Ask(int site)
+    {
+        lock (_gate) return _asking[site].IsCompleted ? _asking[site] = Task.Run(() => AskAsync(site)) : _asking[site];
+    }
+
+    private async Task AskAsync(int site)
+    {
+        try
+        {
+            var asked = time.GetTimestamp();
+            if (clusters[site].Client is not { } client
+                || await client.GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(Patience, time).ConfigureAwait(false) is not { } settled) return;
+            Interlocked.Exchange(ref _until[site], Math.Max(Interlocked.Read(ref _until[site]), settled.Until.ToUnixTimeMilliseconds()));
+            // When a write was made is known by the clock of the silo that made it.
+            var age = settled.Age > TimeSpan.Zero ? settled.Age + SessionScope.ClockMargin : TimeSpan.Zero;
+            var until = asked - (long)(age.TotalSeconds * time.TimestampFrequency);
+            lock (_gate)
+                if (_recent[site] is not { } known || known.Until < until) _recent[site] = (until, time.GetTimestamp());
+        }
+        catch (Exception)
+        {
+            // Whatever it is, it is not known then, and the call goes to the site that has it, or is told.
+        }
+    }
+}
