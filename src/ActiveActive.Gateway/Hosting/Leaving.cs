@@ -44,13 +44,3 @@ internal sealed partial class Leaving(TimeSpan lasts, TimeProvider time, ILogger
     [LoggerMessage(1, LogLevel.Information, "asked to stop: not ready from now on, and serving for another {Time}")]
     private partial void LogLeaving(TimeSpan time);
 }
-
-/// <summary>Has callers of a gateway that leaves connect anew, to another one.</summary>
-internal static class LeavingExtensions
-{
-    public static IApplicationBuilder UseLeaving(this IApplicationBuilder app, Leaving leaving) => app.Use((context, next) =>
-    {
-        if (leaving.HasBegun) context.Response.Headers.Connection = "close";
-        return next(context);
-    });
-}

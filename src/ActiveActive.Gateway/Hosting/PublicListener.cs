@@ -47,7 +47,13 @@ internal static class PublicListener
     public static void UseGateway(this WebApplication app)
     {
         var (settings, files) = (app.Services.GetRequiredService<GatewaySettings>(), app.Services.GetRequiredService<GatewayFiles>());
-        app.UseLeaving(app.Services.GetRequiredService<Leaving>());
+        var leaving = app.Services.GetRequiredService<Leaving>();
+        app.Use((context, next) =>
+        {
+            // Callers of a gateway that is stopping reconnect, and so reach another one.
+            if (leaving.HasBegun) context.Response.Headers.Connection = "close";
+            return next(context);
+        });
         app.UseContractHeaders(settings.Sites.Home, new SessionToken.SessionKey(files.Key), settings.Gateway.SessionCookie);
         app.UseMiddleware<ProblemMiddleware>();
         app.UseHeadAsGet();

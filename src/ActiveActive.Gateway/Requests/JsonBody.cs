@@ -9,8 +9,8 @@ namespace ActiveActive.Gateway.Requests;
 /// Reads a request body as one flat JSON object, strictly: whatever is not exactly what the endpoint takes is refused with the field named,
 /// before anything was done.
 /// </summary>
-/// <remarks>The stock binder answers in its own shape, takes the last of two members of one name and passes over members it does not know;
-/// a misspelled <c>quantity</c> would then be an order of nothing.</remarks>
+/// <remarks><see cref="JsonSerializerOptions.Strict"/> also refuses duplicate and unknown members, but only with a message for programmers.
+/// Callers are promised the field, its legal range, and the name they probably meant.</remarks>
 internal static class JsonBody
 {
     /// <summary>Largest body in bytes, but for those that say otherwise.</summary>
@@ -94,4 +94,168 @@ internal static class JsonBody
                 $"the body is not JSON: line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1} of it cannot be read.");
         }
     }
+}
+
+/// <summary>The members of one flat JSON object, each taken at most once. Names are compared ordinally.</summary>
+internal sealed class JsonFields
+{
+    private readonly Dictionary<string, JsonElement> _members = new(StringComparer.Ordinal);
+
+    /// <summary>Members that were looked for and are not there: one that is left over may be one of them, misspelt.</summary>
+    private List<string>? _absent;
+
+    /// <exception cref="InvalidRequestException">Two members have the same name, or a name is not a legal text.</exception>
+    public JsonFields(JsonElement value)
+    {
+        foreach (var member in value.EnumerateObject())
+        {
+            var name = Text(JsonBody.Field, () => member.Name);
+            if (!_members.TryAdd(name, member.Value)) throw new InvalidRequestException(Shown(name), "the member is there twice.");
+        }
+    }
+
+    /// <summary>Whether a member is there and not taken yet.</summary>
+    public bool Has(string name) => _members.ContainsKey(name) || Absent(name);
+
+    /// <summary>Asks whether a member that is not taken yet is one of these, misspelt; empty when none is near.</summary>
+    public string Misspelt(params string[] wanted) => _members.Keys.Where(name => Shown(name) == name && name.Length > 2)
+        .Select(name => NearestName.Find(name, wanted) is { } meant ? $" Did you mean {meant} instead of '{name}'?" : null)
+        .FirstOrDefault(question => question is not null) ?? "";
+
+    /// <summary>Takes a text.</summary>
+    /// <exception cref="InvalidRequestException">It is missing, not a text, or not well-formed Unicode.</exception>
+    public string String(string name)
+    {
+        var value = Take(name, JsonValueKind.String, "a string");
+        return Text(name, () => value.GetString()!);
+    }
+
+    /// <summary>Takes a key.</summary>
+    /// <exception cref="InvalidRequestException">It is missing or not a legal key.</exception>
+    public string Key(string name) => KeyRules.Check(name, String(name));
+
+    /// <summary>Takes an integer.</summary>
+    /// <exception cref="InvalidRequestException">It is missing, has a fraction or an exponent, or is out of range.</exception>
+    public long Integer(string name, long least, long most)
+    {
+        var value = Take(name, JsonValueKind.Number, "an integer");
+        if (!value.TryGetInt64(out var number) || number < least || number > most)
+            throw new InvalidRequestException(
+                name, $"{name} has to be an integer from {least} to {most}, written without fraction or exponent.");
+        return number;
+    }
+
+    /// <summary>Takes an integer or a null, which has to be said.</summary>
+    /// <exception cref="InvalidRequestException">It is missing, something else, or out of range.</exception>
+    public long? IntegerOrNull(string name, long least, long most)
+    {
+        if (!_members.TryGetValue(name, out var member) || member.ValueKind != JsonValueKind.Null) return Integer(name, least, most);
+        _members.Remove(name);
+        return null;
+    }
+
+    /// <summary>Takes a finite number; null when it is missing or null.</summary>
+    /// <exception cref="InvalidRequestException">It is something else, or out of range.</exception>
+    public double? OptionalNumber(string name, double least, double most)
+    {
+        if (!Has(name)) return null;
+        if (_members[name].ValueKind == JsonValueKind.Null)
+        {
+            _members.Remove(name);
+            return null;
+        }
+
+        var value = Take(name, JsonValueKind.Number, "a number");
+        return value.TryGetDouble(out var number) && number >= least && number <= most
+            ? number
+            : throw new InvalidRequestException(name, $"{name} has to be a number from {least} to {most}.");
+    }
+
+    /// <summary>Takes a member of any kind; null when it is missing.</summary>
+    /// <exception cref="InvalidRequestException">A text or a name within it is not well-formed Unicode.</exception>
+    public JsonElement? Any(string name) => Has(name) && _members.Remove(name, out var value) ? WellFormed(name, value) : null;
+
+    /// <summary>Returns the value when every text and every name within it can be read.</summary>
+    /// <exception cref="InvalidRequestException">One is not well-formed Unicode.</exception>
+    public static JsonElement WellFormed(string field, JsonElement value)
+    {
+        switch (value.ValueKind)
+        {
+            case JsonValueKind.String:
+                Text(field, () => value.GetString()!);
+                break;
+            case JsonValueKind.Array:
+                foreach (var item in value.EnumerateArray()) WellFormed(field, item);
+                break;
+            case JsonValueKind.Object:
+                foreach (var member in value.EnumerateObject())
+                {
+                    Text(field, () => member.Name);
+                    WellFormed(field, member.Value);
+                }
+
+                break;
+        }
+
+        return value;
+    }
+
+    /// <exception cref="InvalidRequestException">A member was not taken.</exception>
+    public void RequireNothingElse()
+    {
+        foreach (var name in _members.Keys)
+            throw new InvalidRequestException(Shown(name), $"no such member is known here.{NearestName.Ask(name, _absent ?? [])}");
+    }
+
+    private bool Absent(string name)
+    {
+        if (_members.Count > 0) (_absent ??= []).Add(name);
+        return false;
+    }
+
+    private JsonElement Take(string name, JsonValueKind kind, string expected)
+    {
+        if (!_members.Remove(name, out var value)) throw new InvalidRequestException(name, $"{name} is missing.{Misspelt(name)}");
+        if (value.ValueKind != kind)
+            throw new InvalidRequestException(name, $"{name} is a JSON {JsonBody.Describe(value.ValueKind)}; {expected} is expected.");
+        return value;
+    }
+
+    /// <summary>A JSON text may escape half a surrogate pair, which is no text at all.</summary>
+    private static string Text(string field, Func<string> read)
+    {
+        try
+        {
+            var text = read();
+            StrictUtf8.Encoding.GetByteCount(text);
+            return text;
+        }
+        catch (Exception error) when (error is InvalidOperationException or System.Text.EncoderFallbackException)
+        {
+            throw new InvalidRequestException(field, $"{field} is not well-formed Unicode.");
+        }
+    }
+
+    /// <summary>A caller's own name goes back only in a bounded form.</summary>
+    public static string Shown(string name) => name.Length is > 0 and <= 64 && !name.Any(char.IsControl) ? name : JsonBody.Field;
+}
+
+/// <summary>What a key (SKU, cart, order, reservation) may be: 1 to <see cref="KeyText.MaxBytes"/> bytes of UTF-8, not all of them
+/// spaces, without control characters.</summary>
+internal static class KeyRules
+{
+    /// <summary>Returns the key when it is legal.</summary>
+    /// <exception cref="InvalidRequestException">It is not.</exception>
+    public static string Check(string field, string key)
+    {
+        if (string.IsNullOrWhiteSpace(key)) throw new InvalidRequestException(field, $"{field} is empty.");
+        KeyText.Check(field, key);
+        return key;
+    }
+}
+
+/// <summary>UTF-8 that refuses malformed bytes instead of replacing them.</summary>
+internal static class StrictUtf8
+{
+    public static UTF8Encoding Encoding { get; } = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 }

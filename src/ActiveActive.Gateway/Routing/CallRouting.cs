@@ -1,4 +1,6 @@
+using System.Net;
 using ActiveActive.Gateway.Callers;
+using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Traffic;
@@ -24,23 +26,23 @@ internal static class CallRouting
     /// in the same site without an <c>Idempotency-Key</c>.
     /// </summary>
     public static RouteHandlerBuilder IdempotentById(this RouteHandlerBuilder endpoint) =>
-        endpoint.WithMetadata(IdempotentByIdMetadata.Instance);
+        endpoint.WithMetadata(new IdempotentByIdMetadata());
 
     /// <summary>Says that the call is for the gateway's own site and no other: what it finds there is nowhere else.</summary>
-    public static RouteHandlerBuilder AtHome(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(AtHomeMetadata.Instance);
+    public static RouteHandlerBuilder AtHome(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(new AtHomeMetadata());
 
     private static async ValueTask<object?> Route(EndpointFilterInvocationContext invocation, EndpointFilterDelegate next)
     {
         var context = invocation.HttpContext;
+        var sites = context.RequestServices.GetRequiredService<KnownSites>();
         var call = invocation.Arguments.OfType<CallHeaders>().SingleOrDefault()
-            ?? CallHeaders.Read(context.Request.Headers, context.RequestServices.GetRequiredService<KnownSites>(), context.RequestAborted);
+            ?? CallHeaders.Read(context.Request.Headers, sites, context.RequestAborted);
         var note = context.Features.GetRequiredFeature<RouteNote>();
         var meter = context.RequestServices.GetRequiredService<CallMeter>();
         var time = context.RequestServices.GetRequiredService<TimeProvider>();
         var idempotent = !call.Operation.IsNone || context.GetEndpoint()?.Metadata.GetMetadata<IdempotentByIdMetadata>() is not null;
 
         var write = ReplicatedWrites.WriteOf(context, call);
-        var sites = context.RequestServices.GetRequiredService<KnownSites>();
         var pin = context.GetEndpoint()?.Metadata.GetMetadata<AtHomeMetadata>() is null
             ? ReplicatedWrites.PinOf(write, call, note.Session, sites) : sites.Home;
 
@@ -82,15 +84,9 @@ internal static class CallRouting
         }
     }
 
-    private sealed class AtHomeMetadata
-    {
-        public static AtHomeMetadata Instance { get; } = new();
-    }
+    private sealed class AtHomeMetadata;
 
-    private sealed class IdempotentByIdMetadata
-    {
-        public static IdempotentByIdMetadata Instance { get; } = new();
-    }
+    private sealed class IdempotentByIdMetadata;
 }
 
 /// <summary>
@@ -104,7 +100,7 @@ internal static class CallRouting
 internal static class ReplicatedWrites
 {
     /// <summary>Says that the endpoint makes one write of replicated state.</summary>
-    public static RouteHandlerBuilder Replicated(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(Metadata.Instance);
+    public static RouteHandlerBuilder Replicated(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(new Metadata());
 
     /// <summary>Digest of the request's write; null when it is none, or carries no key.</summary>
     public static ulong? WriteOf(HttpContext context, CallHeaders call) =>
@@ -128,10 +124,7 @@ internal static class ReplicatedWrites
         $"the write stays in site '{pin}', which may have taken an earlier attempt and does not take this one: {error.Message} "
         + $"Repeat it when the site is back, or say {CallHeaders.AllowDuplicateHeader}: true to have it made elsewhere, possibly twice.");
 
-    private sealed class Metadata
-    {
-        public static Metadata Instance { get; } = new();
-    }
+    private sealed class Metadata;
 }
 
 /// <summary>The sites of this installation and which of them is the gateway's own. Immutable.</summary>
@@ -156,4 +149,33 @@ internal sealed class KnownSites
 
     /// <summary>The ids, for error messages.</summary>
     public override string ToString() => string.Join(", ", All);
+}
+
+/// <summary>Who sent a request, for the rules of the traffic policy.</summary>
+internal sealed class HttpCaller(HttpContext context) : ICaller
+{
+    /// <summary>Header that names the tenant where no tokens are read.</summary>
+    public const string TenantHeader = "Tenant";
+
+    /// <summary>Claim that names the tenant.</summary>
+    public const string TenantClaim = "tenant";
+
+    /// <inheritdoc/>
+    public string? Route => context.Request.Path.Value;
+
+    /// <inheritdoc/>
+    public string? Tenant => Claim(TenantClaim) ?? (AreTokensRead ? null : Header(TenantHeader));
+
+    /// <inheritdoc/>
+    public IPAddress? Address => context.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped
+        ? mapped.MapToIPv4() : context.Connection.RemoteIpAddress;
+
+    /// <inheritdoc/>
+    public string? Header(string name) => context.Request.Headers.TryGetValue(name, out var values) ? values.ToString() : null;
+
+    /// <inheritdoc/>
+    public string? Claim(string type) => context.User.FindFirst(type)?.Value;
+
+    /// <summary>Whoever leaves his token out must not choose his tenant.</summary>
+    private bool AreTokensRead => context.RequestServices.GetRequiredService<GatewaySettings>().Callers.AreTokensRead;
 }

@@ -4,13 +4,33 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActiveActive.Gateway.Requests;
 
-/// <summary>
-/// Keys in paths, byte for byte as the caller meant them. The server decodes a path but for <c>%2F</c>, drops dot segments and lets
-/// malformed escapes through, so that <c>a%2Fb</c> and <c>a%252Fb</c> would be one key and <c>%zz</c> a legal one. Here each segment of the
-/// raw request target is decoded strictly, and matched in a form in which only <c>/</c> and <c>%</c> are escaped.
-/// </summary>
-internal static class PathKeys
+/// <summary>Prepares the method and the path of a request for routing.</summary>
+internal static class RequestLine
 {
+    /// <summary>
+    /// Answers <c>HEAD</c> wherever <c>GET</c> is answered, with the same headers. Place it before routing, and after the middleware that
+    /// writes the body of a 405.
+    /// </summary>
+    /// <remarks>The server itself remembers what was asked for, and sends no body whatever is written.</remarks>
+    public static IApplicationBuilder UseHeadAsGet(this IApplicationBuilder app) => app.Use(async (context, next) =>
+    {
+        var (request, response) = (context.Request, context.Response);
+        var isHead = HttpMethods.IsHead(request.Method);
+        if (isHead) request.Method = HttpMethods.Get;
+        try
+        {
+            await next(context);
+        }
+        finally
+        {
+            if (isHead) request.Method = HttpMethods.Head;
+        }
+
+        if (response.StatusCode == StatusCodes.Status405MethodNotAllowed && !response.HasStarted
+            && response.Headers.Allow.ToString() is var allow && allow.Split(", ").Contains(HttpMethods.Get))
+            response.Headers.Allow = $"{allow}, {HttpMethods.Head}";
+    });
+
     /// <summary>Replaces the path that routing sees. Place it in front of routing.</summary>
     /// <exception cref="InvalidRequestException">An escape is malformed or does not decode to UTF-8.</exception>
     public static IApplicationBuilder UseStrictPaths(this IApplicationBuilder app) => app.Use((context, next) =>
@@ -19,7 +39,7 @@ internal static class PathKeys
         // Other forms of a target ('*', absolute) name no key of ours that their decoded path would get wrong.
         if (target is ['/', ..])
         {
-            if (!TryNormalise(target.AsSpan(0, PathLength(target)), out var path))
+            if (!PathKeys.TryNormalise(target.AsSpan(0, PathLength(target)), out var path))
                 throw new InvalidRequestException("path", "the path has a malformed escape, or bytes that are not UTF-8.");
             context.Request.Path = new PathString(path);
         }
@@ -27,6 +47,20 @@ internal static class PathKeys
         return next(context);
     });
 
+    private static int PathLength(string target)
+    {
+        var end = target.AsSpan().IndexOfAny('?', '#');
+        return end < 0 ? target.Length : end;
+    }
+}
+
+/// <summary>
+/// Keys in paths, byte for byte as the caller meant them. The server decodes a path but for <c>%2F</c>, drops dot segments and lets
+/// malformed escapes through, so that <c>a%2Fb</c> and <c>a%252Fb</c> would be one key and <c>%zz</c> a legal one. Here each segment of the
+/// raw request target is decoded strictly, and matched in a form in which only <c>/</c> and <c>%</c> are escaped.
+/// </summary>
+internal static class PathKeys
+{
     /// <summary>The key behind a route value.</summary>
     /// <param name="field">Name of the path parameter.</param>
     /// <param name="value">The route value as matched.</param>
@@ -72,10 +106,4 @@ internal static class PathKeys
     private static string Unescape(string value) => value.Contains('%', StringComparison.Ordinal)
         ? value.Replace("%2F", "/", StringComparison.Ordinal).Replace("%25", "%", StringComparison.Ordinal)
         : value;
-
-    private static int PathLength(string target)
-    {
-        var end = target.AsSpan().IndexOfAny('?', '#');
-        return end < 0 ? target.Length : end;
-    }
 }
