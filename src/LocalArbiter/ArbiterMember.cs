@@ -1,9 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using ActiveActive.Arbitration;
+using DotNext.Buffers;
+using DotNext.IO;
+using DotNext.Net;
 using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
+using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActiveActive.LocalArbiter;
 
@@ -133,4 +138,26 @@ internal sealed partial class ArbiterMember(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Member {Member} knows of no leader; it can answer nothing until there is one.")]
     private static partial void LogNoLeader(ILogger logger, string member);
+}
+
+/// <summary>The member list from the configuration, the same at every member; membership never changes while data lives.</summary>
+internal sealed class StaticMembers : InMemoryClusterConfigurationStorage<EndPoint>
+{
+    public StaticMembers(IEnumerable<EndPoint> members)
+    {
+        var builder = CreateInitialConfigurationBuilder();
+        foreach (var member in members) builder.Add(member);
+        builder.Build();
+    }
+
+    protected override void Encode(EndPoint address, ref BufferWriterSlim<byte> output) => output.WriteEndPoint(address);
+
+    protected override EndPoint Decode(ref SequenceReader reader) => reader.ReadEndPoint();
+}
+
+/// <summary>Ready means: part of a majority that has a leader.</summary>
+internal sealed class MajorityHealthCheck(ArbiterMember member) : IHealthCheck
+{
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken) => Task.FromResult(
+        member.HasMajority ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy("this member knows of no leader with a majority."));
 }

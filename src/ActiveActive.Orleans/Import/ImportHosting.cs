@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActiveActive.Operations;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -61,4 +62,70 @@ internal sealed partial class MissingStorages(IOptions<GrainTypeOptions> grains,
         "{Grain}: '{State}' is imported from the storage '{Storage}', which this silo does not have: of this site nothing is imported. If the "
         + "application had it here, add it as before: AddActiveActiveSilo(silo => silo.Add...GrainStorage(\"{Storage}\", ...))")]
     private static partial void LogMissing(ILogger logger, string grain, string state, string storage);
+}
+
+/// <summary><c>/import</c> on the operations listener, for who has the key.</summary>
+internal static class ImportPages
+{
+    public static void Map(IEndpointRouteBuilder pages)
+    {
+        var import = pages.MapGroup("/import").AddEndpointFilter(async (context, next) =>
+        {
+            try
+            {
+                return await next(context);
+            }
+            catch (Exception error) when (!context.HttpContext.RequestAborted.IsCancellationRequested)
+            {
+                // Whoever asks has the key, and wants to know what the database said.
+                return (error is ActiveActiveException or BadHttpRequestException
+                    ? ProblemMap.From(error, isRead: true) : ProblemMap.Of(ErrorSlugs.SiteUnavailable, error.Message)).ToResult();
+            }
+        });
+        import.MapGet("", (ImportDesk desk) => desk.List());
+        import.MapGet("/{grain}/keys", async (string grain, ImportDesk desk, CancellationToken stop) =>
+        {
+            // What goes wrong does so at the first, when it can still be said.
+            var keys = desk.ListKeysAsync(grain, stop).GetAsyncEnumerator(stop);
+            return Results.Ok(await keys.MoveNextAsync() ? AllAsync(keys) : AsyncEnumerable.Empty<StoredKey>());
+        });
+        import.MapPost("/{grain}", (string grain, string[] keys, ImportDesk desk, CancellationToken stop) => desk.ImportAsync(grain, keys, stop));
+    }
+
+    private static async IAsyncEnumerable<StoredKey> AllAsync(IAsyncEnumerator<StoredKey> begun)
+    {
+        await using (begun)
+        {
+            do yield return begun.Current;
+            while (await begun.MoveNextAsync());
+        }
+    }
+}
+
+/// <summary>
+/// Lets Orleans' JSON be read into the classes of states that are imported. It names its types, and since 10.4 Orleans takes only those it
+/// knows: with [GenerateSerializer], which such a class need not have.
+/// </summary>
+internal sealed class ImportedTypes(IOptions<GrainTypeOptions> grains) : ITypeFilter
+{
+    private readonly Lazy<HashSet<Type>> _types = new(() =>
+    {
+        var types = new HashSet<Type>();
+        foreach (var grain in grains.Value.Classes.Where(grain => !grain.IsAbstract))
+            foreach (var (_, state) in ImportedParameters.Of(grain)) Add(types, state);
+        return types;
+    });
+
+    /// <inheritdoc/>
+    public bool? IsTypeAllowed(Type type) => _types.Value.Contains(type) ? true : null;
+
+    private static void Add(HashSet<Type> types, Type type)
+    {
+        foreach (var part in type.IsArray ? [type.GetElementType()!] : type.GetGenericArguments()) Add(types, part);
+        if (type.IsArray || type.Assembly == typeof(object).Assembly || !types.Add(type)) return;
+        const BindingFlags Members = BindingFlags.Public | BindingFlags.Instance;
+        foreach (var member in type.GetFields(Members)) Add(types, member.FieldType);
+        foreach (var member in type.GetProperties(Members)) Add(types, member.PropertyType);
+        for (var above = type.BaseType; above is not null; above = above.BaseType) Add(types, above);
+    }
 }

@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Globalization;
 using ActiveActive.EventHubs;
+using ActiveActive.Operations;
 using Azure.Messaging.EventHubs;
 using Azure.Messaging.EventHubs.Consumer;
 using Microsoft.Extensions.Options;
@@ -111,4 +113,92 @@ internal sealed class ApplicationHub(
 
     protected override async Task<string[]> GetPartitionIdsAsync() =>
         [.. Enumerable.Range(0, await partitions.CountAsync(_stopping)).Select(p => p.ToString(CultureInfo.InvariantCulture))];
+}
+
+/// <summary>Section <c>Streams</c>: events of the application, which Orleans' own provider carries.</summary>
+public sealed class StreamsSection
+{
+    /// <summary>Name of a hub in each site's Event Hubs namespace; empty for none.</summary>
+    [Description("hub for events of the application, in the same Event Hubs namespaces as those of replication; empty for none")]
+    public string Hub { get; set; } = "";
+
+    /// <summary>Partitions it has; 1 to 2000.</summary>
+    [Description("partitions it has")]
+    public int Partitions { get; set; } = 4;
+
+    /// <summary>The consumer group this site reads in.</summary>
+    [Description("consumer group this site reads in; give each site its own where more than two read")]
+    public string ConsumerGroup { get; set; } = "$Default";
+}
+
+/// <summary>Validates section <c>Streams</c>.</summary>
+internal static class StreamsSectionValidator
+{
+    public static void Validate(StreamsSection section, ReplicationSection replication, ConfigurationProblems problems)
+    {
+        if (section.Hub.Length == 0) return;
+        problems.Require(section.Partitions is >= 1 and <= 2000, "Streams:Partitions", section.Partitions, "1 to 2000, what the hub has.");
+        problems.Require(section.ConsumerGroup.Length > 0, "Streams:ConsumerGroup", section.ConsumerGroup, "the name of a consumer group.");
+        problems.Require(replication.Enabled, "Streams:Hub", section.Hub,
+            "the hubs are found under Replication:Hubs, and Replication:Enabled is false: leave one of them out.");
+        foreach (var (site, hub) in replication.Hubs)
+        {
+            problems.Require(hub.Namespace.Length > 0 || hub.ConnectionString.Length > 0, "Streams:Hub", section.Hub,
+                $"Orleans' provider needs Azure Event Hubs: set Replication:Hubs:{site}:Namespace or :ConnectionString, "
+                + $"or leave Streams:Hub out.");
+            problems.Require(hub.Namespace.Length > 0 || !IsForOneHub(hub.ConnectionString), "Streams:Hub", section.Hub,
+                $"Replication:Hubs:{site}:ConnectionString is for another hub (EntityPath): take the namespace's connection string.");
+        }
+    }
+
+    private static bool IsForOneHub(string connectionString)
+    {
+        try
+        {
+            return connectionString.Length > 0 && EventHubStreamOptions.HubOf(connectionString) is not null;
+        }
+        catch (FormatException)
+        {
+            return false; // a mistake of its own, which is told
+        }
+    }
+}
+
+/// <summary>
+/// Keeps in the site's store how far Orleans' provider has read a hub: a hash with a field for each partition. Orleans moves it on when it
+/// drops events from memory and when it stops in order, so that after a crash events are delivered again.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="key">Of the hash.</param>
+/// <param name="lifeOf">Asks the hub when it was made: positions in one that was made anew mean something else.</param>
+internal sealed class StoreCheckpoints(IConnectionMultiplexer store, string key, Func<Task<DateTimeOffset>> lifeOf)
+    : IStreamQueueCheckpointerFactory
+{
+    public async Task<IStreamQueueCheckpointer<string>> Create(string partition) =>
+        new Checkpoint(store.GetDatabase(), $"{key}/{(await lifeOf()).ToUnixTimeMilliseconds()}", partition);
+
+    private sealed class Checkpoint(IDatabase store, RedisKey key, string partition) : IStreamQueueCheckpointer<string>
+    {
+        private string? _offset;
+        private Task _writing = Task.CompletedTask;
+
+        public bool CheckpointExists => _offset is not null;
+
+        public async Task<string> Load()
+        {
+            _offset = await store.HashGetAsync(key, partition);
+            return _offset ?? "";
+        }
+
+        /// <summary>A write that fails is made good by the next one; until then more would be delivered again.</summary>
+        public void Update(string offset, DateTime utcNow)
+        {
+            if (_offset == offset) return;
+            _offset = offset;
+            _writing = store.HashSetAsync(key, partition, offset);
+        }
+
+        public async Task FlushAsync(CancellationToken cancellationToken) =>
+            await _writing.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 }

@@ -66,3 +66,6 @@ internal sealed class Dialer(LinkContext context, SiteId peer)
         return false;
     }
 }
+
+/// <summary>An endpoint could not be connected; the message says why.</summary>
+internal sealed class ConnectException(string message, Exception? inner = null) : Exception(message, inner);

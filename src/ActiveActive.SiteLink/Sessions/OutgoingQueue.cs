@@ -174,3 +174,15 @@ internal interface IOutgoingFrame
     /// <summary>Called once the message with this frame has been handed to the connection, or will never be.</summary>
     void Written();
 }
+
+/// <summary>A frame without a payload.</summary>
+internal sealed class ControlFrame(FrameKind kind, ulong id = 0) : IOutgoingFrame
+{
+    public int Size => FrameWriter.MaxOverhead;
+
+    public void WriteTo(IBufferWriter<byte> to) => FrameWriter.Control(to, kind, id);
+
+    public void Written()
+    {
+    }
+}

@@ -1,3 +1,4 @@
+using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 
 namespace ActiveActive.SiteLink;
@@ -36,4 +37,16 @@ internal static class LinkMethods
 
     /// <summary>Largest message a receiver must take: a full batch and the frame that overshot it.</summary>
     public static int MaxMessageBytes(SiteLinkOptions options) => options.MaxBatchBytes + options.MaxPayloadBytes + (64 << 10);
+}
+
+/// <summary>Tells gRPC which methods the service has: they carry frames of our own, so no code is generated for them.</summary>
+internal sealed class LinkMethodProvider : IServiceMethodProvider<LinkEndpoint>
+{
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<LinkEndpoint> context)
+    {
+        context.AddDuplexStreamingMethod(
+            LinkMethods.Calls, [], static (service, reader, writer, call) => service.Calls(reader, writer, call));
+        context.AddDuplexStreamingMethod(
+            LinkMethods.Stream, [], static (service, reader, writer, call) => service.Stream(reader, writer, call));
+    }
 }

@@ -89,3 +89,69 @@ internal sealed class PostgresCluster
                     + $"or allow it (chmod o+x).");
     }
 }
+
+/// <summary>An installed PostgreSQL server.</summary>
+/// <param name="Folder">Folder of its programs.</param>
+/// <param name="Major">Its major version.</param>
+internal sealed record PostgresBinaries(string Folder, int Major)
+{
+    private const string DebianRoot = "/usr/lib/postgresql";
+
+    /// <summary>All installed ones, newest first. Packages keep them off the path.</summary>
+    public static IReadOnlyList<PostgresBinaries> Installed() => !Directory.Exists(DebianRoot) ? [] :
+    [
+        .. Directory.GetDirectories(DebianRoot)
+            .Where(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out _))
+            .Select(d => new PostgresBinaries(Path.Combine(d, "bin"), int.Parse(Path.GetFileName(d), CultureInfo.InvariantCulture)))
+            .Where(b => File.Exists(b.Program("initdb")) && File.Exists(b.Program("postgres")))
+            .OrderByDescending(b => b.Major),
+    ];
+
+    /// <summary>The one to serve a data folder: that of the folder's version, or the newest for a new folder.</summary>
+    /// <exception cref="WorldException">It is not installed.</exception>
+    public static PostgresBinaries For(string dataFolder)
+    {
+        var installed = Installed();
+        if (installed.Count == 0)
+            throw new WorldException(
+                "PostgreSQL is not installed; profile 'services' needs the packages redis-server and postgresql (apt-get install "
+                + "redis-server postgresql).");
+        var versionFile = Path.Combine(dataFolder, "PG_VERSION");
+        if (!File.Exists(versionFile)) return installed[0];
+        var version = File.ReadAllText(versionFile).Trim();
+        return installed.FirstOrDefault(b => b.Major.ToString(CultureInfo.InvariantCulture) == version) ?? throw new WorldException(
+            $"'{dataFolder}' was made by PostgreSQL {version}, which is not installed: install postgresql-{version}, or choose "
+            + $"another folder with --data.");
+    }
+
+    /// <summary>Full path of one of its programs.</summary>
+    public string Program(string name) => Path.Combine(Folder, name);
+}
+
+/// <summary>The user a server runs as that refuses to run as root: <c>postgres</c> where there is one, <c>nobody</c> otherwise.</summary>
+/// <param name="Name">Name.</param>
+/// <param name="UserId">Its number.</param>
+/// <param name="GroupId">Number of its group.</param>
+internal sealed record ServiceUser(string Name, uint UserId, uint GroupId)
+{
+    /// <summary>The user to change to; null when we are not root and need not change.</summary>
+    /// <exception cref="WorldException">We are root and there is no such user.</exception>
+    public static ServiceUser? ForRoot()
+    {
+        if (!Posix.IsRoot) return null;
+        var users = File.ReadLines("/etc/passwd").Select(l => l.Split(':')).Where(f => f.Length > 3).ToArray();
+        var user = users.FirstOrDefault(f => f[0] == "postgres") ?? users.FirstOrDefault(f => f[0] == "nobody")
+            ?? throw new WorldException(
+                "PostgreSQL does not run as root, and this machine has neither a user 'postgres' nor a user 'nobody'.");
+        return new ServiceUser(
+            user[0], uint.Parse(user[2], CultureInfo.InvariantCulture), uint.Parse(user[3], CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>A command that runs another as this user. It replaces itself by it, so that the pid stays.</summary>
+    public IReadOnlyList<string> Run(string setpriv, IEnumerable<string> command) =>
+    [
+        setpriv, string.Create(CultureInfo.InvariantCulture, $"--reuid={UserId}"),
+        string.Create(CultureInfo.InvariantCulture, $"--regid={GroupId}"),
+        "--clear-groups", .. command,
+    ];
+}
