@@ -40,6 +40,7 @@ public interface ISiteLinkPeer
     /// deadline.</param>
     /// <param name="cancellationToken">Gives up opening.</param>
     /// <exception cref="SiteLinkException">The stream could not be opened.</exception>
+    [Obsolete("Streams of the site link still work, but are deprecated: use CallAsync.")]
     ValueTask<ISiteLinkDuplex> OpenStreamAsync(
         string handler, ReadOnlyMemory<byte> opening, TimeSpan deadline, CancellationToken cancellationToken = default);
 

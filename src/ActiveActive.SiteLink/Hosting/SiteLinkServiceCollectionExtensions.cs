@@ -82,6 +82,7 @@ public static class SiteLinkServiceCollectionExtensions
     /// <param name="services">The host's services.</param>
     /// <param name="name">As for <see cref="AddSiteLinkHandler{THandler}"/>; unique among stream handlers.</param>
     /// <exception cref="ArgumentException">The name is not legal.</exception>
+    [Obsolete("Streams of the site link still work, but are deprecated: use AddSiteLinkHandler.")]
     public static IServiceCollection AddSiteLinkStreamHandler<THandler>(this IServiceCollection services, string name)
         where THandler : class, ISiteLinkStreamHandler
     {

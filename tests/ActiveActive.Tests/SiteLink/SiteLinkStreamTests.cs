@@ -4,6 +4,8 @@ using static ActiveActive.Tests.SiteLink.LinkHost;
 
 namespace ActiveActive.Tests.SiteLink;
 
+#pragma warning disable CS0618 // Streams are obsolete, and have to work for programs that use them.
+
 public sealed class SiteLinkStreamTests
 {
     [Fact]
