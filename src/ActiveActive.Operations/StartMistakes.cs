@@ -4,13 +4,14 @@ using Microsoft.Extensions.Options;
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// Has an application that runs itself end as our own programs do when somebody's mistake ends it: with what is wrong and what to do, an exit code, and no stack.
+/// Makes an application with its own host end on a user's mistake as our programs do: with the problem, the remedy and an exit code, and
+/// no stack trace.
 /// </summary>
 internal static class StartMistakes
 {
     private static readonly List<Func<Exception, Exception?>> Explanations = [];
 
-    /// <summary>Tells them from now on. What is caught by the application is its own business, and so is what a debugger looks at.</summary>
+    /// <summary>Reports such mistakes from now on, unless the application catches them or a debugger is attached.</summary>
     /// <param name="explain">Makes of a failure what a person can mend; null for one that it does not know.</param>
     public static void Tell(Func<Exception, Exception?> explain)
     {

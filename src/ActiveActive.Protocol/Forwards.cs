@@ -1,5 +1,4 @@
-// Types of the first release's ActiveActive.Protocol live beside what uses them now. Programs compiled against it find them through this
-// assembly.
+// This assembly only forwards types, so that programs compiled against the first release still load.
 using System.Runtime.CompilerServices;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;

@@ -67,7 +67,7 @@ internal sealed partial class ArbiterMember(
 
     public async ValueTask DisposeAsync()
     {
-        // One that could not start is not stopped, and disposed all the same; the container disposes twice.
+        // A member that failed to start is disposed without being stopped, and the container disposes twice.
         await EndWatchAsync();
         if (_cluster is not null) await _cluster.DisposeAsync();
         if (_log is not null) await _log.DisposeAsync();

@@ -109,9 +109,8 @@ internal sealed class RegisterStateMachine(DirectoryInfo location, int snapshotE
 }
 
 /// <summary>
-/// A command as it stands in the Raft log, with a name that no other has, and who waits for its answer. The log library hands whoever
-/// waited for a place in the log to whatever is applied there: when another leader's entry has taken the place, that is not what was asked.
-/// Without the name a commit would be acknowledged that never was one.
+/// A command in the Raft log, with a unique name and its waiter. The log library completes the waiter of an index with whatever is applied
+/// there, which may be another leader's entry. Without the name, a commit that never happened would be acknowledged.
 /// </summary>
 internal sealed class LoggedCommand : TaskCompletionSource<EmbeddedArbiterAnswer>
 {
@@ -124,7 +123,7 @@ internal sealed class LoggedCommand : TaskCompletionSource<EmbeddedArbiterAnswer
     /// <summary>What the log is given.</summary>
     public byte[] Entry { get; }
 
-    /// <summary>Tells who waits what became of the command that was applied where this one had been put.</summary>
+    /// <summary>Completes the waiter when a command is applied at the index that this one was appended at.</summary>
     public void Settle(EmbeddedArbiterCommand applied, EmbeddedArbiterAnswer answer)
     {
         if (applied.Name == _name) TrySetResult(answer);

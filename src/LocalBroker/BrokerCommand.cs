@@ -154,7 +154,7 @@ internal static partial class BrokerCommand
 
     private static string ReadPassword(string[] user)
     {
-        // What stands where the file belongs may be the password: it is not repeated, nor are the words of a failed attempt to read it.
+        // The value may be the password itself instead of a path: neither it nor the error of reading it is shown.
         if (user.Length < 2) throw new FormatException("--sasl: user:passwordfile is expected");
         if (!File.Exists(user[1]))
             throw new FormatException($"--sasl {user[0]}: there is no such file; name the file that holds the password");

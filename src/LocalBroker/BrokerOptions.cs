@@ -18,7 +18,7 @@ internal sealed record BrokerOptions
     /// <summary>Consumer groups of every hub beside <c>$Default</c>, for those clients.</summary>
     public IReadOnlyList<string> ConsumerGroups { get; init; } = [];
 
-    /// <summary>What clients are told to use when a relay stands in front; null is the address they came by.</summary>
+    /// <summary>The address advertised to clients behind a relay; null for the address they connected to.</summary>
     public DnsEndPoint? Advertised { get; init; }
 
     /// <summary>Topics made at start when they do not exist.</summary>

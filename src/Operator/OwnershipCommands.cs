@@ -13,8 +13,8 @@ using Spectre.Console;
 namespace ActiveActive.Operator;
 
 /// <summary>
-/// What is recorded about strong state, and what only an operator does to it. Goes to the arbiter and the stores themselves, because
-/// that is what is left when silos and gateways are not.
+/// Shows the ownership records of strong state, and changes them as only an operator may. It talks to the arbiter and the stores directly,
+/// so it works when silos and gateways are down.
 /// </summary>
 internal sealed class OwnershipCommands
 {

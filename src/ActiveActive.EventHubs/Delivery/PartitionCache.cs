@@ -4,9 +4,8 @@ using Orleans.Streams;
 namespace ActiveActive.EventHubs.Delivery;
 
 /// <summary>
-/// What was fetched from a partition and is not yet consumed by everybody. Bounded in bytes. Containers lie by stream, so that a
-/// subscriber's next one is found without walking over other streams'. Knows up to where the partition is consumed without a hole: that is
-/// the checkpoint.
+/// Events fetched from a partition that not all subscribers have consumed. Bounded in bytes. They are indexed by stream, so a subscriber
+/// finds its next one without scanning other streams. The checkpoint is the offset up to which everything is consumed.
 /// </summary>
 /// <remarks>Used by one pulling agent, on its scheduler only: not thread-safe.</remarks>
 internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<HubPartition, long> onConsumed) : IQueueCache
@@ -201,7 +200,7 @@ internal sealed class CachedBatch(EventHubBatchContainer container, long addedAt
     /// <summary>Some subscriber refused it for the whole delivery time, and the application did not park it.</summary>
     public bool Held { get; set; }
 
-    /// <summary>The application put it aside: whoever refused it may pass.</summary>
+    /// <summary>The application parked it: subscribers that rejected it may move on.</summary>
     public bool Parked { get; set; }
 
     /// <summary>Taken apart into one container per event.</summary>

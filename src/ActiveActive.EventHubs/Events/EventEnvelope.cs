@@ -4,8 +4,8 @@ using Confluent.Kafka;
 namespace ActiveActive.EventHubs.Events;
 
 /// <summary>
-/// How a stream's event lies in a message of the hub: the message's key is the stream's key, its value the payload; header <c>aa-ns</c> is
-/// the stream's namespace, and header <c>aa-enc</c> (one byte) the encoding, absent for raw bytes. Other programs can read and write it.
+/// The layout of a stream event in a hub message: the message's key is the stream's key, its value the payload; header <c>aa-ns</c> is the
+/// stream's namespace, and header <c>aa-enc</c> (one byte) the encoding, absent for raw bytes. Other programs can read and write it.
 /// </summary>
 internal static class EventEnvelope
 {
@@ -77,7 +77,7 @@ internal enum EventEncoding : byte
     Unknown = 255,
 }
 
-/// <summary>One event as it lies in the hub.</summary>
+/// <summary>One event as the hub stores it.</summary>
 [GenerateSerializer, Immutable, Alias("aa.HubEvent")]
 internal readonly record struct HubEvent(
     [property: Id(0)] long Offset, [property: Id(1)] EventEncoding Encoding, [property: Id(2)] byte[] Payload);

@@ -19,7 +19,7 @@ public sealed class EventHubSequenceToken : StreamSequenceToken
         (Partition, Generation, SequenceNumber) = (partition, generation, offset);
     }
 
-    /// <summary>The partition; its hub tells one life of the hub from the next.</summary>
+    /// <summary>The partition. Its hub identity changes when the hub is recreated.</summary>
     [Id(0)]
     public HubPartition Partition { get; private set; }
 

@@ -33,13 +33,13 @@ internal sealed class VolatileHub
     /// <exception cref="HubUnavailableException">It is away.</exception>
     public HubIdentity Identity => Ask(() => _identity);
 
-    /// <summary>Answers nobody until <see cref="Start"/>.</summary>
+    /// <summary>Stops answering until <see cref="Start"/>.</summary>
     public void Stop() => Change(() => _isAway = true);
 
     /// <summary>Answers again, with everything it had.</summary>
     public void Start() => Change(() => _isAway = false);
 
-    /// <summary>Is made anew, and has nothing of what it had.</summary>
+    /// <summary>Recreates the hub, empty.</summary>
     public void Lose() => Change(() =>
     {
         _identity = NewIdentity();
@@ -68,9 +68,10 @@ internal sealed class VolatileHub
 
     /// <summary>Some events from an offset on; waits until there is one.</summary>
     /// <param name="of">The life of the hub that the offset is of.</param>
-    /// <param name="offset">Of the first.</param>
+    /// <param name="offset">Offset of the first event.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="HubUnavailableException">It is away, was made anew, or has the event no more: whoever begins again is told from where.</exception>
+    /// <exception cref="HubUnavailableException">The hub is down, was recreated, or no longer has the event. A reader that starts over
+    /// learns where to resume.</exception>
     public async Task<IReadOnlyList<StoredEvent>> ReadAsync(HubPartition of, long offset, CancellationToken cancellationToken)
     {
         while (true)
@@ -147,7 +148,7 @@ internal sealed class VolatileLog(long most)
     }
 
     /// <summary>Some events; none when there are none yet.</summary>
-    /// <param name="offset">Of the first, which is there still.</param>
+    /// <param name="offset">Offset of the first event, which the log must still have.</param>
     public IReadOnlyList<StoredEvent> From(long offset)
     {
         var first = (int)(offset - Start);

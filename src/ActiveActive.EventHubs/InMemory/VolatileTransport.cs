@@ -82,7 +82,7 @@ internal sealed class VolatileTransport(
         private async Task ReadAsync(HubPartition partition, Reading reading)
         {
             var (buffer, room, stop) = (reading.Buffer, reading.Room, reading.Stopping.Token);
-            // A connection that stands when the network is cut brings nothing more.
+            // An open connection delivers nothing once the network is cut.
             using var ended = way is null ? CancellationTokenSource.CreateLinkedTokenSource(stop)
                 : CancellationTokenSource.CreateLinkedTokenSource(stop, way.Standing);
             try

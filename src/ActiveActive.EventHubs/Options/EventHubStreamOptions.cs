@@ -54,7 +54,7 @@ public sealed class EventHubStreamOptions
         set => (field, CurrentConnectionString) = (value, null);
     }
 
-    /// <summary>Tells a <see cref="ConnectionString"/> whose key may be replaced, until another one is set.</summary>
+    /// <summary>Supplies a <see cref="ConnectionString"/> whose key may be rotated, until another one is set.</summary>
     internal Func<string>? CurrentConnectionString { get; set; }
 
     /// <summary><c>host:port[,host:port]</c>.</summary>
@@ -80,7 +80,7 @@ public sealed class EventHubStreamOptions
         set => (field, CurrentPassword) = (value, null);
     }
 
-    /// <summary>Tells a <see cref="Password"/> that may be replaced, until another one is set.</summary>
+    /// <summary>Supplies a <see cref="Password"/> that may be rotated, until another one is set.</summary>
     internal Func<string>? CurrentPassword { get; set; }
 
     /// <summary>

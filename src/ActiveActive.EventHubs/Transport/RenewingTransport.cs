@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.EventHubs.Transport;
 
 /// <summary>
-/// Follows a hub's password and certificates. Neither client library takes up new ones, so sender and reader are made anew when they have
-/// changed: at once, while the hub still admits the old ones and nothing has to fail.
+/// Watches a hub's password and certificates. Neither client library reloads them, so sender and reader are recreated on a change: at
+/// once, while the hub still accepts the old ones and nothing has to fail.
 /// </summary>
 internal sealed partial class RenewingTransport : IHubTransport
 {
@@ -20,7 +20,7 @@ internal sealed partial class RenewingTransport : IHubTransport
         var isFirst = true;
         _certificates = new(() => [.. Files(options).Select(file => File.Exists(file) ? File.ReadAllText(file) : "")], texts =>
         {
-            // The first ones have no others to fall back on: who uses them tells what is wrong.
+            // The first credentials have no fallback: errors surface where they are used.
             if (!isFirst) KafkaTransport.RequireUsableFiles(options);
             return texts;
         })
@@ -31,7 +31,7 @@ internal sealed partial class RenewingTransport : IHubTransport
     /// <summary>The plain transport where nothing can change.</summary>
     /// <param name="options">Names what is followed.</param>
     /// <param name="create">Makes a transport with the credentials of the moment.</param>
-    /// <param name="logger">Is told of each renewal.</param>
+    /// <param name="logger">Logs each renewal.</param>
     public static IHubTransport Around(EventHubStreamOptions options, Func<IHubTransport> create, ILogger logger) =>
         options.CurrentPassword is null && options.CurrentConnectionString is null && !Files(options).Any()
             ? create() : new RenewingTransport(options, create, logger);

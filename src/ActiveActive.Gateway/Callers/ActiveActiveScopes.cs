@@ -42,6 +42,6 @@ public static class ActiveActiveScopes
             .WriteAsync(context);
     }
 
-    /// <summary>For whoever describes the route.</summary>
+    /// <summary>For the route's API description.</summary>
     internal sealed record NeededScopes(IReadOnlyList<string> AnyOf);
 }

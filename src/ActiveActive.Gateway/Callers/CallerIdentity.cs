@@ -9,7 +9,7 @@ namespace ActiveActive.Gateway.Callers;
 /// <summary>Puts into the request who sent it. A credential that does not hold is none: each route decides whether it needs one.</summary>
 internal static class CallerIdentity
 {
-    /// <summary>Marks the identity from a token that only the rules of the traffic policy may go by.</summary>
+    /// <summary>Marks a token's identity that is only good for matching traffic rules.</summary>
     public const string ForRulesOnly = "traffic-rules";
 
     /// <summary>Not the framework's <c>Bearer</c>, which the application may have itself.</summary>

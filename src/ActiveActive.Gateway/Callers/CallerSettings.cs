@@ -8,7 +8,7 @@ namespace ActiveActive.Gateway.Callers;
 
 /// <summary>How the gateway learns who its callers are: section <c>Callers</c>, and the older settings in <c>Gateway</c>.</summary>
 /// <param name="Proxies">Proxies that are believed.</param>
-/// <param name="Issuer">Whose tokens hold; null for nobody's.</param>
+/// <param name="Issuer">The issuer whose tokens are accepted; null for none.</param>
 /// <param name="Keys">Keys of programs.</param>
 /// <param name="Quota">How much one caller may ask.</param>
 /// <param name="RuleTokens">Checks tokens by <c>Gateway:TokenKeysFile</c>; null without that. Their issuer is not checked, so they serve

@@ -39,7 +39,7 @@ internal sealed class Quotas : IDisposable
         _addresses?.Dispose();
     }
 
-    /// <summary>Whoever has one IPv6 address has the whole /64.</summary>
+    /// <summary>A caller with one IPv6 address has the whole /64.</summary>
     private static string NetworkOf(IPAddress address) =>
         address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false }
             ? Convert.ToHexString(address.GetAddressBytes(), 0, 8) : address.MapToIPv4().ToString();

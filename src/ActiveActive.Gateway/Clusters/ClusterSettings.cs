@@ -44,7 +44,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
     /// <param name="gateway">Section <c>Gateway</c>.</param>
     /// <param name="tls">Section <c>Tls</c>.</param>
     /// <param name="areListed">Whether silos are found in the clusters' membership databases.</param>
-    /// <param name="problems">Receives what is wrong; the result is then good for nothing.</param>
+    /// <param name="problems">Receives what is wrong; the result must not be used then.</param>
     public static Dictionary<SiteId, ClusterSettings> ReadAll(
         IConfiguration configuration, GatewayOptions gateway, TlsSettings tls, bool areListed, ConfigurationProblems problems)
     {

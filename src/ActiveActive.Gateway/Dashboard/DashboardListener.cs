@@ -22,7 +22,7 @@ internal static class DashboardListener
         var builder = WebHosting.CreateBorrower(owner);
         builder.ListenOn(settings.Dashboard, settings.Gateway.MaxConnections, settings.Tls.Own);
         var clusters = owner.GetRequiredService<IMultiClusterClient>();
-        // Got anew for each request: before the first connection there is no client to hold on to.
+        // Fetched for each request: before the first connection there is no client to keep.
         builder.Services.AddTransient<IClusterClient>(_ => clusters.GetCluster(settings.Sites.Home));
         builder.Services.AddTransient<IGrainFactory>(_ => clusters.GetCluster(settings.Sites.Home));
         new DashboardServices(builder.Services, builder.Configuration).AddDashboard();

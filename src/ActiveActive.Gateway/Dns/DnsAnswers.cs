@@ -21,7 +21,7 @@ internal sealed class DnsAnswers(DnsSettings settings)
     /// <param name="traffic">The picture of the moment.</param>
     /// <param name="name">The name, with or without a dot at its end.</param>
     /// <param name="type">The type, or <c>ANY</c>.</param>
-    /// <param name="client">Network of whoever asks, as the resolver tells it.</param>
+    /// <param name="client">The client's network, as the resolver reports it.</param>
     public IReadOnlyList<DnsRecord>? Of(TrafficSnapshot traffic, string name, string type, IPNetwork client)
     {
         if (settings.FindNameServer(name) is { } server)

@@ -18,8 +18,8 @@ public sealed class DnsOptions
     public string Zone { get; set; } = "";
 
     /// <summary>
-    /// The name servers that the zone names, separated by commas. Behind one inside the zone stand its addresses, separated by spaces; by
-    /// default they are those of all sites, where the name servers run beside the gateways.
+    /// The zone's name servers, separated by commas. One inside the zone is followed by its addresses, separated by spaces; by default
+    /// those of all sites, where the name servers run beside the gateways.
     /// </summary>
     [Description("names of the name servers, separated by commas; one inside the zone with its address: ns1.shop.example 192.0.2.1")]
     public string NameServer { get; set; } = "";
@@ -85,7 +85,7 @@ internal sealed record DnsSettings(
         var given = parts.Skip(1).Select(part => IPAddress.TryParse(part, out var address) ? address : null).ToArray();
         problems.Require(given.All(address => address is not null), Key, text.Trim(),
             "a name and its addresses, separated by spaces; several name servers are separated by commas.");
-        // What is asked for inside the zone is asked here: a resolver that finds no address there has nobody left to ask.
+        // Names inside the zone are resolved here: a resolver that finds no address has nowhere else to ask.
         var isInside = name.EndsWith($".{zone}", StringComparison.Ordinal);
         problems.Require(isInside || given.Length == 0, Key, text.Trim(),
             $"is outside the zone {zone}, which cannot say where it is: leave the address out.");
@@ -108,5 +108,5 @@ internal sealed record DnsSettings(
 
 /// <summary>A name server of the zone.</summary>
 /// <param name="Name">With a dot at its end.</param>
-/// <param name="Addresses">Where it is, if it is inside the zone: nobody else can say so then.</param>
+/// <param name="Addresses">Its addresses, if it is inside the zone: no other server knows them then.</param>
 internal sealed record NameServer(string Name, IReadOnlyList<IPAddress> Addresses);

@@ -70,7 +70,7 @@ public static class ActiveActiveClient
     /// </summary>
     private sealed class FirstSite(IMultiClusterClient client, IOptions<MultiClusterClientOptions> options) : IHostedService
     {
-        /// <summary>Whoever gives his calls minutes does not want to wait so long for the first request.</summary>
+        /// <summary>A call timeout of minutes must not delay the start that long.</summary>
         private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
 
         public async Task StartAsync(CancellationToken cancellationToken)

@@ -108,11 +108,11 @@ public sealed class GatewayOptions
     [Description("networks of proxies in front, e.g. 10.0.0.0/8: their X-Forwarded-For says where callers are")]
     public string TrustedProxies { get; set; } = "";
 
-    /// <summary>File with the public keys (JWKS) of whoever issues the callers' tokens; empty: no claims are known.</summary>
+    /// <summary>File with the public keys (JWKS) of the issuer of callers' tokens; empty: no claims are known.</summary>
     [Description("file with the public keys (JWKS) of callers' tokens, for traffic rules about claims and tenants")]
     public string TokenKeysFile { get; set; } = "";
 
-    /// <summary>For whom tokens have to be issued; empty: for anybody.</summary>
+    /// <summary>The audience that tokens must have; empty: any.</summary>
     [Description("audience that callers' tokens have to name; empty takes any")]
     public string TokenAudience { get; set; } = "";
 

@@ -25,7 +25,7 @@ internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<Tls
             return null;
         }
 
-        // No exception to the rule on plain text here: whoever could change the issuer's keys on their way could be anybody.
+        // Plain text is never allowed here: an attacker who swaps the issuer's keys in transit could impersonate anybody.
         problems.Require(
             Uri.TryCreate(url, UriKind.Absolute, out var parsed)
             && (parsed.Scheme == Uri.UriSchemeHttps || (parsed.Scheme == Uri.UriSchemeHttp && PlainTextRule.IsLoopback(parsed.Host))),

@@ -84,7 +84,7 @@ internal sealed class CallMeter
                 rate / RateSeconds, failureRate / RateSeconds, timed > 0 ? Math.Round(milliseconds / timed, 2) : 0, calls, failures);
         }
 
-        /// <summary>One second; <see cref="Second"/> is its number plus one, so that an empty bucket is nobody's.</summary>
+        /// <summary>One second; <see cref="Second"/> is its number plus one, so that an empty bucket matches none.</summary>
         private struct Bucket
         {
             public long Second;

@@ -32,7 +32,7 @@ internal sealed class LoadShedding : IDisposable
             QueueLimit = queued,
             QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
         });
-        // As the conventions of OpenTelemetry name them. The listeners of a process are told apart, or one would count for the other.
+        // Named by OpenTelemetry's conventions. The tag keeps the listeners of one process apart.
         var tag = new KeyValuePair<string, object?>("aspnetcore.rate_limiting.policy", listener);
         var meter = meters.Create("Microsoft.AspNetCore.RateLimiting");
         meter.CreateObservableUpDownCounter(
@@ -65,7 +65,7 @@ internal sealed class LoadShedding : IDisposable
     /// <summary>Whether a request would be refused now: then nothing is done for it.</summary>
     private bool IsFull() => _limiter.GetStatistics() is { CurrentAvailablePermits: 0 } now && now.CurrentQueuedCount >= _queued;
 
-    /// <summary>Waits for the body, and leaves it to whoever reads it: who sends slowly must not take a place from others.</summary>
+    /// <summary>Waits for the body without consuming it, so that a slow sender does not hold a permit.</summary>
     private static async Task ArriveAsync(HttpContext context)
     {
         var body = context.Request.BodyReader;

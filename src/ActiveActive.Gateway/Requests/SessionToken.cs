@@ -94,8 +94,7 @@ internal sealed record SessionToken
         {
             var signatureAt = rest.IndexOf(SignaturePart, StringComparison.Ordinal);
             if (signatureAt < marksAt) return null;
-            // Of a gateway with another key, or forged: then nothing is known of what was written. Where writes went is for the caller's own
-            // good.
+            // A bad signature (another key, or forged) drops the marks. The pins need none: they only protect the caller.
             if (key?.HasSigned(token[..(IdEnd + signatureAt)], rest[(signatureAt + SignaturePart.Length)..]) == true)
             {
                 if (Decode(rest[(marksAt + MarksPart.Length)..signatureAt]) is not { } bytes || SessionMarks.TryRead(bytes) is not { } read)
@@ -172,7 +171,7 @@ internal sealed record SessionToken
             HMACSHA256.HashData(Encoding.UTF8.GetBytes(secrets[0].Text), Purpose),
         ]);
 
-        /// <summary>Anybody has signed tokens, and could try guesses of a chosen key on them: each has to cost something.</summary>
+        /// <summary>Anybody can get signed tokens and guess a weak key offline, so each guess has to be expensive.</summary>
         private static byte[] MakeKey(string secret, ReadOnlySpan<byte> purpose) => secret.Length >= CannotBeGuessed
             ? HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), purpose)
             : Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(secret), purpose, Rounds, HashAlgorithmName.SHA256, HMACSHA256.HashSizeInBytes);

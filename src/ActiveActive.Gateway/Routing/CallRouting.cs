@@ -118,7 +118,7 @@ internal static class ReplicatedWrites
     }
 
     /// <summary>
-    /// What a caller is told when the site does not take the write: this attempt was not applied, an earlier one may have been.
+    /// The error when the pinned site does not take the write: this attempt was not applied, an earlier one may have been.
     /// </summary>
     public static OutcomeUnknownException NotTaken(SiteId pin, SiteUnavailableException error) => new(
         $"the write stays in site '{pin}', which may have taken an earlier attempt and does not take this one: {error.Message} "
@@ -176,6 +176,6 @@ internal sealed class HttpCaller(HttpContext context) : ICaller
     /// <inheritdoc/>
     public string? Claim(string type) => context.User.FindFirst(type)?.Value;
 
-    /// <summary>Whoever leaves his token out must not choose his tenant.</summary>
+    /// <summary>If they are, a caller must not be able to pick a tenant by leaving the token out.</summary>
     private bool AreTokensRead => context.RequestServices.GetRequiredService<GatewaySettings>().Callers.AreTokensRead;
 }

@@ -7,8 +7,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// By which a silo hears that somebody looks at the Orleans dashboard of its cluster. What the dashboard shows of a silo costs it memory
-/// and processor all the time, and is collected only then.
+/// Notifies a silo that its cluster's Orleans dashboard is being viewed. Collecting the dashboard's figures costs memory and CPU, so it
+/// only runs then.
 /// </summary>
 public sealed class DashboardAudience : IControllable
 {
@@ -17,7 +17,7 @@ public sealed class DashboardAudience : IControllable
 
     private const int Looks = 1;
 
-    /// <summary>Somebody looks; comes again and again while it is so.</summary>
+    /// <summary>The dashboard is being viewed; repeated for as long as it is.</summary>
     public event Action? Looked;
 
     /// <summary>Tells every silo of the cluster.</summary>
@@ -38,10 +38,10 @@ public sealed class DashboardAudience : IControllable
 /// <summary>Notices who looks at the Orleans dashboard, wherever it is served.</summary>
 public static class DashboardVisits
 {
-    /// <summary>How long a silo collects after it was told last. The pages of the dashboard ask every few seconds.</summary>
+    /// <summary>How long a silo collects after the last notice. The dashboard's pages poll every few seconds.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    /// <summary>Has every silo told of each visit, though not of each request. One that joins later hears of it with the next.</summary>
+    /// <summary>Notifies every silo of each visit, though not of each request. A silo that joins later gets the next notice.</summary>
     /// <param name="dashboard">The dashboard's endpoints.</param>
     public static TBuilder TellSilos<TBuilder>(this TBuilder dashboard) where TBuilder : IEndpointConventionBuilder
     {

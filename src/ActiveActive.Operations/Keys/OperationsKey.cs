@@ -32,7 +32,7 @@ public sealed class OperationsKey
     /// <summary>The key itself, for a caller that has to present it. Never logged.</summary>
     public string Text => Accepted[0].Text;
 
-    /// <summary>What the cookie carries: derived from the key, from which the key cannot be told.</summary>
+    /// <summary>The cookie's value: derived from the key, and does not reveal it.</summary>
     public string CookieValue => Accepted[0].Cookie;
 
     /// <summary>The key in use, and during a rotation one more. The same array until they change.</summary>

@@ -34,9 +34,7 @@ public static partial class OperationsKeyFile
         return new OperationsKey(() => file.Current);
     }
 
-    /// <summary>
-    /// The key of somebody else, which is never presented from here. A file that is gone, or holds no key any more, revokes it.
-    /// </summary>
+    /// <summary>Another party's key: accepted here, never sent. Deleting or emptying the file revokes it.</summary>
     /// <inheritdoc cref="ReadOrCreate" path="/exception"/>
     internal static OperationsKey FollowRevocable(string path)
     {

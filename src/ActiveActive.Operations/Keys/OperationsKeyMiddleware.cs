@@ -102,7 +102,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     {
         HttpOnly = true,
         SameSite = SameSiteMode.Strict,
-        // A proxy that ends TLS says so. Whoever else does closes only his own way.
+        // A proxy that terminates TLS says so. A client that fakes it only locks itself out.
         Secure = request.IsHttps || string.Equals(request.Headers["X-Forwarded-Proto"], "https", StringComparison.OrdinalIgnoreCase),
         // Without one the browser takes the folder of the address it opened: all that is served here, and nothing else of the proxy's
         // host. From further down it has to reach up.
@@ -110,8 +110,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     };
 
     /// <summary>The key leaves the address bar, and with it the history and the Referer header.</summary>
-    /// <remarks>A proxy may serve this process below a path of its own, which nobody tells it: so nothing here names a path from the
-    /// root.</remarks>
+    /// <remarks>A proxy may serve this process below a path prefix that is unknown here, so all paths are relative.</remarks>
     private static Task GiveCookie(HttpContext context, string cookie)
     {
         var request = context.Request;

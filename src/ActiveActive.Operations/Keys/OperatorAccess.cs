@@ -51,5 +51,5 @@ internal sealed record OperatorKey(OperationsKey Key, OperatorRole Role = Operat
 /// <summary>Who sent a request; a feature of each one that was let in.</summary>
 /// <param name="Name">As the audit log has it.</param>
 /// <param name="Role">What they may do.</param>
-/// <param name="ByCookie">Whether a browser sends the proof by itself, also for another site's page.</param>
+/// <param name="ByCookie">Whether a browser sends the credential automatically, even from another site's page.</param>
 internal sealed record OperatorIdentity(string Name, OperatorRole Role, bool ByCookie = false);

@@ -75,7 +75,7 @@ internal static class ProblemMap
     };
 
     /// <summary>
-    /// What can be done about a failure that is none of the contract's. Its own text belongs into the log: it may hold anything.
+    /// Advice for a failure that the contract does not know. Its own message goes only to the log: it may contain anything.
     /// </summary>
     private static string Remedy(Exception error) => error switch
     {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Operations;
 
-/// <summary>Collects everything wrong with a configuration, so that one start tells all of it. Not for concurrent use.</summary>
+/// <summary>Collects everything wrong with a configuration, so that one start reports all of it. Not for concurrent use.</summary>
 /// <remarks>Of several problems with one key the first counts: a value that is not even a number is not also out of range.</remarks>
 public sealed class ConfigurationProblems
 {
@@ -15,7 +15,7 @@ public sealed class ConfigurationProblems
     /// <summary>What was found so far, in the order found.</summary>
     public IReadOnlyList<ConfigurationProblem> All => _problems;
 
-    /// <summary>What works and is hardly meant, in the order found.</summary>
+    /// <summary>Settings that work but are probably unintended, in the order found.</summary>
     public IReadOnlyList<ConfigurationProblem> Warnings => _warnings;
 
     /// <summary>Notes a problem.</summary>
@@ -43,7 +43,7 @@ public sealed class ConfigurationProblems
         return condition;
     }
 
-    /// <summary>Ends the start-up if there is any problem. Warnings are told either way, by <see cref="HostProgram"/>.</summary>
+    /// <summary>Ends the start-up if there is any problem. <see cref="HostProgram"/> reports warnings either way.</summary>
     /// <exception cref="ConfigurationException">There is; it carries all of them.</exception>
     public void ThrowIfAny()
     {
@@ -60,13 +60,13 @@ public sealed class ConfigurationProblems
     }
 }
 
-/// <summary>One thing wrong with the configuration, told so that its reader can put it right.</summary>
+/// <summary>One thing wrong with the configuration, and how to fix it.</summary>
 /// <param name="Key">The key as configured, e.g. <c>Silo:SiloPort</c>.</param>
 /// <param name="Value">Its value; null when it is not set. What may be a secret is not shown: see <see cref="Secrets"/>.</param>
 /// <param name="Remedy">What is wrong and what to do.</param>
 public sealed record ConfigurationProblem(string Key, string? Value, string Remedy)
 {
-    /// <summary>True when the key itself is wrong, and nothing is said about its value: nobody knows whether it is a secret.</summary>
+    /// <summary>True when the key itself is wrong. Its value is not shown then: it might be a secret.</summary>
     public bool IsKeyWrong { get; init; }
 
     /// <summary>One line.</summary>

@@ -1,6 +1,6 @@
 namespace ActiveActive.Operations;
 
-/// <summary>Finds what the configuration system passes over in silence on a command line and in an environment. Pure.</summary>
+/// <summary>Finds mistakes on the command line and in the environment that the configuration system silently ignores. Pure.</summary>
 /// <remarks>It skips words it does not understand, takes the next option for the value of one that has none, and answers <c>-Key=value</c>
 /// with an exception that repeats the value.</remarks>
 internal static class HostArguments

@@ -8,8 +8,10 @@ namespace ActiveActive.Operations;
 /// <summary>
 /// One run of a host's program: the signals that end it, from its first line to its last, and what it has to say to a person.
 /// </summary>
-/// <remarks>A host's own listener for signals is there only while the host is: without this one a signal kills the process while it reads
-/// its configuration or waits for its database. The runtime tells all listeners, so neither takes a signal from the other.</remarks>
+/// <remarks>
+/// A host handles signals only while it exists. Without this handler a signal would kill the process while it reads its configuration or
+/// waits for its database. The runtime calls all handlers, so neither hides a signal from the other.
+/// </remarks>
 internal sealed class HostRun : IDisposable
 {
     private static readonly AsyncLocal<HostRun?> Running = new();
@@ -42,7 +44,7 @@ internal sealed class HostRun : IDisposable
     public bool HasStarted { get; private set; }
 
     /// <summary>
-    /// Warns of sections that are nearly one of the host's. They may belong to somebody else, who shares the environment.
+    /// Warns of sections that look like a misspelling of the host's. They may belong to another program in the same environment.
     /// </summary>
     public void WarnOfSections(IConfiguration configuration)
     {

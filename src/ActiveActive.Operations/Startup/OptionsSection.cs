@@ -7,8 +7,8 @@ using Microsoft.Extensions.Configuration;
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// Binds a configuration section to an options class and reports what the stock binder passes over in silence, misreads or answers with an
-/// exception: keys nobody knows, at any depth, and values that are not of the property's type.
+/// Binds a configuration section to an options class, and reports what the stock binder ignores, misreads or throws on: unknown keys at
+/// any depth, and values of the wrong type.
 /// </summary>
 /// <remarks>Options classes have a public parameterless constructor and settable properties: scalars, nested options classes, and
 /// dictionaries or lists of those. An empty text leaves the default in place, as an unset variable would. <c>[Description]</c> on a

@@ -13,9 +13,8 @@ public static class OperationsTelemetry
     public const string CollectorKey = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
     /// <summary>
-    /// Most combinations of tags that an instrument tells apart, e.g. grain types by site; the rest is counted together, as
-    /// <c>otel_metric_overflow</c>. Room for all of them is set aside for every instrument at the start, and with the 2,000 that are usual
-    /// a silo would be 40 MB larger.
+    /// Cardinality limit of an instrument, e.g. grain types by site; the rest is counted together as <c>otel_metric_overflow</c>. Memory
+    /// for it is reserved per instrument at start: with the default of 2,000 a silo would be 40 MB larger.
     /// </summary>
     private const int MostSeries = 500;
 

@@ -44,7 +44,7 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
         else problems.Warn(key, shown, $"{what}, which anybody on the network can read and change: {remedy} (docs/security.md).");
     }
 
-    /// <summary>Holds a URL to the rule; one that cannot be read is somebody else's problem.</summary>
+    /// <summary>Checks a URL against the rule; a malformed one is reported elsewhere.</summary>
     public void Check(string key, string url)
     {
         if (Uri.TryCreate(url, UriKind.Absolute, out var parsed))

@@ -6,7 +6,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Runs the collector of the Orleans dashboard while somebody looks.</summary>
+/// <summary>Runs the collector of the Orleans dashboard while the dashboard is being viewed.</summary>
 /// <param name="audience">Who looks.</param>
 /// <param name="collector">Gives what would begin with the silo. It can begin again after its disposal.</param>
 /// <param name="time">The clock.</param>
@@ -70,8 +70,8 @@ internal static class DashboardHosting
     {
         var others = silo.Services.Count;
         silo.AddDashboard();
-        // The first that takes part in the silo's life; its type is not public. The other one counts calls, and does so on demand by
-        // itself.
+        // The collector is the first lifecycle participant; its type is not public. The other one counts calls, and already does so on
+        // demand.
         var collector = silo.Services.Skip(others).First(service => service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>));
         silo.Services.Remove(collector);
         var audience = new DashboardAudience();

@@ -6,8 +6,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Has the activation of some grains fail, or not end, as if the application were to blame: it throws or waits in the same place where
-/// the application's own <c>OnActivateAsync</c> would. A fault ends by itself.
+/// Makes the activation of some grains fail or hang, at the point where the application's own <c>OnActivateAsync</c> would. A fault
+/// expires.
 /// </summary>
 /// <remarks>Safe for concurrent use. A later fault replaces an earlier one together with its end.</remarks>
 internal sealed partial class ActivationFaults(TimeProvider time, ILogger<ActivationFaults> logger)
@@ -23,7 +23,7 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
     /// <summary>What it does now, and to grains with which keys.</summary>
     public (ActivationFault Fault, string Keys) Current => IsOver(_standing) ? (ActivationFault.Allow, "") : (_standing.Fault, _standing.Keys);
 
-    /// <summary>Puts a fault in place, or takes it away. Grains that are active and concerned end, so that they have to begin anew.</summary>
+    /// <summary>Sets or clears a fault. Affected grains are deactivated, so that they have to activate again.</summary>
     /// <param name="fault">What becomes of activations from now on.</param>
     /// <param name="keys">What the keys of the grains end with that it concerns.</param>
     /// <param name="duration">When it ends by itself.</param>
@@ -41,7 +41,7 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
     public bool TryGetConfigurator(
         GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
     {
-        // What stands for all workers of a stateless grain has no life cycle.
+        // The shared context of a stateless worker grain has no lifecycle.
         var isWorker = properties.Properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy) == Workers;
         configurator = isWorker || grainType.IsSystemTarget() ? null : this;
         return configurator is not null;

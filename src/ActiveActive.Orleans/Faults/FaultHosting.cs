@@ -57,7 +57,7 @@ internal static class FaultHosting
 /// <summary>Section <c>Faults</c>: for the local world and drills.</summary>
 public sealed class FaultOptions
 {
-    /// <summary>Whether faults may be injected on command. Never on where nobody is drilling.</summary>
+    /// <summary>Whether faults may be injected on command. Enable it only for drills.</summary>
     [Description("whether faults may be injected on command")]
     public bool Enabled { get; set; }
 }

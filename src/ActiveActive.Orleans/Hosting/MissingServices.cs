@@ -6,16 +6,14 @@ using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
 
-/// <summary>
-/// Tells at the start which grains ask for a service that nobody registered. Their callers only hear that the grain could not be made.
-/// </summary>
+/// <summary>Logs at start which grains need a service that is not registered. Their callers only learn that activation failed.</summary>
 internal sealed partial class MissingServices(
     IOptions<GrainTypeOptions> grains, IServiceProviderIsKeyedService services, ILogger<MissingServices> logger)
 {
     /// <summary>Their grains are there also when the part of the silo that they belong to is switched off.</summary>
     private static readonly Assembly[] Ours = [typeof(ReplicationOptions).Assembly, typeof(EtcdArbiter).Assembly];
 
-    /// <summary>Tells of each of them.</summary>
+    /// <summary>Logs each of them.</summary>
     public void Tell()
     {
         foreach (var grain in grains.Value.Classes.Where(c => !c.IsAbstract).OrderBy(c => c.FullName, StringComparer.Ordinal))

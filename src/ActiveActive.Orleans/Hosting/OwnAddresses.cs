@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Has the server listen where the application says. By itself it would not any more: as soon as one listener is added in code, as those of a silo are, the server
-/// passes over <c>urls</c>.
+/// Makes the server listen on the application's own addresses. Kestrel ignores <c>urls</c> as soon as one listener is added in code, as a
+/// silo's are.
 /// </summary>
 internal static class OwnAddresses
 {
@@ -23,7 +23,7 @@ internal static class OwnAddresses
             addresses = [BindingAddress.Parse(otherwise)];
         KeepRedirection(builder, addresses);
         if (addresses.Count == 0) return;
-        // Otherwise it would warn that it passes over them.
+        // Otherwise Kestrel would warn that it ignores them.
         foreach (var key in new[] { Urls, HttpPorts, HttpsPorts }) builder.WebHost.UseSetting(key, "");
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
@@ -31,7 +31,9 @@ internal static class OwnAddresses
         });
     }
 
-    /// <summary>Where <c>UseHttpsRedirection</c> is to send callers: by itself it would find the listener of the site link, which only sites may use.</summary>
+    /// <summary>
+    /// The port for <c>UseHttpsRedirection</c>. It would otherwise pick the site link's listener, which only sites may use.
+    /// </summary>
     public static int RedirectionPort(IConfiguration configuration, IReadOnlyList<BindingAddress> addresses)
     {
         const int Nowhere = -1;

@@ -60,14 +60,14 @@ public sealed class SiloOptions
     /// Grains whose place in the cluster a silo remembers, so that a call need not ask for it: 100 to 10 million. Orleans sets aside room
     /// for all of them at the start.
     /// </summary>
-    [Description("grains whose place in the cluster a silo remembers; room for all of them is set aside at the start")]
+    [Description("grains whose place in the cluster a silo remembers; memory is reserved at start")]
     public int RememberedPlaces { get; set; } = 1_000_000;
 
     /// <summary>How long a graceful shutdown may take before the process ends anyway: 1 s to 5 min.</summary>
     [Description("how long a graceful shutdown may take")]
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Fills in what was not set and can be told.</summary>
+    /// <summary>Fills in the defaults that can be derived.</summary>
     internal void FillIn()
     {
         SiloPort ??= 11111;

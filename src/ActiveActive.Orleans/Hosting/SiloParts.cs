@@ -1,6 +1,6 @@
 namespace ActiveActive.Silo;
 
-/// <summary>Stands for the life of a silo, to begin or to end what takes part in it by itself.</summary>
+/// <summary>A stand-in for the silo's lifecycle, so that a single participant can be started or stopped separately.</summary>
 internal sealed class SiloParts : ISiloLifecycle, IDisposable
 {
     private readonly List<ILifecycleObserver> _parts = [];
@@ -15,7 +15,7 @@ internal sealed class SiloParts : ISiloLifecycle, IDisposable
     /// <inheritdoc/>
     public int LowestStoppedStage => int.MaxValue;
 
-    /// <summary>What would be told of the silo's beginning and end.</summary>
+    /// <summary>The observers that a participant subscribes.</summary>
     public static IReadOnlyList<ILifecycleObserver> Of(ILifecycleParticipant<ISiloLifecycle> participant)
     {
         using var life = new SiloParts();
@@ -30,7 +30,7 @@ internal sealed class SiloParts : ISiloLifecycle, IDisposable
         return this;
     }
 
-    /// <summary>Ends a subscription, which is for nothing here: whoever asked for the parts tells them.</summary>
+    /// <summary>Nothing to unsubscribe: the caller of <see cref="Of"/> drives the observers.</summary>
     public void Dispose()
     {
     }

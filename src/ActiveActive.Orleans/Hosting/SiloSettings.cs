@@ -113,7 +113,7 @@ public sealed record SiloSettings(
         var faults = OptionsSection.Bind<FaultOptions>(configuration, "Faults", problems);
         var tls = TlsSettings.Read(configuration, ServiceRoles.Silo, problems);
 
-        // The link validates its own values; here only what a binder passes over in silence.
+        // The link validates its own values; this only finds what a binder silently ignores.
         var link = OptionsSection.Bind<SiteLinkOptions>(configuration, "SiteLink", problems);
 
         memory?.FillIn(silo, store);

@@ -130,7 +130,7 @@ internal static class QuietLogs
         ["Orleans"] = LogLevel.Warning,
         ["Orleans.Runtime.MembershipService"] = LogLevel.Information,
         ["Orleans.Runtime.Watchdog"] = LogLevel.Error,
-        // What these log is thrown as well, in words that name the remedy.
+        // These errors are also thrown, with a message that names the remedy.
         ["Orleans.Persistence.RedisGrainStorage"] = LogLevel.None,
         ["ActiveActive.Silo.GuardedGrainStorage"] = LogLevel.None,
         ["Microsoft.Extensions.Diagnostics.HealthChecks"] = LogLevel.None,

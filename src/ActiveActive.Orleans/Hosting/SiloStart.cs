@@ -5,13 +5,13 @@ using ActiveActive.Silo.Import;
 
 namespace ActiveActive.Silo;
 
-/// <summary>What has to be done before a silo joins its cluster, and told when it has.</summary>
+/// <summary>Prepares a silo before it joins its cluster, and logs when it has joined.</summary>
 internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider services, ILogger<SiloStart> logger)
     : IHostedLifecycleService
 {
     private Task? _prepared;
 
-    /// <summary>Looks whether its ports can be had, and makes the tables of the membership. Once, whoever asks first.</summary>
+    /// <summary>Checks that the ports are free, and creates the membership tables. Runs once.</summary>
     /// <exception cref="Operations.ConfigurationException">An address cannot be listened on, or the database is newer than this silo.</exception>
     /// <exception cref="Operations.HostStartException">The database does not answer.</exception>
     public Task PrepareAsync(CancellationToken cancellationToken) => _prepared ??= ApplyAsync(cancellationToken);
@@ -63,9 +63,10 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
 }
 
 /// <summary>Looks whether a port can be had.</summary>
-/// <remarks>Orleans' listeners set the option by which, on Linux, several processes may listen on one port: a second silo on the port of a
-/// first would start, and the kernel would deal out connections between the two. A listener without that option is refused while anybody
-/// listens.</remarks>
+/// <remarks>
+/// On Linux, Orleans' listeners let several processes share a port: a second silo on the same port would start, and the kernel would split
+/// connections between the two. A listener without that option is refused while the port is in use.
+/// </remarks>
 internal static class ListenPort
 {
     /// <exception cref="ConfigurationException">Somebody listens there, or this machine or process may not.</exception>

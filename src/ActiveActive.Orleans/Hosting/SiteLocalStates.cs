@@ -5,8 +5,8 @@ using Orleans.Configuration;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Tells at the start which grains keep state that the other site knows nothing of. Nothing else would: such a grain answers, in each site
-/// with what it was told there.
+/// Warns at start of grains whose state is not shared with the other site. It would go unnoticed otherwise: each site answers from its own
+/// copy.
 /// </summary>
 internal sealed partial class SiteLocalStates(IOptions<GrainTypeOptions> grains, ILogger<SiteLocalStates> logger)
 {
@@ -18,7 +18,7 @@ internal sealed partial class SiteLocalStates(IOptions<GrainTypeOptions> grains,
             LogSplit(logger, grain, state);
     }
 
-    /// <summary>The states of a grain class that nobody said are meant so.</summary>
+    /// <summary>The site-local states of a grain class that are not marked as intended.</summary>
     public static IEnumerable<(string Grain, string State)> Find(Type grainClass)
     {
         if (IsOrleans(grainClass.Assembly) || grainClass.IsDefined(typeof(SiteLocalAttribute))) yield break;
@@ -26,7 +26,7 @@ internal sealed partial class SiteLocalStates(IOptions<GrainTypeOptions> grains,
         foreach (var parameter in grainClass.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .SelectMany(c => c.GetParameters()).Where(p => !p.IsDefined(typeof(SiteLocalAttribute))).DistinctBy(p => p.Name))
         {
-            // Of Orleans are [PersistentState] and the state of its transactions.
+            // Orleans' own facets are [PersistentState] and transactional state.
             if (parameter.GetCustomAttributes().FirstOrDefault(a => a is IFacetMetadata && IsOrleans(a.GetType().Assembly)) is { } facet)
                 yield return (name, (facet as IPersistentStateConfiguration)?.StateName ?? parameter.Name ?? "");
         }

@@ -34,7 +34,7 @@ internal static class StartFailure
         return outside is null ? null : new HostStartException($"the silo cannot start: {outside.Message}", error);
     }
 
-    /// <summary>Libraries name their options; whoever reads this has keys.</summary>
+    /// <summary>Libraries name their options, but operators know configuration keys.</summary>
     private static string InOurWords(string message) => message.Replace(
         nameof(EventHubStreamOptions.PartitionCount), "its Partitions under Replication:Hubs", StringComparison.Ordinal);
 
@@ -69,7 +69,7 @@ internal static class UnfinishedStart
         }
         catch (Exception)
         {
-            // Why the silo did not come up is told already, and must not be hidden by this.
+            // The start's failure is already reported, and must not be hidden by this one.
         }
     }
 }

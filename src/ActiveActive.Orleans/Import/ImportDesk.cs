@@ -177,7 +177,7 @@ internal sealed class ImportExtension(IGrainContextAccessor accessor) : IImportE
     {
         var states = ImportedStates.Of(_context);
         var areThere = states?.AreThere() ?? false;
-        // Thousands come one after the other, and nobody may call them for days.
+        // An import activates thousands in a row, and they may not be called for days.
         if (states is { IsAllItIsFor: true })
             _context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "its former state was taken over"));
         return Task.FromResult(areThere);

@@ -45,8 +45,8 @@ internal static class ImportedParameters
 }
 
 /// <summary>
-/// Tells at the start which states this site has nothing to import for, since it lacks the storage. It may be meant so, when only the other
-/// site had the application before.
+/// Logs at start which states this site cannot import because it lacks the storage. That may be intended, if only the other site ran the
+/// application before.
 /// </summary>
 internal sealed partial class MissingStorages(IOptions<GrainTypeOptions> grains, IServiceProvider services, ILogger<MissingStorages> logger)
 {
@@ -77,7 +77,7 @@ internal static class ImportPages
             }
             catch (Exception error) when (!context.HttpContext.RequestAborted.IsCancellationRequested)
             {
-                // Whoever asks has the key, and wants to know what the database said.
+                // The caller has the operations key, and needs the database's own message.
                 return (error is ActiveActiveException or BadHttpRequestException
                     ? ProblemMap.From(error, isRead: true) : ProblemMap.Of(ErrorSlugs.SiteUnavailable, error.Message)).ToResult();
             }

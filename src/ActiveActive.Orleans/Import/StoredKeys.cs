@@ -37,7 +37,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     /// <param name="keys">What their keys are like.</param>
     /// <param name="state">Name of the state, as the storage has it.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    /// <exception cref="InvalidRequestException">This storage does not tell.</exception>
+    /// <exception cref="InvalidRequestException">This storage cannot list its keys.</exception>
     public IAsyncEnumerable<StoredKey> ListAsync(
         string name, IGrainStorage storage, GrainType grain, GrainKeys keys, string state, CancellationToken cancellationToken) => storage switch
         {
@@ -112,8 +112,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     }
 
     /// <summary>
-    /// Orleans keeps a key that looks like a number as one, also where it is text: of '012' and '12', or 'AB' and 'ab', nobody knows which it
-    /// was.
+    /// Orleans stores a string key that looks like a number as a number, so '012' and '12', or 'AB' and 'ab', cannot be told apart.
     /// </summary>
     private static StoredKey Read(long first, long second, string? text, GrainKeys keys)
     {

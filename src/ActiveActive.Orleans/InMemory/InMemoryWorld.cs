@@ -84,7 +84,7 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
     /// <summary>The sites there are beside this one.</summary>
     public IReadOnlyCollection<SiteId> Others => [.. world.Sites.Keys.Where(other => other != site)];
 
-    /// <summary>Says of a silo what it would have to be told otherwise.</summary>
+    /// <summary>Fills in the settings that a silo would otherwise need.</summary>
     public void FillIn(SiloOptions silo, StoreOptions store)
     {
         silo.Site = site.Value;
@@ -105,8 +105,8 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
 }
 
 /// <summary>
-/// Ports for silos that nobody outside this process looks for. From below the range that the system takes ports from for outgoing connections: one of those would sit on a
-/// port between its choice and its use.
+/// Ports for silos that are only used inside this process. They are below the ephemeral range, where an outgoing connection could take a
+/// port between choosing and binding it.
 /// </summary>
 internal static class FreePort
 {

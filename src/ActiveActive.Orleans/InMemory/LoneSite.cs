@@ -3,7 +3,8 @@ using ActiveActive.Arbitration;
 namespace ActiveActive.Silo.InMemory;
 
 /// <summary>
-/// What an application gets that says nothing of its site: one of its own, in memory, to begin with. As soon as anything of a site is set, what is missing of it is a mistake.
+/// The default for an application without site settings: a single site in memory. Once any site setting is given, a missing one is an
+/// error.
 /// </summary>
 internal sealed partial class LoneSite(
     InMemoryWorld world, SiloSettings settings, IGroupOwnership ownership, TimeProvider time, ILogger<LoneSite> logger) : IHostedLifecycleService

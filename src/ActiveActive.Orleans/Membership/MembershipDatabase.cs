@@ -34,7 +34,7 @@ internal sealed record MembershipDatabase(string Invariant, string ConnectionStr
         };
 
     /// <summary>
-    /// Holds a valid connection string to the rule. TLS without a check of the certificate keeps nobody out of the middle.
+    /// Checks a valid connection string against the rule. TLS without certificate validation does not stop a man in the middle.
     /// </summary>
     public static void Check(PlainTextRule rule, string key, string invariant, string connectionString)
     {

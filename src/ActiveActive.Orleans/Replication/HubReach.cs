@@ -10,7 +10,7 @@ namespace ActiveActive.Silo;
 internal static class HubReach
 {
     /// <param name="section">The section, validated.</param>
-    /// <param name="password">Tells what its <see cref="HubSection.PasswordFile"/> holds; null for none.</param>
+    /// <param name="password">Returns the content of its <see cref="HubSection.PasswordFile"/>; null for none.</param>
     /// <param name="hub">Receives it.</param>
     public static void Apply(HubSection section, Func<string>? password, EventHubStreamOptions hub)
     {
@@ -39,12 +39,12 @@ internal static class HubReach
         hub.PrivateKeyFile = section.PrivateKeyFile.Length == 0 ? null : section.PrivateKeyFile;
     }
 
-    /// <summary>Microsoft's client knows no other way to do without TLS than to be told of the emulator.</summary>
+    /// <summary>Microsoft's client only works without TLS in emulator mode.</summary>
     private static string WithKey(string place, HubSection section, string key) =>
         $"Endpoint=sb://{place};SharedAccessKeyName={section.UserName};SharedAccessKey={key}"
         + (section.SecurityProtocol == SecurityProtocol.SaslPlaintext ? ";UseDevelopmentEmulator=true" : "");
 
-    /// <summary>Asks nobody for anything: that happens when the silo logs in.</summary>
+    /// <summary>Makes no request: tokens are fetched when the silo logs in.</summary>
     private static TokenCredential Credential(HubSection section) => section.Identity switch
     {
         HubLogin.WorkloadIdentity => new WorkloadIdentityCredential(

@@ -6,7 +6,7 @@ namespace ActiveActive.Silo;
 /// <summary>The <c>PasswordFile</c> settings of store, hubs and arbiter.</summary>
 internal static class PasswordFile
 {
-    /// <summary>Tells the password that a file holds, also after it was replaced. Null where no file is named.</summary>
+    /// <summary>Returns the file's current password, also after rotation. Null when no file is named.</summary>
     /// <param name="key">The setting.</param>
     /// <param name="file">Its value.</param>
     /// <param name="owner">Whose password it is, for the remedy.</param>

@@ -6,8 +6,8 @@ using StackExchange.Redis;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Tells what is known about a failed storage operation. The Redis provider wraps every failure in one exception, which leaves a caller
-/// only "unknown"; but what could not even be sent was not applied, and a read changes nothing.
+/// Classifies a failed storage operation. The Redis provider wraps every failure in one exception, which leaves a caller only "unknown";
+/// but a command that was never sent was not applied, and a read changes nothing.
 /// </summary>
 /// <remarks>With it a site whose store is down says "not applied", and a gateway may serve the call from the other site at once.</remarks>
 internal sealed partial class GuardedGrainStorage(

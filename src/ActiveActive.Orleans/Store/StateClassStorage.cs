@@ -54,7 +54,7 @@ internal sealed class StateClassStorage(IGrainStorage inner) : IGrainStorage
     }
 }
 
-/// <summary>What storage and serializer tell each other past the provider between them, in the course of one call.</summary>
+/// <summary>Passes information between storage and serializer during one call, bypassing the provider between them.</summary>
 internal sealed class StatePass
 {
     private static readonly AsyncLocal<StatePass?> Of = new();

@@ -29,7 +29,7 @@ internal static class StoreHosting
         // Everything that keeps state in the site's store reaches it in the same way.
         silo.Services.PostConfigure<RedisStrongStoreOptions>(strong => strong.CurrentPassword = password);
         silo.Services.PostConfigure<ReplicationOptions>(replicated => replicated.Store.Connection.CurrentPassword = password);
-        // A silo that is asked by another one tells it what the store's client said.
+        // The store client's exceptions have to travel between silos.
         silo.Services.Configure<ExceptionSerializationOptions>(
             exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(RedisException).Namespace!));
         silo.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(configuration));
@@ -56,8 +56,7 @@ internal static class StoreHosting
         // A store that is away is a reason not to be ready, not a reason to end: the silo connects when it comes.
         configuration.AbortOnConnectFail = false;
         configuration.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
-        // What cannot be sent now fails now, and is then known not to have been applied. Queued, it could land long after its caller gave
-        // up.
+        // Fail fast while disconnected: the command is then known not to be applied. Queued, it could land long after its caller gave up.
         configuration.BacklogPolicy = BacklogPolicy.FailFast;
         if (!options.ConnectionString.Contains("connectTimeout", StringComparison.OrdinalIgnoreCase))
             configuration.ConnectTimeout = (int)options.CommandTimeout.TotalMilliseconds;

@@ -3,14 +3,14 @@ using ActiveActive.Operations;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// How many partitions a site's hub for events of the application has. Orleans reads those it is told of and no others: of a hub with more,
-/// the events in the rest would never be heard of.
+/// The partition count of a site's hub for application events. Orleans reads only as many as are configured, and would silently miss the
+/// events in any others.
 /// </summary>
 /// <param name="site">The hub's site.</param>
 /// <param name="section">What is set.</param>
 /// <param name="ask">Asks the hub; throws when it does not answer.</param>
 /// <param name="time">The clock.</param>
-/// <param name="logger">Is told of a hub that was away when the silo started, and turns out to have another number.</param>
+/// <param name="logger">Logs when a hub that was down at start turns out to have another count.</param>
 internal sealed partial class HubPartitions(
     string site, StreamsSection section, Func<CancellationToken, Task<int>> ask, TimeProvider time, ILogger logger)
 {

@@ -20,8 +20,8 @@ namespace ActiveActive.Silo;
 internal static class StreamsHosting
 {
     /// <summary>
-    /// How long an event that fails is tried again before Orleans skips it. Less than it keeps events for (30 minutes): what is no longer
-    /// there is skipped without a word.
+    /// How long a failing event is retried before Orleans skips it. Shorter than Orleans' cache (30 minutes), which silently skips older
+    /// events.
     /// </summary>
     private static readonly TimeSpan MaxDeliveryTime = TimeSpan.FromMinutes(20);
 
@@ -169,8 +169,8 @@ internal static class StreamsSectionValidator
 /// drops events from memory and when it stops in order, so that after a crash events are delivered again.
 /// </summary>
 /// <param name="store">The store.</param>
-/// <param name="key">Of the hash.</param>
-/// <param name="lifeOf">Asks the hub when it was made: positions in one that was made anew mean something else.</param>
+/// <param name="key">Key of the hash.</param>
+/// <param name="lifeOf">Asks the hub when it was created: offsets of a recreated hub mean something else.</param>
 internal sealed class StoreCheckpoints(IConnectionMultiplexer store, string key, Func<Task<DateTimeOffset>> lifeOf)
     : IStreamQueueCheckpointerFactory
 {

@@ -35,7 +35,7 @@ internal static class StrongHosting
         });
     }
 
-    /// <summary>The durations as a set; what no option tells is as the library has it.</summary>
+    /// <summary>The lease timings; those without an option keep the library's defaults.</summary>
     public static LeaseTimings Timings(StrongSection section, ArbiterOptions arbiter) => new()
     {
         Duration = section.LeaseDuration,

@@ -64,7 +64,7 @@ internal sealed partial class CredentialsStore(
 
     /// <summary>TLS options for dialling one connection.</summary>
     /// <param name="verify">Judges the peer's certificate.</param>
-    /// <param name="version">Of the credentials used.</param>
+    /// <param name="version">Version of the credentials used.</param>
     public SslClientAuthenticationOptions ForClient(RemoteCertificateValidationCallback verify, out long version)
     {
         var credentials = Current;
@@ -99,7 +99,7 @@ internal sealed partial class CredentialsStore(
     private string Stamp() =>
         string.Join('|', new[] { _options.CertificateFile, _options.PrivateKeyFile, _options.AuthorityFile }.Select(Stamp));
 
-    /// <summary>Of the file itself: in a volume of Kubernetes its name is a link, which stays as it is when what it leads to is replaced.</summary>
+    /// <summary>Follows symbolic links: in a Kubernetes volume the link stays the same when its target is replaced.</summary>
     private static string Stamp(string path)
     {
         var file = new FileInfo(path);
@@ -115,7 +115,7 @@ internal sealed partial class CredentialsStore(
     private partial void LogRejected(string reason);
 }
 
-/// <summary>Judges the certificate of whoever is at the other end.</summary>
+/// <summary>Verifies the peer's certificate.</summary>
 internal static class PeerVerifier
 {
     /// <summary>What the link speaks.</summary>

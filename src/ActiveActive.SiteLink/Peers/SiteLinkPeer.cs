@@ -95,8 +95,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         {
             var session = Session();
             if (session.TryCall(handler, request, response, deadline, cancellationToken, out var answer)) return answer;
-            // It takes no more calls, and its end has not been noticed yet: whoever waits for a connection now must not be told that this
-            // is one.
+            // It takes no more calls, though its end has not been noticed yet: do not report it as a connection.
             if (TakeOutOfUse(session)) throw Unreachable("it has just ended");
         }
     }

@@ -249,8 +249,8 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
 internal static class DueTime
 {
     /// <summary>
-    /// Whether the moment has come for which a timer was set. The system's timers go by a coarser clock and come up to some milliseconds
-    /// early: then the timer is set for the rest, or nothing would end.
+    /// Whether a timer's deadline has really passed. System timers use a coarser clock and may fire a few milliseconds early; the timer is
+    /// then set again for the remainder.
     /// </summary>
     /// <param name="dueAt">The moment.</param>
     /// <param name="time">Its clock.</param>

@@ -2,7 +2,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>Where one call stands between its attempts. Decides; does nothing. Not for concurrent use.</summary>
+/// <summary>The state of one call between its attempts. Pure decisions; not for concurrent use.</summary>
 /// <remarks>
 /// A <em>lap</em> tries the candidate sites in order, at once. After a lap it waits, longer each time, and the next lap goes by the
 /// candidates of the moment. Once an attempt may have been applied the call is <em>bound</em>: what it is told in the end is that the
@@ -96,7 +96,7 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
 /// <summary>What a call does after a failed attempt.</summary>
 /// <param name="GivenUp">Why it stops; null when it goes on.</param>
 /// <param name="Wait">How long it waits before the next attempt.</param>
-/// <param name="Replan">Whether it then goes by the candidates of the moment.</param>
+/// <param name="Replan">Whether the candidates are then chosen again.</param>
 internal readonly record struct CallStep(GivenUp? GivenUp, TimeSpan Wait, bool Replan)
 {
     /// <summary>No further attempt.</summary>
@@ -106,9 +106,7 @@ internal readonly record struct CallStep(GivenUp? GivenUp, TimeSpan Wait, bool R
     public static CallStep After(TimeSpan wait, bool replan) => new(null, wait, replan);
 }
 
-/// <summary>
-/// What the caller of a failed call is told: what is known of its effect, why there was no further attempt, and what to do.
-/// </summary>
+/// <summary>The exception for a failed call: its outcome, why there was no further attempt, and what to do.</summary>
 internal static class CallVerdict
 {
     /// <summary>Makes the exception.</summary>

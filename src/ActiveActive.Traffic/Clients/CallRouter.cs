@@ -125,7 +125,7 @@ internal sealed class CallRouter(
     /// Has a site that does not own the state say who does, so that the next call goes there directly. Where the owner is known and cannot
     /// be reached from here, the other site may be able to: then it sends the call on itself.
     /// </summary>
-    /// <remarks>For the call of the awaiting method only: what it changes of the context is undone with its end.</remarks>
+    /// <remarks>Affects this call only: changes to the request context end with the calling async method.</remarks>
     private void AskForRedirects(GrainReference called, int group, in Attempt attempt)
     {
         var owner = _owners.SiteOf(group);
@@ -155,7 +155,7 @@ internal sealed class CallRouter(
     {
         var cluster = _clusters[candidate.Index];
         var connected = cluster.Current;
-        // Orleans drops a one-way message without a word when it has no connection.
+        // Orleans silently drops a one-way message when it has no connection.
         if (connected is null || ((methodOptions & InvokeMethodOptions.OneWay) != 0 && connected.Gateways.Connected == 0))
             return new Attempt(candidate, null, default, IsRefused: false);
         if (cluster.InFlight.TryEnter()) return new Attempt(candidate, connected, connected.Gateways.Read(), IsRefused: false);
@@ -187,7 +187,7 @@ internal sealed class CallRouter(
         RouteScope.Current?.Record(cluster.Site, reason, attempts);
     }
 
-    /// <summary>Judges a failed attempt. An exception that is the grain's answer is thrown on.</summary>
+    /// <summary>Classifies a failed attempt. The grain's own exception is rethrown.</summary>
     private void Failed(ref CallProgress call, int group, in Attempt attempt, Exception error)
     {
         call.Sent();
@@ -195,7 +195,7 @@ internal sealed class CallRouter(
         var failure = CallFailures.Classify(error, attempt.Before, attempt.Connected.Gateways.Read(), call.IsBound);
         if (failure == CallFailure.Redirected)
         {
-            // About another group, or from a grain without strong state, it is of some other grain that this one called: its own answer.
+            // A redirect for another group, or from a grain without strong state, came from a nested call: it is the grain's own error.
             var owner = (NotOwnerException)error;
             var site = group != owner.Group.Value ? -1 : Array.FindIndex(_clusters, c => c.Site == owner.OwnerSite);
             if (site < 0) failure = CallFailure.Application;
@@ -216,7 +216,7 @@ internal sealed class CallRouter(
     }
 
     /// <summary>
-    /// Leaves a trace of what the caller does not notice. A redirect is no trouble, and a site that is down is known to be.
+    /// Records a failover that the caller does not notice. A redirect is not a failure, and a site that is down is already reported.
     /// </summary>
     private void WentElsewhere(in CallProgress call, int from)
     {
@@ -232,7 +232,7 @@ internal sealed class CallRouter(
         var step = call.Next(options.MaxAttempts);
         if (step.GivenUp is not null) return step;
         if (time.GetElapsedTime(started) + step.Wait >= options.CallTimeout) return CallStep.Stop(GivenUp.Deadline);
-        // What was not sent cost the sites nothing.
+        // Attempts that were never sent do not use the retry budget.
         if (call.Attempts > 0 && !_budget.TrySpend(time.GetTimestamp() / time.TimestampFrequency)) return CallStep.Stop(GivenUp.Budget);
         return step;
     }

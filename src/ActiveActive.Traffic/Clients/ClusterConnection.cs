@@ -183,9 +183,9 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     }
 
     /// <summary>
-    /// Asks the cluster's silos in turn for nothing, by a call that goes the way of every call: to a stateless grain that each silo hosts
-    /// itself, whose enumeration extension answers for an unknown enumeration without looking at membership, directory or store. So a probe
-    /// fails for the reasons for which a call would fail on its way, and for no other.
+    /// Probes the cluster's silos in turn with a no-op that takes the path of a real call: to a stateless grain local to each silo, whose
+    /// enumeration extension answers for an unknown enumeration without membership, directory or store. So a probe fails exactly when a
+    /// call could not get through.
     /// </summary>
     private async Task ProbeOnceAsync(IClusterClient client, long number, CancellationToken stop)
     {
@@ -209,7 +209,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     private async Task AskAsync(IClusterClient client, long number)
     {
         var target = client.GetGrain<IManagementGrain>(number % Targets).AsReference<IAsyncEnumerableGrainExtension>();
-        // Without the token that ends the connection: Orleans would tell the silo of it through a client that is being disposed, and throw.
+        // Not with the connection's token: Orleans would send the cancellation through a client that is being disposed, and throw.
         await target.DisposeAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
         // Here, and not where the answer is waited for: one that is too late for the probe shows as well that the connections carry.
         _silence.Break();

@@ -53,7 +53,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
 
     public TrafficSnapshot Traffic => _state.Snapshot;
 
-    /// <summary>Who asks for them is after streams or another part of one cluster's client.</summary>
+    /// <summary>Callers of this want streams or another service of one cluster's client.</summary>
     IServiceProvider IClusterClient.ServiceProvider =>
         throw new NotSupportedException(
             "streams and other services belong to one cluster's client: take them from GetCluster(site) of IMultiClusterClient.");

@@ -63,7 +63,7 @@ internal sealed class InFlightLimit
         ref var own = ref _own[Stripe.Own].Value;
         var value = Interlocked.Add(ref own, change);
         if (value < _batch && value > -_batch) return;
-        // Whoever else does the same at this moment moves as much as it saw: the sum stays right.
+        // A concurrent caller moves only the amount that it saw, so the sum stays right.
         Interlocked.Add(ref own, -value);
         Interlocked.Add(ref _shared, value);
     }

@@ -30,14 +30,14 @@ internal readonly record struct FailoverSight
     public ShiftSight Calls { get; init; }
 }
 
-/// <summary>Decides whether a site is lost, and when its callers come back. Pure: whoever asks carries it out.</summary>
+/// <summary>Decides whether a site is lost, and when its callers come back. Pure: the caller acts on the result.</summary>
 /// <remarks>
-/// Two witnesses who reach a site by different ways have to say that it is gone. A cut between the sites silences only the first, a site that
-/// lost its store or the arbiter only the second. Who cannot be asked says nothing, and nothing is decided.
+/// Two witnesses that reach a site by different paths must agree that it is gone. A partition between the sites silences only the first, a
+/// site that lost its store or the arbiter only the second. If a witness cannot be asked, nothing is decided.
 /// </remarks>
 internal static class FailoverDecision
 {
-    /// <summary>How it should stand with the site now; the same object when nothing is to be done.</summary>
+    /// <summary>The site's next status; the same object when nothing changes.</summary>
     public static SiteFailover Next(FailoverPolicy policy, SiteFailover site, in FailoverSight seen, DateTimeOffset now) =>
         policy.Mode == FailoverMode.Off ? site : site.Phase switch
         {
@@ -120,7 +120,7 @@ internal static class FailoverDecision
         };
     }
 
-    /// <summary>What says that the site is lost; null when that is not certain, or nobody could take its place.</summary>
+    /// <summary>The evidence that the site is lost; null when that is not certain, or no site could take over.</summary>
     private static string? Loss(FailoverPolicy policy, in FailoverSight seen) =>
         seen is { IsReached: false, IsHeard: false, CanOthersServe: true } && seen.GoneFor >= policy.LostAfter
         ? Text($"for {seen.GoneFor.TotalSeconds:0} s no gateway has reached it, and the arbiter has heard none of its silos") : null;

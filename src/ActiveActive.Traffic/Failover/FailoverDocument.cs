@@ -49,7 +49,7 @@ internal sealed record FailoverDocument
     };
 }
 
-/// <summary>How it stands with one site, as it is stored, sent and shown.</summary>
+/// <summary>The status of one site, as it is stored, sent and shown.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record SiteFailoverDocument
 {

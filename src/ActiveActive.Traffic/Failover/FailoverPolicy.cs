@@ -42,7 +42,7 @@ internal sealed record FailoverPolicy
     /// <summary>The sites that were lost, or seem to be. One that is missing serves its callers.</summary>
     public ImmutableArray<SiteFailover> Sites { get; init; } = [];
 
-    /// <summary>How it stands with a site.</summary>
+    /// <summary>The status of a site.</summary>
     public SiteFailover Of(SiteId site) => Sites.FirstOrDefault(s => s.Site == site) ?? new SiteFailover { Site = site };
 
     /// <summary>The policy with this said of a site.</summary>
@@ -104,7 +104,7 @@ internal enum FailoverMode
     Automatic = 3,
 }
 
-/// <summary>How it stands with one site. Immutable.</summary>
+/// <summary>The status of one site. Immutable.</summary>
 internal sealed record SiteFailover
 {
     /// <summary>Time after which an earlier loss does not count any more.</summary>
@@ -113,7 +113,7 @@ internal sealed record SiteFailover
     /// <summary>The site.</summary>
     public required SiteId Site { get; init; }
 
-    /// <summary>How it stands.</summary>
+    /// <summary>Its state.</summary>
     public FailoverPhase Phase { get; init; }
 
     /// <summary>Since when, UTC.</summary>
@@ -179,7 +179,7 @@ internal sealed record SiteFailover
     };
 }
 
-/// <summary>How it stands with a site.</summary>
+/// <summary>The failover state of a site.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<FailoverPhase>))]
 internal enum FailoverPhase
 {

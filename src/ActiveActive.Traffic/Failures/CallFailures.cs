@@ -4,9 +4,7 @@ using Orleans.Runtime.Messaging;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>
-/// Tells from the exception of an attempt, and from what the client's connections did meanwhile, what became of the call. Pure.
-/// </summary>
+/// <summary>Classifies a failed attempt by its exception and by what the client's connections did meanwhile. Pure.</summary>
 /// <remarks>
 /// <para><em>Not applied</em> is said only on evidence. There was no connection to the cluster during the attempt: then nothing was sent,
 /// whatever the exception. Or a silo, or the client, refused to deliver the message, and no connection closed meanwhile: a client sends

@@ -14,8 +14,8 @@ public sealed class MultiClusterClientOptions
     public IReadOnlyList<ClusterRegistration> Clusters => _clusters;
 
     /// <summary>
-    /// Whether calls go by the traffic policy that operators set for all gateways: its rules, drains and shifts. Default false: by what this
-    /// program sets at <see cref="ITrafficControl"/>. Needs silos with strong state, whose arbiter keeps the policy.
+    /// Whether calls follow the traffic policy that operators set for all gateways: its rules, drains and shifts. Default false: they
+    /// follow what this program sets at <see cref="ITrafficControl"/>. Needs silos with strong state, whose arbiter keeps the policy.
     /// </summary>
     public bool FollowPolicy { get; set; }
 

@@ -13,7 +13,7 @@ internal sealed class AgreedContent(IMultiClusterClient clusters, string name, T
     /// <summary>Why the arbiter cannot be asked; null when it answered last.</summary>
     public string? Trouble { get; private set; } = "not asked yet";
 
-    /// <summary>Reads it; null when nobody can tell. What is known already is not sent again.</summary>
+    /// <summary>Reads it; null when no site can answer. Content that is already known is not sent again.</summary>
     public async Task<AgreedDocument?> ReadAsync(CancellationToken stop)
     {
         var known = _known;
@@ -25,7 +25,7 @@ internal sealed class AgreedContent(IMultiClusterClient clusters, string name, T
     /// <param name="expected">The revision that was read.</param>
     /// <param name="content">The new content, unlike any before: by it a change is known that was made and not answered.</param>
     /// <param name="stop">Gives up.</param>
-    /// <returns>The new revision; 0 when somebody else was faster, or that may be; null when nobody can tell.</returns>
+    /// <returns>The new revision; 0 when another writer won, or may have; null when no site can answer.</returns>
     public async Task<long?> ReplaceAsync(long expected, byte[] content, CancellationToken stop)
     {
         try

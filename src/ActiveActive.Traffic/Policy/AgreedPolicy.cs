@@ -14,7 +14,7 @@ internal sealed class AgreedPolicy(IMultiClusterClient clusters, TimeProvider ti
     /// <summary>Why the arbiter cannot be asked; null when it answered last.</summary>
     public string? Trouble => _document.Trouble;
 
-    /// <summary>What is agreed on; null when nobody can tell.</summary>
+    /// <summary>The agreed policy; null when no site can answer.</summary>
     public async Task<Agreement?> ReadAsync(CancellationToken stop)
     {
         var known = _known;
@@ -27,7 +27,7 @@ internal sealed class AgreedPolicy(IMultiClusterClient clusters, TimeProvider ti
     /// <param name="expected">The revision that was read.</param>
     /// <param name="policy">The new policy, whose version is new.</param>
     /// <param name="stop">Gives up.</param>
-    /// <returns>False when somebody else was faster, or that may be; null when nobody can tell.</returns>
+    /// <returns>False when another writer won, or may have; null when no site can answer.</returns>
     public async Task<bool?> ReplaceAsync(long expected, PolicyDocument policy, CancellationToken stop)
     {
         var content = JsonSerializer.SerializeToUtf8Bytes(policy, PolicyJson.Default.PolicyDocument);
@@ -51,7 +51,7 @@ internal sealed class AgreedPolicy(IMultiClusterClient clusters, TimeProvider ti
 }
 
 /// <summary>What the sites agree on.</summary>
-/// <param name="Revision">Of the document; 0 when there is none.</param>
+/// <param name="Revision">Revision of the document; 0 when there is none.</param>
 /// <param name="Policy">The policy; null when there is none that this gateway understands.</param>
 internal sealed record Agreement(long Revision, PolicyDocument? Policy)
 {

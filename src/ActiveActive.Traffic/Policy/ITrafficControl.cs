@@ -25,7 +25,7 @@ public interface ITrafficControl
     /// <exception cref="InvalidRequestException">It does not suit the sites; nothing changed.</exception>
     bool TryApply(TrafficPolicy newer);
 
-    /// <summary>Changes the policy in force; repeated by itself when another change comes between.</summary>
+    /// <summary>Changes the policy in force; retried when another change comes between.</summary>
     /// <param name="origin">Name of who changes it, part of the version.</param>
     /// <param name="change">From the policy in force to the wanted one; its version is set for it. Must be pure.</param>
     /// <returns>The policy now in force.</returns>

@@ -67,7 +67,7 @@ internal sealed record PolicyDocument
             throw new InvalidRequestException("rules", $"the policy has {bytes} bytes; at most {IAgreedDocumentGrain.MaxBytes} are taken.");
     }
 
-    /// <summary>The policy of a document; null when it is none, whoever wrote it.</summary>
+    /// <summary>The policy in a document; null when it is not a valid one.</summary>
     public TrafficPolicy? ToPolicy()
     {
         if (Version.Counter is < 0 or > MaxCounter || Version.Origin is not { Length: <= MaxOriginLength }) return null;

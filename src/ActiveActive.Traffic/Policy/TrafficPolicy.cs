@@ -11,7 +11,7 @@ public sealed record TrafficPolicy
     /// <summary>Most rules.</summary>
     public const int MaxRules = 2000;
 
-    /// <summary>The policy nobody has changed: every caller's own site, nothing drained.</summary>
+    /// <summary>The default policy: every caller's own site, nothing drained.</summary>
     public static TrafficPolicy Initial { get; } = new();
 
     /// <summary>Orders policies.</summary>

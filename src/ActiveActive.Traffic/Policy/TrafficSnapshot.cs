@@ -176,7 +176,7 @@ internal sealed partial class TrafficState : ITrafficControl
 
     /// <summary>Feeds an observation into a site's health.</summary>
     /// <param name="site">Index of the site.</param>
-    /// <param name="observe">Tells the machine and returns whether its verdict changed.</param>
+    /// <param name="observe">Feeds the health machine, and returns whether its verdict changed.</param>
     public void Observe(int site, Func<SiteHealthMachine, bool> observe)
     {
         lock (_gate)

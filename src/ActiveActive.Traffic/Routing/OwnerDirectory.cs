@@ -36,7 +36,7 @@ internal sealed class OwnerDirectory
         _owners.AddOrUpdate(
             group, static (_, now) => now, static (_, known, now) => now.Epoch >= known.Epoch ? now : known, new Owner(site, epoch));
 
-    /// <summary>Whoever answers owns it.</summary>
+    /// <summary>The site that answers is the owner.</summary>
     public void Answered(int group, int site)
     {
         if (group == NoGroup || (_owners.TryGetValue(group, out var known) && known.Site == site)) return;

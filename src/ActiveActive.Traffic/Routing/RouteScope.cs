@@ -35,7 +35,7 @@ public sealed class RouteScope : IDisposable
     /// <summary>Begins a scope.</summary>
     public static RouteScope Begin(RouteWish wish = default)
     {
-        // Who calls does not change because somebody wishes something for a part of it.
+        // A nested scope keeps the outer scope's caller.
         if (wish.Caller is null) wish = wish with { Caller = Ambient.Value?.Wish.Caller };
         var scope = new RouteScope(wish, Ambient.Value);
         Ambient.Value = scope;
@@ -79,8 +79,8 @@ public readonly record struct RouteWish
     internal long AskedAt { get; init; }
 
     /// <summary>
-    /// The call means the same whatever else its site has: it takes out what was observed there, for instance. It goes where it would
-    /// without a session, which remembers it all the same.
+    /// The call does not depend on how recent its site is: it removes what was observed there, for instance. It is routed as if there were
+    /// no session, but the session still records it.
     /// </summary>
     internal bool NeedsNothing { get; init; }
 

@@ -76,8 +76,8 @@ internal sealed class RouteTable
     public RouteCandidate[] Share(uint hash) => _byIntended[_slots is null ? _home : _slots[hash % ShareSlots]];
 
     /// <summary>
-    /// The sites to try when the intended one is too busy for this key, or has not got it back yet after a loss; null otherwise. The hash is
-    /// divided anew, or keys that weights have put together would all go or stay.
+    /// The sites to try when the intended one is too busy for this key, or has not got it back yet after a loss; null otherwise. It uses
+    /// other digits of the hash than the weights do, or all keys of one site would go or stay together.
     /// </summary>
     private RouteCandidate[]? Spill(int site, uint hash) =>
         _overflow[site] > 0 && hash / ShareSlots % ShareSlots < _overflow[site] ? _bySpill[site] : null;
@@ -91,7 +91,7 @@ internal sealed class RouteTable
         return [.. order.Select(i => new RouteCandidate(i, i == busy ? RouteReason.Failover : gaveWay))];
     }
 
-    /// <summary>The owner first, unless it is down: then whoever is to take over may have done so.</summary>
+    /// <summary>The owner first, unless it is down: then another site may have taken over.</summary>
     private static RouteCandidate[] OrderByOwner(IReadOnlyList<SiteTraffic> sites, int owner)
     {
         var order = Enumerable.Range(0, sites.Count).OrderBy(i => sites[i].Health == SiteHealth.Down).ThenBy(i => i != owner)

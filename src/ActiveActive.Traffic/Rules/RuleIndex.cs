@@ -7,8 +7,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// The rules of one policy, made ready to find the first that a call matches: each stands under one of its conditions, so that a call looks
-/// only at those that may concern it. Allocates nothing and takes no lock. Immutable.
+/// Finds the first rule of a policy that a call matches. Each rule is indexed by one of its conditions, so a call checks only those that
+/// may concern it. Allocates nothing and takes no lock. Immutable.
 /// </summary>
 internal sealed class RuleIndex : IEnumerable<CompiledRule>
 {

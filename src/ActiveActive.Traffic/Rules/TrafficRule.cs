@@ -30,7 +30,7 @@ public sealed record TrafficRule
     /// <summary>Whether writes are refused; reads are then left to the rules behind it.</summary>
     public bool ForbidsWrites { get; init; }
 
-    /// <summary>Whether it carries the share of a shift, and not something that somebody wrote.</summary>
+    /// <summary>Whether a shift made it, and not an operator.</summary>
     public bool IsOfAShift => Name.StartsWith(TrafficShift.RulePrefix, StringComparison.Ordinal);
 
     /// <summary>What is wrong with it for these sites; null when nothing is.</summary>

@@ -14,7 +14,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
     private static readonly (TimeSpan ForItsSite, TimeSpan ForAny) BoundedWait =
         (TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(500));
 
-    /// <summary>What is told when an answer may be older, or nobody knows.</summary>
+    /// <summary>The staleness that is reported when the real one is larger, or unknown.</summary>
     private static readonly TimeSpan LongestBehind = TimeSpan.FromDays(1);
 
     private readonly SettledSites _settled = new(clusters, time);
@@ -29,16 +29,16 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
     private static bool IsBounded(InvokeMethodOptions methodOptions) =>
         (methodOptions & InvokeMethodOptions.ReadOnly) != 0 && RouteScope.Current?.Wish.MaxStaleness is not null;
 
-    /// <summary>Makes sure that the site has what the session wrote, or that the call goes to one that has, or is told.</summary>
+    /// <summary>Gives a session read-your-writes: waits for its writes, goes to a site that has them, or reports the staleness.</summary>
     private async ValueTask<T?> InvokeInSessionAsync<T>(
         SessionScope session, GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions)
     {
         var (outer, isWrite) = (RouteScope.Current, (methodOptions & InvokeMethodOptions.ReadOnly) == 0);
         var wish = outer?.Wish ?? default;
-        // Of an owner there is one, and it has everything.
+        // Strong state has one owner, which is never stale.
         var lacksNothing = wish.NeedsNothing || router.IsStrong(reference);
         var site = lacksNothing || session.Marks.IsEmpty ? -1 : await ChooseAsync(session, reference, isWrite, wish).ConfigureAwait(false);
-        // Before it is sent: what arrives there meanwhile may not be in the answer.
+        // Read before sending: a write that arrives meanwhile may not be in the answer.
         var known = _settled.Read();
         using var scope = RouteScope.Begin(wish);
         var isApplied = true;
@@ -59,7 +59,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
             {
                 outer?.Record(scope.Site, scope.Reason, scope.Attempts);
                 var now = time.GetUtcNow();
-                // What a strong grain does at its site, such as emptying a cart, is replicated state, too.
+                // A strong grain may write replicated state too, such as emptying a cart.
                 session.Called(
                     isWrite && isApplied ? scope.Site : default, now,
                     !lacksNothing && Missed(session.Marks, state.Snapshot.IndexOf(scope.Site), known) is { } mark
@@ -76,11 +76,11 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         var next = router.FirstSite(reference, wish, isWrite, session: -1);
         if (Missed(session.Marks, next, _settled.Read()) is not { } mark) return -1;
         var other = snapshot.IndexOf(mark.Site);
-        // Who is away neither says how far the others are, nor takes the call.
+        // A site that is down can neither report its progress nor take the call.
         if (snapshot.Sites[other].Health == SiteHealth.Down) return -1;
         if (session.WhenBehind == WhenBehind.WaitAndForward) await _settled.WaitAsync(other, mark.Time, session.Wait).ConfigureAwait(false);
         var known = _settled.Read();
-        // Who names a site gets it, and is told that it is behind. So is who wrote at both.
+        // Stay, and report the staleness, when the caller prefers a site or the other site lacks a write of the session too.
         return Missed(session.Marks, next, known) is null || !wish.PreferSite.IsNone || Missed(session.Marks, other, known) is not null
             ? -1 : other;
     }
@@ -95,8 +95,8 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
     }
 
     /// <summary>
-    /// Sends a read to a site that is known to have everything up to its bound. When there is none it fails, unless its session wants to be
-    /// answered all the same, and told.
+    /// Sends a read to a site that is known to be within its staleness bound. When there is none it fails, unless its session asked for an
+    /// answer anyway: then the staleness is reported.
     /// </summary>
     private async ValueTask<T?> InvokeBoundedAsync<T>(
         GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int session)
@@ -118,7 +118,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
 
         var isTold = SessionScope.Current is { WhenBehind: WhenBehind.Answer };
         if (ages[next] > bound && !isTold) throw TooOld(next, ages[next], bound);
-        // What a grain remembers has to be younger than the answers that say what its site has. For the call of this method only.
+        // The grain's cached state must be newer than the answers that vouch for its site. Applies to this call only.
         RequestContext.Set(ReplicatedCalls.MaxMemoryAge, _settled.SinceAnswered() is var since && since < bound ? since : bound);
         using var scope = RouteScope.Begin(wish);
         try
@@ -159,7 +159,7 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
     private readonly Lock _gate = new();
     private readonly long[] _until = new long[clusters.Count];
 
-    /// <summary>The same by this process's clock: up to when, and when that was answered. Under the lock.</summary>
+    /// <summary>The same on this process's monotonic clock, with the time of the answer. Guarded by the lock.</summary>
     private readonly (long Until, long Answered)?[] _recent = new (long, long)?[clusters.Count];
     private readonly Task[] _asking = [.. clusters.Select(_ => Task.CompletedTask)];
 
@@ -174,7 +174,7 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
     /// <summary>Asks a site until its writes of a time are at the others, or the wait is over.</summary>
     public async Task WaitAsync(int site, long at, TimeSpan wait)
     {
-        // Nobody can say so before the margin has passed.
+        // No site can confirm it before the clock margin has passed.
         if (at + SessionScope.ClockMargin.TotalMilliseconds > (time.GetUtcNow() + wait).ToUnixTimeMilliseconds()) return;
         for (var started = time.GetTimestamp(); !Has(Read(), site, at) && wait > time.GetElapsedTime(started);)
         {
@@ -206,7 +206,7 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
         return ages;
     }
 
-    /// <summary>How long ago the last site answered of those whose answers <see cref="Ages"/> goes by.</summary>
+    /// <summary>Time since the newest of the answers that <see cref="Ages"/> uses.</summary>
     public TimeSpan SinceAnswered()
     {
         lock (_gate)
@@ -215,7 +215,7 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
 
     /// <summary>Asks until a site is known to have all that the others acknowledged up to a bound, or the wait is over.</summary>
     /// <param name="site">The site.</param>
-    /// <param name="moment">Of which the bound counts back.</param>
+    /// <param name="moment">The moment from which the bound counts back.</param>
     /// <param name="bound">How much it may lack.</param>
     /// <param name="wait">How long to wait while another site has it.</param>
     /// <param name="longest">How long to wait while none is known to.</param>
@@ -244,7 +244,7 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
             if (clusters[site].Client is not { } client
                 || await client.GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(Patience, time).ConfigureAwait(false) is not { } settled) return;
             Interlocked.Exchange(ref _until[site], Math.Max(Interlocked.Read(ref _until[site]), settled.Until.ToUnixTimeMilliseconds()));
-            // When a write was made is known by the clock of the silo that made it.
+            // A write's time comes from the clock of the silo that made it.
             var age = settled.Age > TimeSpan.Zero ? settled.Age + SessionScope.ClockMargin : TimeSpan.Zero;
             var until = asked - (long)(age.TotalSeconds * time.TimestampFrequency);
             lock (_gate)
@@ -252,7 +252,7 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
         }
         catch (Exception)
         {
-            // Whatever it is, it is not known then, and the call goes to the site that has it, or is told.
+            // Any failure leaves it unknown: the call then goes to the site that has the write, or reports the staleness.
         }
     }
 }

@@ -78,7 +78,7 @@ public enum WhenBehind
     /// <summary>It goes to the site that has it at once.</summary>
     Forward = 1,
 
-    /// <summary>It is answered all the same, and <see cref="SessionScope.Behind"/> says how old the answer may be.</summary>
+    /// <summary>It is answered anyway, and <see cref="SessionScope.Behind"/> says how old the answer may be.</summary>
     Answer = 2,
 }
 
@@ -94,7 +94,7 @@ public sealed class SessionMarks
 
     private SessionMarks(ImmutableArray<SiteMark> writes) => _writes = writes;
 
-    /// <summary>Of a session that has written nothing.</summary>
+    /// <summary>The marks of a session that has written nothing.</summary>
     public static SessionMarks None { get; } = new([]);
 
     /// <summary>Whether it has written nothing.</summary>

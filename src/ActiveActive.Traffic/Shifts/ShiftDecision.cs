@@ -12,7 +12,7 @@ namespace ActiveActive.Traffic;
 public readonly record struct ShiftSight(
     bool IsUp, double CallsPerSecond, double FailuresPerSecond, TimeSpan Latency, TimeSpan? Lag, bool AreGroupsMoved);
 
-/// <summary>Decides how a shift goes on. Pure: whoever asks carries it out.</summary>
+/// <summary>Decides a shift's next step. Pure: the caller acts on the result.</summary>
 public static class ShiftDecision
 {
     /// <summary>Fewest failures that count: one among three calls is no third of them.</summary>
@@ -31,7 +31,7 @@ public static class ShiftDecision
     {
         ArgumentNullException.ThrowIfNull(shift);
         if (shift.Phase != ShiftPhase.Running) return shift;
-        // Who takes traffic away from a site does not give it back because that site is in trouble.
+        // A shift away from a site is not rolled back because that site is in trouble.
         if (shift.Steps[Math.Max(shift.Step, 0)] >= shift.Before && Trouble(shift, seen) is { } trouble)
             return shift with { Phase = ShiftPhase.WentBack, Why = trouble, Since = now };
         var lasted = now - shift.Since;

@@ -4,7 +4,8 @@ using System.Text.Json.Serialization;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// A planned move of traffic to a site, in steps. Part of the policy, so that it goes on when whoever began it is gone. Immutable.
+/// A planned move of traffic to a site, in steps. Part of the policy, so that it continues when the gateway that began it is gone.
+/// Immutable.
 /// </summary>
 /// <remarks>Its share is a rule in front of all others, called <see cref="RuleName"/>; what the rule does not take goes as
 /// before.</remarks>
@@ -46,7 +47,7 @@ public sealed record TrafficShift
     /// <summary>Since when, UTC.</summary>
     public required DateTimeOffset Since { get; init; }
 
-    /// <summary>How it stands.</summary>
+    /// <summary>Its state.</summary>
     public ShiftPhase Phase { get; init; }
 
     /// <summary>Why it went back or was stopped; null otherwise.</summary>
@@ -114,11 +115,11 @@ public sealed record TrafficShift
     }
 }
 
-/// <summary>How a shift stands.</summary>
+/// <summary>The state of a shift.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<ShiftPhase>))]
 public enum ShiftPhase
 {
-    /// <summary>It goes on by itself.</summary>
+    /// <summary>It advances automatically.</summary>
     [JsonStringEnumMemberName("running")]
     Running = 0,
 

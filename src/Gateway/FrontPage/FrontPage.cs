@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActiveActive.Gateway.FrontPage;
 
-/// <summary>What somebody sees who opens the public address in a browser: what is here, and where to go on.</summary>
+/// <summary>The page that a browser gets at the public address: what is served here, with links.</summary>
 internal static class FrontPage
 {
     /// <summary>Serves the page at <c>/</c>.</summary>

@@ -28,7 +28,7 @@ internal static class ContractDocument
         });
     }
 
-    /// <summary>Serves the document at <c>/openapi/v1.json</c>. It is made once: that is dear, and anybody may ask.</summary>
+    /// <summary>Serves the document at <c>/openapi/v1.json</c>. It is built once: that is expensive, and the route is public.</summary>
     public static void MapContractDocument(this IEndpointRouteBuilder endpoints)
     {
         var text = new Lazy<Task<byte[]>>(async () =>

@@ -72,7 +72,7 @@ internal static class CreditEndpoints
             ? Results.Ok(ShownTo(user, access, transfer)) : NotYourCredit;
     }
 
-    /// <summary>To send somebody a cent must not tell how much they have.</summary>
+    /// <summary>Sending somebody a cent must not reveal their balance.</summary>
     private static CreditTransfer ShownTo(ClaimsPrincipal user, ShopAccess access, CreditTransfer transfer) => transfer with
     {
         FromCredit = access.MayUse(user, transfer.From) ? transfer.FromCredit : null,

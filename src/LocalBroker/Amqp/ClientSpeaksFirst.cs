@@ -36,7 +36,7 @@ internal sealed class ClientSpeaksFirst(IAsyncTransport transport) : IAsyncTrans
         }
     }
 
-    /// <summary>What is written while this one is under way goes out together: so it does not begin before its caller has gone on.</summary>
+    /// <summary>Yield first, so that what the caller writes next goes out in the same batch.</summary>
     public async Task SendAsync(IList<ByteBuffer> bufferList, int listSize)
     {
         if (_spoken.Task.IsCompleted) await Task.Yield();

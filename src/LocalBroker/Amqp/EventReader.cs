@@ -54,7 +54,7 @@ internal sealed class EventReader(ListenerLink link, PartitionLog partition, lon
         {
             while (!IsOver)
             {
-                // Asked for before the look, or what arrives in between would wake nobody.
+                // Subscribe before reading, or an event that arrives in between would wake nobody.
                 var news = partition.News;
                 ObjectDisposedException.ThrowIf(partition.IsClosed, partition);
                 var found = partition.Read(next, ChunkBytes);
@@ -126,8 +126,8 @@ internal sealed class EventReader(ListenerLink link, PartitionLog partition, lon
 }
 
 /// <summary>
-/// Who reads which partition alone. A higher level ends the others of its consumer group; a lower one, or none, is refused while it reads.
-/// Safe for concurrent use.
+/// Tracks exclusive readers of partitions. A higher owner level disconnects the others of its consumer group; a lower one, or none, is
+/// refused while it reads. Safe for concurrent use.
 /// </summary>
 internal sealed class PartitionOwners
 {

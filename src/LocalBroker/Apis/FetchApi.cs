@@ -50,7 +50,7 @@ internal static class FetchApi
         var waited = Task.Delay(wait, context.Time, answered.Token);
         while (true)
         {
-            // Asked for before the look, or what arrives in between would wake nobody.
+            // Subscribe before reading, or an event that arrives in between would wake nobody.
             Task[] news = [waited, .. wanted.Select(partition => partition.Log?.News ?? waited)];
             if (Look(wanted, minBytes, maxBytes) || waited.IsCompleted)
                 break;

@@ -166,7 +166,7 @@ internal sealed class TopicStore : IDisposable
     private sealed record Stored(Guid Id, int Partitions, TopicSettings Settings);
 }
 
-/// <summary>A topic. Its id is made at creation, so that a topic deleted and created again is told from the first one.</summary>
+/// <summary>A topic. Its id is made at creation, so that a recreated topic differs from the first one.</summary>
 internal sealed record Topic(string Name, Guid Id, DateTime Created, IReadOnlyList<PartitionLog> Partitions)
 {
     public PartitionLog? Partition(int index) => (uint)index < (uint)Partitions.Count ? Partitions[index] : null;

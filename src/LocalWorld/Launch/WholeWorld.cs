@@ -5,8 +5,8 @@ using ActiveActive.LocalWorld.Demo.Calls;
 namespace ActiveActive.LocalWorld.Launch;
 
 /// <summary>
-/// Tells what a world lacks that is ready and not whole: until then a site asks the other one, or refuses, and a call may rightly go to the
-/// other.
+/// Reports what a ready world still lacks. Until it is whole, a site forwards or refuses some calls, and they may rightly go to the other
+/// site.
 /// </summary>
 internal static class WholeWorld
 {

@@ -62,8 +62,8 @@ internal sealed class WorldFolder : IDisposable
     }
 
     /// <summary>
-    /// Makes sure that its data are those of a service. Under another id the stores would seem to have lost everything, and the arbiter would
-    /// let nobody own it, for good.
+    /// Checks that the folder's data belong to this service id. Under another id the stores would seem to have lost everything, and the
+    /// arbiter would never grant ownership again.
     /// </summary>
     /// <exception cref="WorldException">They are another's.</exception>
     public void Require(string serviceId)

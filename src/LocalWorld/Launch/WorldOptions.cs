@@ -46,7 +46,7 @@ internal sealed record WorldOptions
     /// <summary>Whether silos are started by somebody else, e.g. from an editor, with the settings that the world writes for them.</summary>
     public bool OwnSilos { get; init; }
 
-    /// <summary>Whether somebody else runs it, by a plan that is printed: silos and gateways are then programs of theirs.</summary>
+    /// <summary>Whether another tool runs the world from a printed plan, with its own silo and gateway programs.</summary>
     public bool OnlyPlanned { get; init; }
 
     /// <summary>The silo program; null for the one built beside this program.</summary>

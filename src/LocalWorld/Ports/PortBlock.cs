@@ -10,7 +10,7 @@ namespace ActiveActive.LocalWorld.Ports;
 /// and listening on it. Whoever listens on the first port of a block (the control endpoint does) owns the block: the kernel lets one have
 /// it, and takes it back when its owner dies.
 /// </summary>
-/// <remarks>Ports inside the block that a stranger listens on are passed over. Not for concurrent use.</remarks>
+/// <remarks>Ports inside the block that another process listens on are skipped. Not for concurrent use.</remarks>
 internal sealed class PortBlock : IDisposable
 {
     /// <summary>Ports in a block.</summary>
@@ -81,7 +81,7 @@ internal sealed class PortBlock : IDisposable
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            // Two sockets may be bound to one port as long as neither listens: only listening tells.
+            // Two sockets may be bound to one port as long as neither listens: only listening shows whether it is free.
             socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
             socket.Listen();
             return socket;
@@ -98,7 +98,7 @@ internal sealed class PortBlock : IDisposable
         const string file = "/proc/sys/net/ipv4/ip_local_port_range";
         var first = File.Exists(file)
             ? File.ReadAllText(file).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).FirstOrDefault() : null;
-        // A range that leaves nothing below it is passed over: a port that an outgoing connection has taken shows when it is tried.
+        // A range that leaves nothing below it is ignored: a port that an outgoing connection has taken shows when it is tried.
         return int.TryParse(first, CultureInfo.InvariantCulture, out var start) && start >= Lowest + Size ? start : DefaultEphemeralStart;
     }
 }

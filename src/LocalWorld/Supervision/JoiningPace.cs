@@ -11,7 +11,7 @@ internal sealed class JoiningPace(TimeProvider time, Func<ProcessorTimes?> read)
     /// <summary>Part of the processors that is idle beside a silo that starts, when there are few other calls.</summary>
     private const double LeastIdle = 0.1;
 
-    /// <summary>A machine may be busy for good, and the silos are to join all the same.</summary>
+    /// <summary>A machine may stay busy, and the silos have to join anyway.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
 
     private long _began;

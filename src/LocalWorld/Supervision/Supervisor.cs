@@ -8,8 +8,10 @@ namespace ActiveActive.LocalWorld.Supervision;
 /// All processes of the world, in stages: stores serve before silos start, one silo answers for its site before the next one starts;
 /// stopping goes backwards.
 /// </summary>
-/// <remarks>Silos that start side by side take the processor from each other for as long as all of them need together: nobody answers
-/// before the last one does, and those that have joined are late with the signs of life by which their cluster judges them.</remarks>
+/// <remarks>
+/// Silos that start together compete for the CPU: none answers before the last one does, and those that have joined are late with their
+/// heartbeats.
+/// </remarks>
 internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
 {
     /// <summary>What every silo needs.</summary>
@@ -158,7 +160,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
     private static async Task StartAsync(IReadOnlyList<SupervisedProcess> members, CancellationToken cancellationToken)
     {
         foreach (var process in members) process.Start();
-        // Not WhenAll: that tells of a process that cannot start only when all others have started.
+        // Not WhenAll: it reports a process that cannot start only after all others have started.
         await foreach (var up in Task.WhenEach(members.Select(p => UpAsync(p, cancellationToken)))) await up;
     }
 

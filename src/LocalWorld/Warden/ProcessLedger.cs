@@ -9,8 +9,9 @@ namespace ActiveActive.LocalWorld.Warden;
 /// The processes of the current run, on disk: what a launcher that finds itself in a dead launcher's folder ends before it starts its own.
 /// Normally the warden has done it; this is for the case that the warden was killed too.
 /// </summary>
-/// <remarks>Every write is of the whole ledger. One that fails stops nothing: it is logged, and the next one tells all of it. Safe for
-/// concurrent use.</remarks>
+/// <remarks>
+/// Every write is of the whole ledger. A failed one is logged, and the next one makes up for it. Safe for concurrent use.
+/// </remarks>
 internal sealed partial class ProcessLedger
 {
     private readonly Lock _gate = new();

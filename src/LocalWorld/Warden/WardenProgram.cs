@@ -24,7 +24,7 @@ internal static class WardenProgram
     /// <returns>Exit code: 0, or 1 when something could not be ended.</returns>
     public static async Task<int> RunAsync(TextReader input, TimeProvider time)
     {
-        // Whoever signals the launcher's terminal or group means the launcher; the warden's time comes after it.
+        // A signal to the launcher's terminal or group is meant for the launcher; the warden has to outlive it.
         using var interrupt = PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGINT, c => c.Cancel = true);
         using var hangUp = PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGHUP, c => c.Cancel = true);
         using var terminate = PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGTERM, c => c.Cancel = true);

@@ -15,7 +15,7 @@ internal sealed class ImportCommand(CommonOptions common)
 {
     private const int Portion = 200;
 
-    /// <summary>Keys that are told one by one; a file has them all.</summary>
+    /// <summary>How many keys are listed one by one; a file has them all.</summary>
     private const int Told = 20;
 
     private static readonly string[] Columns = ["grain", "state", "storage", "storedAs"];
