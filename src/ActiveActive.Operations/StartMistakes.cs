@@ -12,7 +12,7 @@ internal static class StartMistakes
     private static readonly List<Func<Exception, Exception?>> Explanations = [];
 
     /// <summary>Reports such mistakes from now on, unless the application catches them or a debugger is attached.</summary>
-    /// <param name="explain">Makes of a failure what a person can mend; null for one that it does not know.</param>
+    /// <param name="explain">Translates a failure into one that a person can fix; null for one that it does not know.</param>
     public static void Tell(Func<Exception, Exception?> explain)
     {
         lock (Explanations)

@@ -49,3 +49,10 @@ public enum UndeliverableDecision
 /// <param name="IsRaw">Whether the bytes are the application's own; else they are the Orleans serializer's.</param>
 public sealed record UndeliverableEvent(
     string Provider, StreamId Stream, Guid SubscriptionId, HubPartition Partition, long Offset, ReadOnlyMemory<byte> Payload, bool IsRaw);
+
+/// <summary>
+/// An event cannot be given to the subscriber as the type it asked for: its bytes are damaged, of another type, or of a newer format. The
+/// event stays undelivered and, when that lasts, reaches <see cref="IHubFailurePolicy"/>.
+/// </summary>
+[GenerateSerializer, Alias("aa.UnreadableEvent")]
+public sealed class UnreadableEventException(string message, Exception? inner = null) : Exception(message, inner);

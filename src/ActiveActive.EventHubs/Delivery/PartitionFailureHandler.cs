@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orleans.Runtime.Providers;
 using Orleans.Streams;
 
 namespace ActiveActive.EventHubs.Delivery;
@@ -87,4 +88,13 @@ internal sealed partial class PartitionFailureHandler(
     [LoggerMessage(LogLevel.Error,
         "{Provider} {Stream}: subscription {Subscription} could not be set up; it is tried again with the stream's next events")]
     private static partial void SubscriptionFailed(ILogger logger, string provider, StreamId stream, Guid subscription);
+}
+
+/// <summary>How long a refused container waits before it is offered again: 20 ms, doubling up to 5 s.</summary>
+internal sealed class RedeliveryBackoff : IMessageDeliveryBackoffProvider
+{
+    private static readonly TimeSpan First = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
+
+    public TimeSpan Next(int attempt) => attempt < 8 ? First * (1 << Math.Max(attempt, 0)) : Longest;
 }

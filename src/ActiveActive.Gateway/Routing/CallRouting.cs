@@ -176,6 +176,6 @@ internal sealed class HttpCaller(HttpContext context) : ICaller
     /// <inheritdoc/>
     public string? Claim(string type) => context.User.FindFirst(type)?.Value;
 
-    /// <summary>If they are, a caller must not be able to pick a tenant by leaving the token out.</summary>
+    /// <summary>Where tokens are read, a caller must not be able to pick a tenant by leaving the token out.</summary>
     private bool AreTokensRead => context.RequestServices.GetRequiredService<GatewaySettings>().Callers.AreTokensRead;
 }

@@ -85,7 +85,8 @@ internal static class ListenPort
             throw error.SocketErrorCode switch
             {
                 SocketError.AddressNotAvailable =>
-                    new ConfigurationException("Silo:Address", address.ToString(), "is not an address of this machine. Behind published ports, set Silo:ListenAddress=0.0.0.0."),
+                    new ConfigurationException("Silo:Address", address.ToString(),
+                        "is not an address of this machine. Behind published ports, set Silo:ListenAddress=0.0.0.0."),
                 SocketError.AddressAlreadyInUse =>
                     new ConfigurationException(key, $"{port}", $"another process listens on {address}:{port}; choose another port."),
                 SocketError.AccessDenied =>

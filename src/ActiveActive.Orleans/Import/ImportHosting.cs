@@ -89,7 +89,8 @@ internal static class ImportPages
             var keys = desk.ListKeysAsync(grain, stop).GetAsyncEnumerator(stop);
             return Results.Ok(await keys.MoveNextAsync() ? AllAsync(keys) : AsyncEnumerable.Empty<StoredKey>());
         });
-        import.MapPost("/{grain}", (string grain, string[] keys, ImportDesk desk, CancellationToken stop) => desk.ImportAsync(grain, keys, stop));
+        import.MapPost("/{grain}", (string grain, string[] keys, ImportDesk desk, CancellationToken stop) =>
+            desk.ImportAsync(grain, keys, stop));
     }
 
     private static async IAsyncEnumerable<StoredKey> AllAsync(IAsyncEnumerator<StoredKey> begun)

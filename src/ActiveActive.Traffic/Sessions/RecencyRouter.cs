@@ -90,7 +90,8 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
     {
         var snapshot = state.Snapshot;
         foreach (var mark in marks.Writes)
-            if (snapshot.IndexOf(mark.Site) is >= 0 and var other && other != site && !SettledSites.Has(known, other, mark.Time)) return mark;
+            if (snapshot.IndexOf(mark.Site) is >= 0 and var other && other != site && !SettledSites.Has(known, other, mark.Time))
+                return mark;
         return null;
     }
 
@@ -188,8 +189,8 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
     public static bool Has(long[] known, int site, long at) => known[site] - (long)SessionScope.ClockMargin.TotalMilliseconds >= at;
 
     /// <summary>
-    /// For each site, how long before a moment it had all that the others had acknowledged; <see cref="TimeSpan.MaxValue"/> where one of them
-    /// has never said so.
+    /// For each site, how long before a moment it had all that the others had acknowledged; <see cref="TimeSpan.MaxValue"/> where one of
+    /// them has never said so.
     /// </summary>
     public TimeSpan[] Ages(long moment)
     {
@@ -242,7 +243,8 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
         {
             var asked = time.GetTimestamp();
             if (clusters[site].Client is not { } client
-                || await client.GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(Patience, time).ConfigureAwait(false) is not { } settled) return;
+                || await client.GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(Patience, time).ConfigureAwait(false) is not { } settled)
+                return;
             Interlocked.Exchange(ref _until[site], Math.Max(Interlocked.Read(ref _until[site]), settled.Until.ToUnixTimeMilliseconds()));
             // A write's time comes from the clock of the silo that made it.
             var age = settled.Age > TimeSpan.Zero ? settled.Age + SessionScope.ClockMargin : TimeSpan.Zero;
