@@ -4,9 +4,8 @@ using Orleans.Streams;
 namespace ActiveActive.EventHubs.Delivery;
 
 /// <summary>
-/// What was fetched from a partition and is not yet consumed by everybody. Bounded in bytes. Containers lie by stream, so that a
-/// subscriber's next one is found without walking over other streams'. Knows up to where the partition is consumed without a hole: that is
-/// the checkpoint.
+/// Events fetched from a partition that not all subscribers have consumed. Bounded in bytes. They are indexed by stream, so a subscriber
+/// finds its next one without scanning other streams. The checkpoint is the offset up to which everything is consumed.
 /// </summary>
 /// <remarks>Used by one pulling agent, on its scheduler only: not thread-safe.</remarks>
 internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<HubPartition, long> onConsumed) : IQueueCache
@@ -201,7 +200,7 @@ internal sealed class CachedBatch(EventHubBatchContainer container, long addedAt
     /// <summary>Some subscriber refused it for the whole delivery time, and the application did not park it.</summary>
     public bool Held { get; set; }
 
-    /// <summary>The application put it aside: whoever refused it may pass.</summary>
+    /// <summary>The application parked it: subscribers that rejected it may move on.</summary>
     public bool Parked { get; set; }
 
     /// <summary>Taken apart into one container per event.</summary>
@@ -226,5 +225,64 @@ internal sealed class StreamLane(StreamId stream)
             if (batch.Container.Last >= position)
                 return batch;
         return null;
+    }
+}
+
+/// <summary>
+/// One subscriber's place in a stream. The pulling agent asks for the next container only after the subscriber's handler has returned for
+/// the current one, or after the current one failed, which it records first: so moving on is the proof of consumption, and a failed
+/// container is handed out again until it is parked. The agent alone would go on behind it.
+/// </summary>
+internal sealed class PartitionCacheCursor(PartitionCache cache, StreamLane lane, PartitionPosition next) : IQueueCacheCursor
+{
+    private CachedBatch? _current;
+    private bool _failed;
+    private bool _disposed;
+
+    /// <summary>Everything below is consumed by this subscriber.</summary>
+    public PartitionPosition Next { get; private set; } = next;
+
+    public IBatchContainer? GetCurrent(out Exception? exception)
+    {
+        exception = null;
+        return _current?.Container;
+    }
+
+    public bool MoveNext()
+    {
+        if (_disposed)
+            return false;
+        if (_current is { } current)
+        {
+            var failed = _failed && !current.Parked;
+            _failed = false;
+            if (failed && !current.Split)
+                return true;
+            _current = null;
+            if (!failed)
+            {
+                Next = current.Container.Last.Next;
+                cache.Release(lane);
+            }
+        }
+
+        _current = lane.FirstFrom(Next);
+        return _current is not null;
+    }
+
+    public void Refresh(StreamSequenceToken token)
+    {
+        // New containers are found by position at the next move: there is no place in the list to refresh.
+    }
+
+    public void RecordDeliveryFailure() => _failed = true;
+
+    public void Dispose()
+    {
+        if (_disposed)
+            return;
+        _disposed = true;
+        _current = null;
+        cache.Remove(this, lane);
     }
 }

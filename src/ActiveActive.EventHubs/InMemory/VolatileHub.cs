@@ -33,13 +33,13 @@ internal sealed class VolatileHub
     /// <exception cref="HubUnavailableException">It is away.</exception>
     public HubIdentity Identity => Ask(() => _identity);
 
-    /// <summary>Answers nobody until <see cref="Start"/>.</summary>
+    /// <summary>Stops answering until <see cref="Start"/>.</summary>
     public void Stop() => Change(() => _isAway = true);
 
     /// <summary>Answers again, with everything it had.</summary>
     public void Start() => Change(() => _isAway = false);
 
-    /// <summary>Is made anew, and has nothing of what it had.</summary>
+    /// <summary>Recreates the hub, empty.</summary>
     public void Lose() => Change(() =>
     {
         _identity = NewIdentity();
@@ -68,9 +68,10 @@ internal sealed class VolatileHub
 
     /// <summary>Some events from an offset on; waits until there is one.</summary>
     /// <param name="of">The life of the hub that the offset is of.</param>
-    /// <param name="offset">Of the first.</param>
+    /// <param name="offset">Offset of the first event.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="HubUnavailableException">It is away, was made anew, or has the event no more: whoever begins again is told from where.</exception>
+    /// <exception cref="HubUnavailableException">The hub is down, was recreated, or no longer has the event. A reader that starts over
+    /// learns where to resume.</exception>
     public async Task<IReadOnlyList<StoredEvent>> ReadAsync(HubPartition of, long offset, CancellationToken cancellationToken)
     {
         while (true)
@@ -123,3 +124,46 @@ internal sealed class VolatileHub
         changed.SetResult();
     }
 }
+
+/// <summary>The events of one partition, of which only the last are kept.</summary>
+/// <param name="most">Bytes that are kept, at least; up to twice as many are.</param>
+internal sealed class VolatileLog(long most)
+{
+    private const int MaxBatch = 256;
+
+    private readonly List<StoredEvent> _events = [];
+    private long _bytes;
+
+    /// <summary>Offset of the oldest event there is.</summary>
+    public long Start { get; private set; }
+
+    /// <summary>The offset that the next event will get.</summary>
+    public long End => Start + _events.Count;
+
+    public void Append(HubMessage message)
+    {
+        _events.Add(new StoredEvent(message.Stream, new HubEvent(End, message.Encoding, message.Payload)));
+        _bytes += message.Payload.Length;
+        if (_bytes > 2 * most) Forget();
+    }
+
+    /// <summary>Some events; none when there are none yet.</summary>
+    /// <param name="offset">Offset of the first event, which the log must still have.</param>
+    public IReadOnlyList<StoredEvent> From(long offset)
+    {
+        var first = (int)(offset - Start);
+        return first >= _events.Count ? [] : _events.GetRange(first, Math.Min(MaxBatch, _events.Count - first));
+    }
+
+    /// <summary>The oldest, many at once: taking one from the front moves all others.</summary>
+    private void Forget()
+    {
+        var count = 0;
+        while (_bytes > most && count < _events.Count - 1) _bytes -= _events[count++].Event.Payload.Length;
+        _events.RemoveRange(0, count);
+        Start += count;
+    }
+}
+
+/// <summary>An event in the hub.</summary>
+internal readonly record struct StoredEvent(StreamId Stream, HubEvent Event);

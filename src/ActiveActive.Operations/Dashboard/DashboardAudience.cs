@@ -1,11 +1,14 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Providers;
 using Orleans.Runtime;
 
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// By which a silo hears that somebody looks at the Orleans dashboard of its cluster. What the dashboard shows of a silo costs it memory
-/// and processor all the time, and is collected only then.
+/// Notifies a silo that its cluster's Orleans dashboard is being viewed. Collecting the dashboard's figures costs memory and CPU, so it
+/// only runs then.
 /// </summary>
 public sealed class DashboardAudience : IControllable
 {
@@ -14,7 +17,7 @@ public sealed class DashboardAudience : IControllable
 
     private const int Looks = 1;
 
-    /// <summary>Somebody looks; comes again and again while it is so.</summary>
+    /// <summary>The dashboard is being viewed; repeated for as long as it is.</summary>
     public event Action? Looked;
 
     /// <summary>Tells every silo of the cluster.</summary>
@@ -29,5 +32,36 @@ public sealed class DashboardAudience : IControllable
     {
         if (command == Looks) Looked?.Invoke();
         return Task.FromResult<object?>(null);
+    }
+}
+
+/// <summary>Notices who looks at the Orleans dashboard, wherever it is served.</summary>
+public static class DashboardVisits
+{
+    /// <summary>How long a silo collects after the last notice. The dashboard's pages poll every few seconds.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    /// <summary>Notifies every silo of each visit, though not of each request. A silo that joins later gets the next notice.</summary>
+    /// <param name="dashboard">The dashboard's endpoints.</param>
+    public static TBuilder TellSilos<TBuilder>(this TBuilder dashboard) where TBuilder : IEndpointConventionBuilder
+    {
+        var toldAt = long.MinValue;
+        return dashboard.AddEndpointFilter(async (context, next) =>
+        {
+            var services = context.HttpContext.RequestServices;
+            var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+            var (now, before) = (time.GetTimestamp(), Volatile.Read(ref toldAt));
+            if ((before == long.MinValue || time.GetElapsedTime(before, now) >= Patience / 8)
+                && Interlocked.CompareExchange(ref toldAt, now, before) == before) _ = TellAsync(services);
+            return await next(context).ConfigureAwait(false);
+        });
+    }
+
+    /// <summary>A cluster that cannot be reached says so on the page; the next visit tells it again.</summary>
+    /// <param name="services">Those of the request: nothing is asked of them once the request may be over.</param>
+    private static async Task TellAsync(IServiceProvider services)
+    {
+        await DashboardAudience.TellAsync(services.GetRequiredService<IGrainFactory>())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -34,7 +34,7 @@ internal static class StartFailure
         return outside is null ? null : new HostStartException($"the silo cannot start: {outside.Message}", error);
     }
 
-    /// <summary>Libraries name their options; whoever reads this has keys.</summary>
+    /// <summary>Libraries name their options, but operators know configuration keys.</summary>
     private static string InOurWords(string message) => message.Replace(
         nameof(EventHubStreamOptions.PartitionCount), "its Partitions under Replication:Hubs", StringComparison.Ordinal);
 
@@ -44,5 +44,32 @@ internal static class StartFailure
         var inner = error is AggregateException many
             ? many.InnerExceptions : error.InnerException is { } one ? [one] : (IEnumerable<Exception>)[];
         foreach (var cause in inner.SelectMany(Causes)) yield return cause;
+    }
+}
+
+/// <summary>
+/// Ends what goes on in a silo that did not come up. Orleans refuses to stop one that never ran; its grain directory would then look for
+/// members as fast as it can, for as long as the process lives.
+/// </summary>
+internal static class UnfinishedStart
+{
+    /// <summary>The part that would go on, by its name: it is internal to Orleans.</summary>
+    private const string GrainDirectory = "LocalGrainDirectory";
+
+    /// <summary>A process that ends anyway is not held up for longer.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    /// <summary>Ends it. To be called before the services are disposed.</summary>
+    public static async Task EndAsync(IServiceProvider services)
+    {
+        try
+        {
+            var directory = services.GetServices<ILifecycleParticipant<ISiloLifecycle>>().First(p => p.GetType().Name == GrainDirectory);
+            foreach (var part in SiloParts.Of(directory)) await part.OnStop(default).WaitAsync(Patience, TimeProvider.System);
+        }
+        catch (Exception)
+        {
+            // The start's failure is already reported, and must not be hidden by this one.
+        }
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
@@ -82,7 +84,7 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
     /// <summary>The sites there are beside this one.</summary>
     public IReadOnlyCollection<SiteId> Others => [.. world.Sites.Keys.Where(other => other != site)];
 
-    /// <summary>Says of a silo what it would have to be told otherwise.</summary>
+    /// <summary>Fills in the settings that a silo would otherwise need.</summary>
     public void FillIn(SiloOptions silo, StoreOptions store)
     {
         silo.Site = site.Value;
@@ -99,5 +101,37 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
         (options.Hub, options.PartitionCount) = ("replication", hubPartitions);
         options.Memory = world.Sites[hub].Hub;
         options.WayToMemory = hub == site ? null : world.Hubs;
+    }
+}
+
+/// <summary>
+/// Ports for silos that are only used inside this process. They are below the ephemeral range, where an outgoing connection could take a
+/// port between choosing and binding it.
+/// </summary>
+internal static class FreePort
+{
+    private const int First = 20_000;
+    private const int Count = 10_000;
+    private static readonly HashSet<int> Given = [];
+
+    /// <summary>Takes one. None is given twice in this process.</summary>
+    public static int Take()
+    {
+        while (true)
+        {
+            var port = First + RandomNumberGenerator.GetInt32(Count);
+            try
+            {
+                using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+                probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            }
+            catch (SocketException)
+            {
+                continue;
+            }
+
+            lock (Given)
+                if (Given.Add(port)) return port;
+        }
     }
 }

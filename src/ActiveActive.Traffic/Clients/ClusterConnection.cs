@@ -183,9 +183,9 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     }
 
     /// <summary>
-    /// Asks the cluster's silos in turn for nothing, by a call that goes the way of every call: to a stateless grain that each silo hosts
-    /// itself, whose enumeration extension answers for an unknown enumeration without looking at membership, directory or store. So a probe
-    /// fails for the reasons for which a call would fail on its way, and for no other.
+    /// Probes the cluster's silos in turn with a no-op that takes the path of a real call: to a stateless grain local to each silo, whose
+    /// enumeration extension answers for an unknown enumeration without membership, directory or store. So a probe fails exactly when a
+    /// call could not get through.
     /// </summary>
     private async Task ProbeOnceAsync(IClusterClient client, long number, CancellationToken stop)
     {
@@ -209,7 +209,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     private async Task AskAsync(IClusterClient client, long number)
     {
         var target = client.GetGrain<IManagementGrain>(number % Targets).AsReference<IAsyncEnumerableGrainExtension>();
-        // Without the token that ends the connection: Orleans would tell the silo of it through a client that is being disposed, and throw.
+        // Not with the connection's token: Orleans would send the cancellation through a client that is being disposed, and throw.
         await target.DisposeAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
         // Here, and not where the answer is waited for: one that is too late for the probe shows as well that the connections carry.
         _silence.Break();
@@ -330,5 +330,62 @@ internal sealed class OpenConnections(TimeProvider time)
         foreach (var (connection, openedAt) in _open)
             if (time.GetElapsedTime(openedAt, until) >= silence)
                 connection.Abort(new ConnectionAbortedException($"nothing was heard for {silence.TotalSeconds:0.#} s."));
+    }
+}
+
+/// <summary>A started Orleans client with what the router needs of it.</summary>
+/// <param name="Owner">Whose client it is.</param>
+/// <param name="Client">The client itself.</param>
+/// <param name="Runtime">What the client's own references call.</param>
+/// <param name="Gateways">Its connections.</param>
+internal sealed record ConnectedCluster(
+    ClusterConnection Owner, IClusterClient Client, IGrainReferenceRuntime Runtime, GatewayConnections Gateways);
+
+/// <summary>
+/// Counts the connections of one Orleans client to its cluster's gateways: the evidence by which a failed attempt can be known not to have
+/// been applied.
+/// </summary>
+/// <remarks>
+/// <para>The runtime reports a connection before it writes to it, and after it has stopped writing. Reports may arrive out of order, so the
+/// change in each is counted and the total in it is ignored.</para>
+/// <para>Why it is needed: the client sends what was under way on a connection that closes <em>again</em>, over another gateway, without
+/// telling. What a failure then says of itself ("no gateways available", "rejected") is said of the last copy only. Safe for concurrent
+/// use.</para>
+/// </remarks>
+internal sealed class GatewayConnections
+{
+    private const long OneOpened = 1L << 32;
+
+    // Opened in the upper half and closed in the lower one, so that one read sees both of the same moment.
+    private long _counts;
+
+    /// <summary>Connections there are now.</summary>
+    public int Connected => Read().Connected;
+
+    /// <summary>The runtime reported a change.</summary>
+    public void Changed(int now, int before)
+    {
+        if (now > before) Interlocked.Add(ref _counts, OneOpened * (now - before));
+        else Interlocked.Add(ref _counts, before - now);
+    }
+
+    /// <summary>The counts at this moment.</summary>
+    public Mark Read()
+    {
+        var counts = Volatile.Read(ref _counts);
+        return new Mark((int)(counts >> 32), (int)counts);
+    }
+
+    /// <summary>How many connections have been opened and closed up to a moment.</summary>
+    public readonly record struct Mark(int Opened, int Closed)
+    {
+        /// <summary>Connections there were.</summary>
+        public int Connected => Opened - Closed;
+
+        /// <summary>True when there was no connection at any time from this moment to a later one: nothing can have been sent.</summary>
+        public bool NoneUntil(Mark later) => Connected == 0 && later.Opened == Opened;
+
+        /// <summary>True when no connection closed between this moment and a later one: nothing can have been sent twice.</summary>
+        public bool NoneClosedUntil(Mark later) => later.Closed == Closed;
     }
 }

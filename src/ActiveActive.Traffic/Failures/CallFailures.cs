@@ -4,9 +4,7 @@ using Orleans.Runtime.Messaging;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>
-/// Tells from the exception of an attempt, and from what the client's connections did meanwhile, what became of the call. Pure.
-/// </summary>
+/// <summary>Classifies a failed attempt by its exception and by what the client's connections did meanwhile. Pure.</summary>
 /// <remarks>
 /// <para><em>Not applied</em> is said only on evidence. There was no connection to the cluster during the attempt: then nothing was sent,
 /// whatever the exception. Or a silo, or the client, refused to deliver the message, and no connection closed meanwhile: a client sends
@@ -114,4 +112,21 @@ internal enum GivenUp
 
     /// <summary>Its caller gave it up.</summary>
     Cancelled = 5,
+}
+
+/// <summary>
+/// Why a call to a cluster failed, for operators. Orleans' own messages name addresses of messages and types of programs.
+/// </summary>
+internal static class CallWords
+{
+    /// <summary>What follows a colon.</summary>
+    public static string Why(Exception error) => error switch
+    {
+        ActiveActiveException => error.Message,
+        TimeoutException or OperationCanceledException => "no answer came in time",
+        Orleans.Serialization.SerializerException or Orleans.Serialization.UnavailableExceptionFallbackException =>
+            "a silo failed in a way that only its own log tells",
+        Orleans.Runtime.OrleansException => "no silo could take the call, or the connection to it was lost",
+        _ => "the call failed; the logs of the silos may say why",
+    };
 }

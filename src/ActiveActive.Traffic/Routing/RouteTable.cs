@@ -76,8 +76,8 @@ internal sealed class RouteTable
     public RouteCandidate[] Share(uint hash) => _byIntended[_slots is null ? _home : _slots[hash % ShareSlots]];
 
     /// <summary>
-    /// The sites to try when the intended one is too busy for this key, or has not got it back yet after a loss; null otherwise. The hash is
-    /// divided anew, or keys that weights have put together would all go or stay.
+    /// The sites to try when the intended one is too busy for this key, or has not got it back yet after a loss; null otherwise. It uses
+    /// other digits of the hash than the weights do, or all keys of one site would go or stay together.
     /// </summary>
     private RouteCandidate[]? Spill(int site, uint hash) =>
         _overflow[site] > 0 && hash / ShareSlots % ShareSlots < _overflow[site] ? _bySpill[site] : null;
@@ -91,7 +91,7 @@ internal sealed class RouteTable
         return [.. order.Select(i => new RouteCandidate(i, i == busy ? RouteReason.Failover : gaveWay))];
     }
 
-    /// <summary>The owner first, unless it is down: then whoever is to take over may have done so.</summary>
+    /// <summary>The owner first, unless it is down: then another site may have taken over.</summary>
     private static RouteCandidate[] OrderByOwner(IReadOnlyList<SiteTraffic> sites, int owner)
     {
         var order = Enumerable.Range(0, sites.Count).OrderBy(i => sites[i].Health == SiteHealth.Down).ThenBy(i => i != owner)
@@ -133,3 +133,54 @@ internal sealed class RouteTable
         return slots;
     }
 }
+
+/// <summary>
+/// Why a call went to the site it went to. The texts of <see cref="RouteReasons.Text"/> appear in responses and metrics and are never
+/// renamed.
+/// </summary>
+public enum RouteReason
+{
+    /// <summary>No call was routed.</summary>
+    None = 0,
+
+    /// <summary>The caller's own site.</summary>
+    Home = 1,
+
+    /// <summary>Weights or a rule sent it there.</summary>
+    Policy = 2,
+
+    /// <summary>The site owns the state.</summary>
+    Owner = 3,
+
+    /// <summary>The site that should have had it is down, or known not to have taken it.</summary>
+    Failover = 4,
+
+    /// <summary>The site that should have had it is drained.</summary>
+    Drain = 5,
+
+    /// <summary>The session was there before.</summary>
+    Session = 6,
+
+    /// <summary>The caller asked for it.</summary>
+    Preferred = 7,
+
+    /// <summary>The caller allowed no other site.</summary>
+    Pinned = 8,
+
+    /// <summary>The site that should have had it is too busy.</summary>
+    Load = 9,
+}
+
+/// <summary>The reasons as callers read them.</summary>
+public static class RouteReasons
+{
+    private static readonly string[] Texts = [.. Enum.GetNames<RouteReason>().Select(n => n.ToLowerInvariant())];
+
+    /// <summary>The reason in lower case, e.g. <c>home</c>.</summary>
+    public static string Text(this RouteReason reason) => Texts[(int)reason];
+}
+
+/// <summary>A site a call may go to.</summary>
+/// <param name="Index">Its position among <see cref="TrafficSnapshot.Sites"/>.</param>
+/// <param name="Reason">Why, if it goes there.</param>
+public readonly record struct RouteCandidate(int Index, RouteReason Reason);
