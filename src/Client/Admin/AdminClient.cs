@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ActiveActive.Client.Shop;
@@ -114,13 +116,8 @@ public sealed class AdminClient : IDisposable
         GetAsync("admin/faults", WorldJson.Default.IReadOnlyListFaultStatus, cancellationToken);
 
     /// <summary>Begins a fault.</summary>
-    public async Task<FaultStatus> StartFaultAsync(FaultRequest fault, CancellationToken cancellationToken)
-    {
-        using var response = await SendAsync(
-            HttpMethod.Post, "admin/faults", () => JsonContent.Create(fault, WorldJson.Default.FaultRequest), cancellationToken)
-            .ConfigureAwait(false);
-        return await ReadAsync(response, WorldJson.Default.FaultStatus, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<FaultStatus> StartFaultAsync(FaultRequest fault, CancellationToken cancellationToken) =>
+        PostAsync("admin/faults", fault, WorldJson.Default.FaultRequest, WorldJson.Default.FaultStatus, cancellationToken);
 
     /// <summary>Ends a fault.</summary>
     public async Task EndFaultAsync(string id, CancellationToken cancellationToken)
@@ -175,37 +172,23 @@ public sealed class AdminClient : IDisposable
     }
 
     /// <summary>Writes a discarded value again.</summary>
-    public async Task<ConflictReplayed> ReplayConflictAsync(ConflictReplayRequest conflict, CancellationToken cancellationToken)
-    {
-        using var response = await SendAsync(
-            HttpMethod.Post, "admin/conflicts/replay", () => JsonContent.Create(conflict, AdminJson.Default.ConflictReplayRequest),
-            cancellationToken).ConfigureAwait(false);
-        return await ReadAsync(response, ConflictJson.Default.ConflictReplayed, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<ConflictReplayed> ReplayConflictAsync(ConflictReplayRequest conflict, CancellationToken cancellationToken) => PostAsync(
+        "admin/conflicts/replay", conflict, AdminJson.Default.ConflictReplayRequest, ConflictJson.Default.ConflictReplayed,
+        cancellationToken);
 
     /// <summary>Compares a site's replicated state with the others' now, and has them exchange what differs.</summary>
-    public async Task<RepairResults> RepairAsync(RepairRequest repair, CancellationToken cancellationToken)
-    {
-        using var response = await SendAsync(
-            HttpMethod.Post, "admin/replication/repair", () => JsonContent.Create(repair, AdminJson.Default.RepairRequest),
-            cancellationToken).ConfigureAwait(false);
-        return await ReadAsync(response, ReplicationJson.Default.RepairResults, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<RepairResults> RepairAsync(RepairRequest repair, CancellationToken cancellationToken) => PostAsync(
+        "admin/replication/repair", repair, AdminJson.Default.RepairRequest, ReplicationJson.Default.RepairResults, cancellationToken);
 
     /// <summary>Which sites take part in replicated state.</summary>
     public Task<SitesDocument> GetSitesAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/replication/sites", ReplicationJson.Default.SitesDocument, cancellationToken);
 
     /// <summary>Registers a site at all others, or removes it from them.</summary>
-    public async Task<SitesDocument> ChangeSiteAsync(string site, bool remove, string reason, CancellationToken cancellationToken)
-    {
-        var body = new System.Text.Json.Nodes.JsonObject { ["site"] = site, ["reason"] = reason }.ToJsonString();
-        using var response = await SendAsync(
-            HttpMethod.Post, $"admin/replication/sites/{(remove ? "remove" : "register")}",
-            () => new StringContent(body, System.Text.Encoding.UTF8, "application/json"), cancellationToken)
-            .ConfigureAwait(false);
-        return await ReadAsync(response, ReplicationJson.Default.SitesDocument, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<SitesDocument> ChangeSiteAsync(string site, bool remove, string reason, CancellationToken cancellationToken) => CallAsync(
+        HttpMethod.Post, $"admin/replication/sites/{(remove ? "remove" : "register")}",
+        Json(new JsonObject { ["site"] = site, ["reason"] = reason }.ToJsonString()), ReplicationJson.Default.SitesDocument,
+        cancellationToken);
 
     /// <summary>Who owns which groups of strong state.</summary>
     public Task<OwnershipDocument> GetOwnershipAsync(CancellationToken cancellationToken) =>
@@ -222,16 +205,12 @@ public sealed class AdminClient : IDisposable
     internal Task<OwnershipMoves> MoveBackAsync(IReadOnlyList<int>? groups, CancellationToken cancellationToken) =>
         MoveAsync(new() { ["back"] = true }, groups, cancellationToken);
 
-    private async Task<OwnershipMoves> MoveAsync(
-        System.Text.Json.Nodes.JsonObject body, IReadOnlyList<int>? groups, CancellationToken cancellationToken)
+    private Task<OwnershipMoves> MoveAsync(JsonObject body, IReadOnlyList<int>? groups, CancellationToken cancellationToken)
     {
         if (groups is null) body["all"] = true;
-        else body["groups"] = new System.Text.Json.Nodes.JsonArray([.. groups.Select(g => System.Text.Json.Nodes.JsonValue.Create(g))]);
-        using var response = await SendAsync(
-            HttpMethod.Post, "admin/ownership/move",
-            () => new StringContent(body.ToJsonString(), System.Text.Encoding.UTF8, "application/json"), cancellationToken)
-            .ConfigureAwait(false);
-        return await ReadAsync(response, OwnershipJson.Default.OwnershipMoves, cancellationToken).ConfigureAwait(false);
+        else body["groups"] = new JsonArray([.. groups.Select(g => JsonValue.Create(g))]);
+        return CallAsync(
+            HttpMethod.Post, "admin/ownership/move", Json(body.ToJsonString()), OwnershipJson.Default.OwnershipMoves, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -240,29 +219,22 @@ public sealed class AdminClient : IDisposable
         if (!_isShared) _http.Dispose();
     }
 
-    private async Task<ParkedResults> ActAsync(string what, ParkedActRequest act, CancellationToken cancellationToken)
-    {
-        using var response = await SendAsync(
-            HttpMethod.Post, $"admin/replication/parked/{what}", () => JsonContent.Create(act, AdminJson.Default.ParkedActRequest),
-            cancellationToken).ConfigureAwait(false);
-        return await ReadAsync(response, ReplicationJson.Default.ParkedResults, cancellationToken).ConfigureAwait(false);
-    }
-
     /// <summary>Asks for something that is passed on as it is.</summary>
-    internal async Task<JsonElement> SendJsonAsync(HttpMethod method, string path, string? json, CancellationToken cancellationToken)
-    {
-        using var response = await SendAsync(
-            method, path, json is null ? null : () => new StringContent(json, System.Text.Encoding.UTF8, "application/json"),
-            cancellationToken)
-            .ConfigureAwait(false);
-        return await ReadAsync(response, AdminJson.Default.JsonElement, cancellationToken).ConfigureAwait(false);
-    }
+    internal Task<JsonElement> SendJsonAsync(HttpMethod method, string path, string? json, CancellationToken cancellationToken) =>
+        CallAsync(method, path, json is null ? null : Json(json), AdminJson.Default.JsonElement, cancellationToken);
 
-    private async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellationToken)
-    {
-        using var response = await SendAsync(HttpMethod.Get, path, null, cancellationToken).ConfigureAwait(false);
-        return await ReadAsync(response, type, cancellationToken).ConfigureAwait(false);
-    }
+    private static Func<HttpContent> Json(string json) => () => new StringContent(json, Encoding.UTF8, "application/json");
+
+    private Task<ParkedResults> ActAsync(string what, ParkedActRequest act, CancellationToken cancellationToken) => PostAsync(
+        $"admin/replication/parked/{what}", act, AdminJson.Default.ParkedActRequest, ReplicationJson.Default.ParkedResults,
+        cancellationToken);
+
+    private Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellationToken) =>
+        CallAsync(HttpMethod.Get, path, null, type, cancellationToken);
+
+    private Task<T> PostAsync<TBody, T>(
+        string path, TBody body, JsonTypeInfo<TBody> bodyType, JsonTypeInfo<T> type, CancellationToken cancellationToken) =>
+        CallAsync(HttpMethod.Post, path, () => JsonContent.Create(body, bodyType), type, cancellationToken);
 
     private async Task<HttpResponseMessage> SendAsync(
         HttpMethod method, string path, Func<HttpContent>? content, CancellationToken cancellationToken)
@@ -298,7 +270,8 @@ public sealed class AdminClient : IDisposable
                     ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown,
                     $"the admin listener {admin} broke the connection: {e.Message.TrimEnd('.')}.", e);
             }
-            catch (TaskCanceledException e) when (!cancellationToken.IsCancellationRequested && e.InnerException is TimeoutException && IsTimeLeft())
+            catch (TaskCanceledException e)
+                when (!cancellationToken.IsCancellationRequested && e.InnerException is TimeoutException && IsTimeLeft())
             {
                 // No connection was made: nothing was sent.
                 last = new AdminException(
@@ -318,8 +291,10 @@ public sealed class AdminClient : IDisposable
         bool IsTimeLeft() => TimeProvider.System.GetElapsedTime(began) < _http.Timeout;
     }
 
-    private static async Task<T> ReadAsync<T>(HttpResponseMessage response, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+    private async Task<T> CallAsync<T>(
+        HttpMethod method, string path, Func<HttpContent>? content, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {
+        using var response = await SendAsync(method, path, content, cancellationToken).ConfigureAwait(false);
         try
         {
             return await response.Content.ReadFromJsonAsync(type, cancellationToken).ConfigureAwait(false)

@@ -81,17 +81,19 @@ internal sealed class CommonOptions
         List(Text(parsed, _admin, "ACTIVEACTIVE_ADMIN")),
         Text(parsed, _keyFile, "ACTIVEACTIVE_KEY_FILE")));
 
-    public ShopHttpClient Shop(ParseResult parsed, string? session = null)
+    public ShopHttpClient Shop(ParseResult parsed, string? session = null) => new(ShopOptions(parsed, session), Connections(parsed));
+
+    public ShopHttpClientOptions ShopOptions(ParseResult parsed, string? session = null)
     {
         var timeout = Timeout(parsed);
-        return new ShopHttpClient(new ShopHttpClientOptions
+        return new ShopHttpClientOptions
         {
             Gateways = World(parsed).Gateways(),
             Timeout = timeout,
             AttemptTimeout = timeout < TimeSpan.FromSeconds(5) ? timeout : TimeSpan.FromSeconds(5),
             Session = session,
             Token = Token(parsed),
-        }, Connections(parsed));
+        };
     }
 
     public AdminClient Admin(ParseResult parsed, string? target = null)
@@ -99,6 +101,17 @@ internal sealed class CommonOptions
         var world = World(parsed);
         var (admins, key) = (world.Admins(target), world.FollowKey());
         return new AdminClient(admins, key(), Timeout(parsed), Connections(parsed)) { CurrentKey = key };
+    }
+
+    /// <summary>Makes a command act through the admin listeners. The action returns the exit code.</summary>
+    public Command WithAdmin(Command command, Func<ParseResult, AdminClient, CancellationToken, Task<int>> act)
+    {
+        command.SetAction(async (parsed, stop) =>
+        {
+            using var admin = Admin(parsed);
+            return await act(parsed, admin, stop).ConfigureAwait(false);
+        });
+        return command;
     }
 
     /// <summary>What to show to the shop; null for nothing. It follows its file, so a long load outlives a token or a rotation.</summary>

@@ -14,11 +14,8 @@ internal static class ConflictCommands
 
     public static Command Create(CommonOptions common)
     {
-        var root = new Command("conflicts", "List what merges discarded or combined; write a discarded value again.");
-        root.Subcommands.Add(List(common));
-        root.Subcommands.Add(Show(common));
-        root.Subcommands.Add(Replay(common));
-        return root;
+        return new Command("conflicts", "List what merges discarded or combined; write a discarded value again.")
+        { List(common), Show(common), Replay(common) };
     }
 
     private static Command List(CommonOptions common)
@@ -29,32 +26,27 @@ internal static class ConflictCommands
         var command = new Command("list", "List conflicts of all sites, newest first.");
         filter.AddTo(command);
         command.Options.Add(limit);
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var unknown = new List<string>();
             var conflicts = await ReadAsync(admin, filter.Query(parsed), unknown, stop).Take(parsed.GetValue(limit)).ToListAsync(stop)
                 .ConfigureAwait(false);
             common.Screen(parsed).Show(new { items = conflicts, unknown }, console => Print(console, conflicts, unknown));
             return unknown.Count == 0 ? ClientProgram.Ok : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static Command Show(CommonOptions common)
     {
         var (filter, id) = (new Filter(), IdArgument());
-        var command = new Command("show", "Show all that is known of one conflict.");
-        command.Arguments.Add(id);
+        var command = new Command("show", "Show all that is known of one conflict.") { id };
         filter.AddTo(command);
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var conflict = await FindAsync(admin, filter.Query(parsed), parsed.GetValue(id)!, stop).ConfigureAwait(false);
             common.Screen(parsed).Show(conflict, console => Print(console, conflict));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     private static Command Replay(CommonOptions common)
@@ -65,9 +57,8 @@ internal static class ConflictCommands
                 + "record in the audit trail.");
         command.Arguments.Add(id);
         filter.AddTo(command);
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var conflict = await FindAsync(admin, filter.Query(parsed), parsed.GetValue(id)!, stop).ConfigureAwait(false);
             var replayed = await admin.ReplayConflictAsync(new ConflictReplayRequest(conflict.Grain, conflict.State, conflict.Id), stop)
                 .ConfigureAwait(false);
@@ -82,7 +73,6 @@ internal static class ConflictCommands
             return replayed.Fate is ConflictReplayFate.Replayed or ConflictReplayFate.AlreadyShown
                 ? ClientProgram.Ok : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static Argument<string> IdArgument()
@@ -127,10 +117,9 @@ internal static class ConflictCommands
         var table = Tables.New("time", "id", "grain", "what", "shown", "discarded or combined", "rule");
         foreach (var c in conflicts)
             table.AddRow(
-                Tables.Text(c.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)), Tables.Text(c.Id[..ShownId]),
-                Tables.Text(c.Grain),
-                Tables.Text(c.Path.Length > 0 ? c.Path : c.State), Tables.Text(Short(c.Kept)), Tables.Text(Short(c.Discarded)),
-                Tables.Text(c.ReplayedAt is null ? c.Rule : $"{c.Rule}, replayed"));
+                c.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture), c.Id[..ShownId], c.Grain,
+                c.Path.Length > 0 ? c.Path : c.State, Short(c.Kept), Short(c.Discarded),
+                c.ReplayedAt is null ? c.Rule : $"{c.Rule}, replayed");
         if (conflicts.Count > 0) console.Write(table);
         foreach (var site in unknown) console.WriteLine(site);
     }

@@ -10,9 +10,8 @@ internal static class DoctorCommand
     public static Command Create(CommonOptions common)
     {
         var command = new Command("doctor", "Say what is wrong, since when, and what to do. Exits 1 when something is.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var found = await admin.GetDoctorAsync(stop).ConfigureAwait(false); // when nobody answers this, that is the finding
             var findings = found.GetProperty("findings").EnumerateArray().ToArray();
             common.Screen(parsed).Show(found, console =>
@@ -30,7 +29,6 @@ internal static class DoctorCommand
             });
             return findings.Length == 0 ? ClientProgram.Ok : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static string Span(TimeSpan span) => span switch

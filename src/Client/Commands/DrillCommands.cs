@@ -17,27 +17,19 @@ internal static class DrillCommands
 
     public static Command Create(CommonOptions common)
     {
-        var root = new Command("drill", "Practise a loss while callers work, and see what survived.");
-        root.Subcommands.Add(List(common));
-        root.Subcommands.Add(Check(common));
-        root.Subcommands.Add(Run(common));
-        root.Subcommands.Add(Watch(common));
-        root.Subcommands.Add(Abort(common));
-        root.Subcommands.Add(Report(common));
-        return root;
+        return new Command("drill", "Practise a loss while callers work, and see what survived.")
+        { List(common), Check(common), Run(common), Watch(common), Abort(common), Report(common) };
     }
 
     private static Command List(CommonOptions common)
     {
         var command = new Command("list", "Show the drills there are, the one that runs, and what became of earlier ones.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var drills = await admin.GetDrillsAsync(stop).ConfigureAwait(false);
             common.Screen(parsed).Show(drills, console => Print(console, drills));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     private static Command Check(CommonOptions common)
@@ -101,31 +93,27 @@ internal static class DrillCommands
     private static Command Watch(CommonOptions common)
     {
         var command = new Command("watch", "Show how the drill goes that runs, until it is over. Exit code as that of 'run'.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var drills = await admin.GetDrillsAsync(stop).ConfigureAwait(false);
             if (!drills.TryGetProperty("run", out var run))
                 throw Text(drills, "unknown") is { Length: > 0 } unknown
                     ? new AdminException(ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, unknown) : new UsageException("no drill has run yet: begin one with 'client drill run NAME'.");
             return await WatchAsync(common, parsed, admin, Text(run, "id"), stop).ConfigureAwait(false);
         });
-        return command;
     }
 
     private static Command Abort(CommonOptions common)
     {
         var command = new Command("abort", "End the drill that runs. Everything is put back; a second time: things are left as they are.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var run = await admin.AbortDrillAsync(stop).ConfigureAwait(false);
             common.Screen(parsed).Show(run, console => console.WriteLine(
                 run.TryGetProperty("givenUpBy", out _) ? $"{Text(run, "drill")} ends, and things are left as they are"
                     : $"{Text(run, "gateway")} ends {Text(run, "drill")} and puts everything back"));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     private static Command Report(CommonOptions common)
@@ -136,18 +124,14 @@ internal static class DrillCommands
         };
         var html = new Option<string?>("--html") { Description = "write it as a page that opens from disk", HelpName = "FILE" };
         var junit = new Option<string?>("--junit") { Description = "write it as test results for a build server", HelpName = "FILE" };
-        var command = new Command("report", "Show what became of a drill, or write it to a file. Exit code 1 when it did not pass.");
-        command.Arguments.Add(id);
-        command.Options.Add(html);
-        command.Options.Add(junit);
-        command.SetAction(async (parsed, stop) =>
+        var command = new Command("report", "Show what became of a drill, or write it to a file. Exit code 1 when it did not pass.")
+        { id, html, junit };
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             foreach (var (form, file) in new[] { ("html", parsed.GetValue(html)), ("junit", parsed.GetValue(junit)) })
                 if (file is not null) await WriteAsync(file, await admin.GetDrillReportAsync(parsed.GetValue(id)!, form, stop).ConfigureAwait(false), stop).ConfigureAwait(false);
             return await ShowAsync(common, parsed, admin, parsed.GetValue(id)!, tell: null, stop).ConfigureAwait(false);
         });
-        return command;
     }
 
     private static async Task WriteAsync(string file, string text, CancellationToken stop)
@@ -223,8 +207,8 @@ internal static class DrillCommands
                 var (value, unit) = (figure.GetProperty("value").GetDouble(), Text(figure, "unit"));
                 double? most = figure.TryGetProperty("objective", out var objective) ? objective.GetDouble() : null;
                 table.AddRow(
-                    Tables.Text(Text(figure, "name")), Tables.Text(Amount(value, unit)), Tables.Text(most is { } limit ? Amount(limit, unit) : ""),
-                    Tables.Text(most is null ? "" : value <= most ? "met" : "missed"));
+                    Text(figure, "name"), Amount(value, unit), most is { } limit ? Amount(limit, unit) : "",
+                    most is null ? "" : value <= most ? "met" : "missed");
             }
 
             console.Write(table);
@@ -245,9 +229,10 @@ internal static class DrillCommands
         var known = Tables.New("drill", "begins by itself", "what it does");
         foreach (var drill in drills.GetProperty("drills").EnumerateArray())
             known.AddRow(
-                Tables.Text(Text(drill, "name")),
-                Tables.Text(drill.TryGetProperty("next", out var next) ? next.GetDateTimeOffset().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture) : ""),
-                Tables.Text(Text(drill, "about")));
+                Text(drill, "name"),
+                drill.TryGetProperty("next", out var next)
+                    ? next.GetDateTimeOffset().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture) : "",
+                Text(drill, "about"));
         console.Write(known);
         foreach (var problem in drills.GetProperty("problems").EnumerateArray()) console.WriteLine(problem.GetString()!);
         if (Text(drills, "unknown") is { Length: > 0 } unknown) console.WriteLine(unknown);
@@ -258,9 +243,9 @@ internal static class DrillCommands
         var past = Tables.New("id", "when", "drill", "outcome", ">longest pause", ">whole again");
         foreach (var report in drills.GetProperty("reports").EnumerateArray())
             past.AddRow(
-                Tables.Text(Text(report, "id")), Tables.Text(report.GetProperty("beganAt").GetDateTimeOffset().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)),
-                Tables.Text(Text(report, "drill")), Outcome(report), Tables.Text(Longest(report, "longest pause")),
-                Tables.Text(Longest(report, "whole again")));
+                Text(report, "id"),
+                report.GetProperty("beganAt").GetDateTimeOffset().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture),
+                Text(report, "drill"), Outcome(report), Longest(report, "longest pause"), Longest(report, "whole again"));
         console.Write(past);
         foreach (var report in drills.GetProperty("reports").EnumerateArray())
             if (Text(report, "why") is { Length: > 0 } why) console.WriteLine($"{Text(report, "id")}: {why}");

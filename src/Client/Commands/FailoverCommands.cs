@@ -75,9 +75,8 @@ internal static class FailoverCommands
     {
         var to = new Argument<string>("SITE") { Description = "site that takes the callers and the strong state" };
         var from = new Option<string?>("--from") { Description = "site that they leave; needed when there are more than two", HelpName = "SITE" };
-        var command = new Command("to", "Have callers and strong state leave the other site now, whatever the policy would decide.");
-        command.Arguments.Add(to);
-        command.Options.Add(from);
+        var command = new Command("to", "Have callers and strong state leave the other site now, whatever the policy would decide.")
+        { to, from };
         command.SetAction((parsed, stop) =>
         {
             var body = parsed.GetValue(from) is { } site ? new JsonObject { ["from"] = site } : new JsonObject { ["to"] = parsed.GetValue(to) };
@@ -89,8 +88,7 @@ internal static class FailoverCommands
     private static Command Back(CommonOptions common)
     {
         var force = new Option<bool>("--force") { Description = "also when the site lacks something" };
-        var command = new Command("back", "Give lost sites their callers and their strong state back, in steps.");
-        command.Options.Add(force);
+        var command = new Command("back", "Give lost sites their callers and their strong state back, in steps.") { force };
         command.SetAction((parsed, stop) => RunAsync(common, parsed, (admin, end) => admin.ActOnFailoverAsync(
             "back", new JsonObject { ["force"] = parsed.GetValue(force) }.ToJsonString(), end), stop, isAct: true));
         return command;

@@ -50,7 +50,7 @@ internal static class LoadCommand
         foreach (var option in new Option[] { rate, shoppers, duration, seed, products, sites, run, noVerify }) command.Options.Add(option);
         command.SetAction((parsed, stop) =>
         {
-            var gateways = common.World(parsed).Gateways();
+            var client = common.ShopOptions(parsed);
             var options = new LoadOptions
             {
                 Rate = parsed.GetValue(rate),
@@ -62,13 +62,7 @@ internal static class LoadCommand
                 Verify = !parsed.GetValue(noVerify),
                 Sites = parsed.GetValue(sites) is { } named
                     ? named.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                    : [.. gateways.Select(g => g.Site).OfType<string>().Distinct(StringComparer.Ordinal)],
-            };
-            var timeout = common.Timeout(parsed);
-            var client = new ShopHttpClientOptions
-            {
-                Gateways = gateways, Timeout = timeout, Token = common.Token(parsed),
-                AttemptTimeout = timeout < TimeSpan.FromSeconds(5) ? timeout : TimeSpan.FromSeconds(5)
+                    : [.. client.Gateways.Select(g => g.Site).OfType<string>().Distinct(StringComparer.Ordinal)],
             };
             return RunAsync(common.Screen(parsed), options, client, common.Connections(parsed), stop);
         });
@@ -124,9 +118,8 @@ internal static class LoadCommand
     {
         var table = Tables.New(">s", ">per s", ">p50 ms", ">p99 ms", ">max ms", ">open", ">failed", "sites");
         table.AddRow(
-            Tables.Text((long)p.Elapsed.TotalSeconds), Tables.Text(p.Rate.ToString("0.0", CultureInfo.InvariantCulture)),
-            Tables.Text(Ms(p.P50)), Tables.Text(Ms(p.P99)), Tables.Text(Ms(p.Max)), Tables.Text(p.Open), Tables.Text(p.Failed),
-            Tables.Text(Shares(p.Sites)));
+            (long)p.Elapsed.TotalSeconds, p.Rate.ToString("0.0", CultureInfo.InvariantCulture), Ms(p.P50), Ms(p.P99), Ms(p.Max), p.Open,
+            p.Failed, Shares(p.Sites));
         return table;
     }
 
@@ -138,8 +131,7 @@ internal static class LoadCommand
             + $"refused by the shop, {s.Failed} failed; {s.Retried} needed more than one attempt"));
         var table = Tables.New("latency from the intended start, ms", ">count", ">p50", ">p90", ">p99", ">p99.9", ">max");
         foreach (var (name, latency) in s.Operations.Append(new("all", s.Latency)))
-            table.AddRow(Tables.Text(name), Tables.Text(latency.Count), Tables.Text(latency.P50), Tables.Text(latency.P90),
-                Tables.Text(latency.P99), Tables.Text(latency.P999), Tables.Text(latency.Max));
+            table.AddRow(name, latency.Count, latency.P50, latency.P90, latency.P99, latency.P999, latency.Max);
         console.Write(table);
         console.WriteLine($"served by: {Shares(s.Sites)}; because of: {Shares(s.Reasons)}");
         if (s.Failures.Count > 0) console.WriteLine($"failures: {string.Join(", ", s.Failures.Select(f => $"{f.Key} {f.Value}"))}");

@@ -13,13 +13,22 @@ internal static class OperatorCommands
     {
         yield return StatusCommand.Create(common);
         yield return DoctorCommand.Create(common);
-        yield return Kill(common);
-        yield return Erase(common);
-        yield return Pause(common);
+        yield return Fault(
+            common, "kill", FaultKinds.Kill, "Kill a process or a whole site.",
+            Target("silo, gateway or store by name (a-1, gateway-a, store-b), or site:a for a whole site"),
+            For("how long a killed site stays down; a process is restarted at once"));
+        yield return Fault(
+            common, "erase", FaultKinds.Erase, "Kill a hub or a store and delete its data: it comes back empty.",
+            Target("hub or store by name (hub-a, store-b)"), null);
+        yield return Fault(
+            common, "pause", FaultKinds.Pause, "Halt a process (stop signal); it goes on by itself afterwards.",
+            Target("process by name, or site:a for a whole site"), For("how long it is halted"));
         yield return Resume(common);
         yield return Partition(common);
         yield return Delay(common);
-        yield return Fill(common);
+        yield return Fault(
+            common, "fill", FaultKinds.Fill, "Have a store refuse writes, as one without memory does.",
+            Target("store by name (store-b); redis-server only"), For("how long it takes no more"));
         yield return Unfit(common);
         yield return Heal(common);
         yield return Start(common);
@@ -27,30 +36,13 @@ internal static class OperatorCommands
         yield return Drain(common, "undrain", "Take a drain back.", drain: false);
     }
 
-    private static Command Kill(CommonOptions common)
-    {
-        var target = Target("silo, gateway or store by name (a-1, gateway-a, store-b), or site:a for a whole site");
-        var time = For("how long a killed site stays down; a process is restarted at once");
-        return Make(common, "kill", "Kill a process or a whole site.", [target], [time], (p, admin, stop) =>
-            StartAsync(common, p, admin,
-                new FaultRequest { Kind = FaultKinds.Kill, Target = p.GetValue(target)!, DurationSeconds = Seconds(p, time) }, stop));
-    }
-
-    private static Command Erase(CommonOptions common)
-    {
-        var target = Target("hub or store by name (hub-a, store-b)");
-        return Make(common, "erase", "Kill a hub or a store and delete its data: it comes back empty.", [target], [], (p, admin, stop) =>
-            StartAsync(common, p, admin, new FaultRequest { Kind = FaultKinds.Erase, Target = p.GetValue(target)! }, stop));
-    }
-
-    private static Command Pause(CommonOptions common)
-    {
-        var target = Target("process by name, or site:a for a whole site");
-        var time = For("how long it is halted");
-        return Make(common, "pause", "Halt a process (stop signal); it goes on by itself afterwards.", [target], [time], (p, admin, stop) =>
-            StartAsync(common, p, admin,
-                new FaultRequest { Kind = FaultKinds.Pause, Target = p.GetValue(target)!, DurationSeconds = Seconds(p, time) }, stop));
-    }
+    /// <summary>A fault that needs nothing but a target and, unless it is over at once, a duration.</summary>
+    private static Command Fault(
+        CommonOptions common, string name, string kind, string description, Argument<string> target, Option<GivenTime?>? time) =>
+        Make(common, name, description, [target], time is null ? [] : [time], (p, admin, stop) => StartAsync(
+            common, p, admin,
+            new FaultRequest { Kind = kind, Target = p.GetValue(target)!, DurationSeconds = time is null ? null : Seconds(p, time) },
+            stop));
 
     private static Command Resume(CommonOptions common)
     {
@@ -99,15 +91,6 @@ internal static class OperatorCommands
                 DurationSeconds = Seconds(p, time)
             },
             stop));
-    }
-
-    private static Command Fill(CommonOptions common)
-    {
-        var target = Target("store by name (store-b); redis-server only");
-        var time = For("how long it takes no more");
-        return Make(common, "fill", "Have a store refuse writes, as one without memory does.", [target], [time], (p, admin, stop) =>
-            StartAsync(common, p, admin,
-                new FaultRequest { Kind = FaultKinds.Fill, Target = p.GetValue(target)!, DurationSeconds = Seconds(p, time) }, stop));
     }
 
     private static Command Unfit(CommonOptions common)

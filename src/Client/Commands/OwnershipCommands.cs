@@ -22,14 +22,12 @@ internal static class OwnershipCommands
     {
         var command = new Command(
             "show", "Show owner, holder, epoch, in-sync set and lease of every group. Exit code 1 when a group has no live owner.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var document = await admin.GetOwnershipAsync(stop).ConfigureAwait(false);
             common.Screen(parsed).Show(document, console => Print(console, document));
             return document.Groups.All(g => g.IsLive) ? ClientProgram.Ok : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static Command Move(CommonOptions common)
@@ -39,11 +37,8 @@ internal static class OwnershipCommands
         { Description = "group to move; may be given again", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var all = new Option<bool>("--all") { Description = "all groups" };
         var back = new Option<bool>("--back") { Description = "instead of SITE: each group to the site it prefers; all, unless some are named" };
-        var command = new Command("move", "Hand groups over to a site: no call fails and none is repeated. Exit code 1 when any stayed.");
-        command.Arguments.Add(to);
-        command.Options.Add(groups);
-        command.Options.Add(all);
-        command.Options.Add(back);
+        var command = new Command("move", "Hand groups over to a site: no call fails and none is repeated. Exit code 1 when any stayed.")
+        { to, groups, all, back };
         command.Validators.Add(result =>
         {
             var (isBack, isAll) = (result.GetValue(back), result.GetValue(all));
@@ -52,9 +47,8 @@ internal static class OwnershipCommands
             else if (isAll ? areNamed : !areNamed && !isBack)
                 result.AddError("move takes either --group or --all.");
         });
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var named = parsed.GetValue(groups) is { Length: > 0 } some ? some : null;
             var moves = await (parsed.GetValue(to) is { } site ? admin.MoveAsync(named, site, stop) : admin.MoveBackAsync(named, stop))
                 .ConfigureAwait(false);
@@ -68,7 +62,6 @@ internal static class OwnershipCommands
             });
             return moves.Items.All(m => m.Moved) ? ClientProgram.Ok : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static void Print(IAnsiConsole console, OwnershipDocument document)
@@ -76,9 +69,8 @@ internal static class OwnershipCommands
         var table = Tables.New(">group", "owner", "holder", ">epoch", "in sync", "preferred", ">lease ms");
         foreach (var g in document.Groups)
             table.AddRow(
-                Tables.Text(g.Group), Tables.Text(g.Owner ?? "nobody"), Tables.Text(g.IsLive ? g.Holder! : $"{g.Holder} (gone)"),
-                Tables.Text(g.Epoch), Tables.Text(string.Join(' ', g.InSync)),
-                Tables.Text(g.PreferredSite), Tables.Text(g.LeaseRemainingMs?.ToString(CultureInfo.InvariantCulture) ?? ""));
+                g.Group, g.Owner ?? "nobody", g.IsLive ? g.Holder! : $"{g.Holder} (gone)", g.Epoch, string.Join(' ', g.InSync),
+                g.PreferredSite, g.LeaseRemainingMs?.ToString(CultureInfo.InvariantCulture) ?? "");
         console.Write(table);
         foreach (var site in document.Groups.Where(g => g.IsLive).GroupBy(g => g.Owner).OrderBy(g => g.Key, StringComparer.Ordinal))
             console.WriteLine(

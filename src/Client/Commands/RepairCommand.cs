@@ -24,9 +24,8 @@ internal static class RepairCommand
                 + "something differs still.");
         command.Options.Add(site);
         command.Options.Add(partition);
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var at = parsed.GetValue(site) ?? (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites[0].Site.Value;
             var (screen, started) = (common.Screen(parsed), TimeProvider.System.GetTimestamp());
             var results = new List<RepairResult>();
@@ -50,7 +49,6 @@ internal static class RepairCommand
             screen.Show(summary, console => console.WriteLine(Text(summary)));
             return summary.Refused > 0 ? ClientProgram.Failed : ClientProgram.Ok;
         });
-        return command;
     }
 
     private static string Text(RepairSummary s) => s.Differences == 0

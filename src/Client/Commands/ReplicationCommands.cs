@@ -12,9 +12,8 @@ internal static class ReplicationCommands
 {
     public static Command Create(CommonOptions common)
     {
-        var root = new Command("replication", "Show how replication stands; list, replay and drop events that could not be applied.");
-        root.Subcommands.Add(Status(common));
-        root.Subcommands.Add(Parked(common));
+        var root = new Command("replication", "Show how replication stands; list, replay and drop events that could not be applied.")
+        { Status(common), Parked(common) };
         root.Subcommands.Add(
             Act(common, "replay", "Try parked events again. Those that are applied are parked no longer. "
                 + "Exit code 1 when any stays.", (admin, act, stop) => admin.ReplayAsync(act, stop)));
@@ -28,24 +27,20 @@ internal static class ReplicationCommands
     private static Command Status(CommonOptions common)
     {
         var command = new Command("status", "Show lag, outbox, parked events and what would be lost if a site died now.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var document = await admin.GetReplicationAsync(stop).ConfigureAwait(false);
             common.Screen(parsed).Show(document, console => Show(console, document));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     private static Command Parked(CommonOptions common)
     {
         var site = SiteOption("site whose parked events are listed (default: all sites)");
-        var command = new Command("parked", "List events that were received and could not be applied.");
-        command.Options.Add(site);
-        command.SetAction(async (parsed, stop) =>
+        var command = new Command("parked", "List events that were received and could not be applied.") { site };
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             string[] sites = parsed.GetValue(site) is { } one
                 ? [one] : [.. (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites.Select(s => s.Site.Value)];
             var parkedAt = new List<ParkedAt>();
@@ -60,7 +55,6 @@ internal static class ReplicationCommands
             common.Screen(parsed).Show(parkedAt, console => Show(console, parkedAt));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     private static Command Act(
@@ -82,9 +76,8 @@ internal static class ReplicationCommands
             if (result.GetValue(all) == isOne || (isPart && !isOne))
                 result.AddError($"{name} takes either --partition and --id, or --all.");
         });
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var results = new List<ParkedResult>();
             for (string? after = ""; after is not null;)
             {
@@ -102,7 +95,6 @@ internal static class ReplicationCommands
             common.Screen(parsed).Show(results, console => Show(console, results));
             return results.Exists(r => r.Fate == ParkedFate.Parked) ? ClientProgram.Failed : ClientProgram.Ok;
         });
-        return command;
     }
 
     private static Option<string?> SiteOption(string description) => new("--site") { Description = description, HelpName = "SITE" };
@@ -114,16 +106,14 @@ internal static class ReplicationCommands
         {
             if (site.Report is not { } r)
             {
-                sites.AddRow(Tables.Text(site.Site), Tables.Text(""), Tables.Text(""), Tables.Text(""), Tables.Text(""), Tables.Text(""),
-                    Tables.Text(""), Tables.Text($"unknown: {site.Unknown}"));
+                sites.AddRow(site.Site, "", "", "", "", "", "", $"unknown: {site.Unknown}");
                 continue;
             }
 
             sites.AddRow(
-                Tables.Text(r.Site), Tables.Text(r.Store.Grains), Tables.Text(r.Outbox.Grains), Tables.Text(r.Outbox.OldestMilliseconds),
-                Tables.Text(r.Parked.Events), Tables.Text(r.Tombstones.Grains),
-                Tables.Text($"{(r.LostIfDied.IsComplete ? "" : "at least ")}{r.LostIfDied.Total}"),
-                Tables.Text(r.Store.IsPowerSafe ? "safe across loss of power" : "a loss of power takes acknowledged writes besides"));
+                r.Site, r.Store.Grains, r.Outbox.Grains, r.Outbox.OldestMilliseconds, r.Parked.Events, r.Tombstones.Grains,
+                $"{(r.LostIfDied.IsComplete ? "" : "at least ")}{r.LostIfDied.Total}",
+                r.Store.IsPowerSafe ? "safe across loss of power" : "a loss of power takes acknowledged writes besides");
         }
 
         console.Write(sites);
@@ -134,10 +124,8 @@ internal static class ReplicationCommands
             foreach (var origin in report.Received)
                 foreach (var type in origin.Types)
                     lags.AddRow(
-                        Tables.Text($"{origin.Origin} to {report.Site}"), Tables.Text(type.Type), Tables.Text(type.LagP50),
-                        Tables.Text(type.LagP99), Tables.Text(type.Applied),
-                        Tables.Text(type.Duplicates), Tables.Text(type.Conflicts), Tables.Text(type.Bytes), Tables.Text(origin.Gaps),
-                        Tables.Text(origin.StatePending));
+                        $"{origin.Origin} to {report.Site}", type.Type, type.LagP50, type.LagP99, type.Applied, type.Duplicates,
+                        type.Conflicts, type.Bytes, origin.Gaps, origin.StatePending);
         console.Write(lags);
         foreach (var report in document.Sites.Select(s => s.Report).OfType<ReplicationReport>())
         {
@@ -175,9 +163,7 @@ internal static class ReplicationCommands
         var table = Tables.New("site", "origin", ">partition", "id", "grain", "state", "reason", ">age s", ">bytes");
         foreach (var (site, e) in events)
             table.AddRow(
-                Tables.Text(site), Tables.Text(e.Origin), Tables.Text(e.Partition), Tables.Text(e.Id), Tables.Text(e.Grain),
-                Tables.Text(e.State), Tables.Text(e.Reason),
-                Tables.Text((long)Math.Max(0, (now - e.At).TotalSeconds)), Tables.Text(e.Bytes));
+                site, e.Origin, e.Partition, e.Id, e.Grain, e.State, e.Reason, (long)Math.Max(0, (now - e.At).TotalSeconds), e.Bytes);
         console.Write(table);
     }
 

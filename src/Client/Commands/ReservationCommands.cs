@@ -38,8 +38,7 @@ internal static class ReservationCommands
         var table = Tables.New("handle", "id", ">quantity", "expires");
         foreach (var held in open)
             table.AddRow(
-                Tables.Text(held.Handle), Tables.Text(held.ReservationId), Tables.Text(held.Quantity),
-                Tables.Text(held.ExpiresAt?.ToString("u", CultureInfo.InvariantCulture) ?? "never"));
+                held.Handle, held.ReservationId, held.Quantity, held.ExpiresAt?.ToString("u", CultureInfo.InvariantCulture) ?? "never");
         if (open.Length == 0) console.WriteLine("no reservation is open");
         else console.Write(table);
     }

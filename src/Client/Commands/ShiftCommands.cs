@@ -65,16 +65,13 @@ internal static class ShiftCommands
     public static Command Stop(CommonOptions common)
     {
         var back = new Option<bool>("--back") { Description = "give back what it has moved; otherwise the share stays as it is" };
-        var command = new Command("stop", "Stop the shift that is under way.");
-        command.Options.Add(back);
-        command.SetAction(async (parsed, stop) =>
+        var command = new Command("stop", "Stop the shift that is under way.") { back };
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var traffic = await admin.StopShiftAsync(parsed.GetValue(back), stop).ConfigureAwait(false);
             common.Screen(parsed).Show(traffic, console => console.WriteLine(Describe(traffic.GetProperty("policy").GetProperty("shift"))));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     /// <summary>How a shift stands, in a sentence.</summary>

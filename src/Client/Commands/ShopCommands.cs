@@ -1,14 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using ActiveActive.Client.Shop;
-using ActiveActive.Client.Terminal;
 using global::Shop.Contracts;
 using Spectre.Console;
+using static ActiveActive.Client.Terminal.ShopViews;
 
 namespace ActiveActive.Client.Commands;
 
 /// <summary><c>shop …</c>: one call of the contract a command, showing which site served it and why.</summary>
-internal sealed partial class ShopCommands
+internal sealed class ShopCommands
 {
     private readonly CommonOptions _common;
     private readonly Option<string?> _prefer = new("--prefer-site")
@@ -129,6 +129,51 @@ internal sealed partial class ShopCommands
         return command;
     }
 
+    private Command StoreCredit()
+    {
+        var (customer, amount, id) = (Key("CUSTOMER", "id of the customer"), Amount(leastCents: 0), Key("ID", "id of the transfer"));
+        return new Command("credit", "Store credit: show it, set it, send it to another customer.")
+        {
+            Make("show", "Show the credit of a customer.", [customer], (p, client, call, stop) =>
+                Run(p, client.GetCreditAsync(Value(p, customer), call, stop),
+                    (console, has) => ShowCredit(console, Value(p, customer), has))),
+            Make("set", "Set the credit of a customer.", [customer, amount], (p, client, call, stop) => Run(
+                p, client.SetCreditAsync(Value(p, customer), p.GetValue(amount), call, stop),
+                (console, has) => ShowCredit(console, Value(p, customer), has))),
+            Transfer(),
+            Make("transfer-status", "Show a transfer of the last 24 hours. If staff do not find it, attempts under way are ended.", [id],
+                (p, client, call, stop) => Run(p, client.GetTransferAsync(Value(p, id), call, stop), ShowTransfer)),
+        };
+    }
+
+    private Command Transfer()
+    {
+        var (from, to, amount) = (Key("FROM", "customer who gives"), Key("TO", "customer who gets"), Amount(leastCents: 1));
+        var id = new Option<string?>("--id")
+        { Description = "id of the transfer: the same id again transfers once (default: a new one)", HelpName = "ID" };
+        var command = Make("transfer", "Send credit to another customer, at both or not at all.", [from, to, amount], SendAsync);
+        command.Options.Add(id);
+        return command;
+
+        async Task SendAsync(ParseResult p, ShopHttpClient client, ShopCallOptions call, CancellationToken stop)
+        {
+            var name = p.GetValue(id) ?? NewId("transfer");
+            try
+            {
+                var sent = client.TransferCreditAsync(name, Value(p, from), Value(p, to), p.GetValue(amount), call, stop);
+                await Run(p, sent, ShowTransfer).ConfigureAwait(false);
+            }
+            catch (ShopCallException error) when (error.Outcome == CallOutcome.Unknown)
+            {
+                // Without the id, which may have been drawn here, nobody could find out, and sending again would pay twice.
+                throw new ShopCallException(
+                    error.Slug, error.Outcome,
+                    $"{error.Message} Ask with 'shop credit transfer-status {name}', or repeat with --id {name}.",
+                    error.Status, error.Field, error.Attempts, error);
+            }
+        }
+    }
+
     private Command Make(
         string name, string description, Argument[] arguments,
         Func<ParseResult, ShopHttpClient, ShopCallOptions, CancellationToken, Task> act)
@@ -216,56 +261,24 @@ internal sealed partial class ShopCommands
         return 0;
     }
 
+    /// <summary>An amount as people write it; its value is in cents.</summary>
+    private static Argument<long> Amount(long leastCents) => new("AMOUNT")
+    {
+        Description = "amount with at most two decimals, e.g. 12.50",
+        CustomParser = result =>
+        {
+            var text = result.Tokens.Single().Value;
+            if (decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var amount)
+                && amount >= leastCents / 100m && amount <= ShopLimits.CreditCents / 100m && decimal.Round(amount, 2) == amount)
+                return (long)(amount * 100);
+            result.AddError(
+                $"AMOUNT takes {Cents(leastCents)} to {ShopLimits.CreditCents / 100} with at most two decimals; "
+                + $"'{text}' is not that.");
+            return 0;
+        },
+    };
+
     private static string Value(ParseResult parsed, Argument<string> argument) => parsed.GetValue(argument)!;
 
     private static string NewId(string kind) => $"{kind}-{Guid.NewGuid():N}";
-
-    private static void ShowProducts(IAnsiConsole console, ProductPage page)
-    {
-        var table = Tables.New("sku", "name", ">price", ">version");
-        foreach (var product in page.Items)
-            table.AddRow(Tables.Text(product.Sku), Tables.Text(product.Name), Tables.Text(Cents(product.PriceCents)),
-                Tables.Text(product.Version));
-        console.Write(table);
-        if (page.Next is not null) console.WriteLine("there are more: raise --limit");
-    }
-
-    private static void ShowCart(IAnsiConsole console, Cart cart)
-    {
-        var table = Tables.New("sku", ">quantity");
-        foreach (var line in cart.Items) table.AddRow(Tables.Text(line.Sku), Tables.Text(line.Quantity));
-        console.Write(table);
-        console.WriteLine(cart.Items.Count == 0 ? $"the cart is empty, version {cart.Version}" : $"version {cart.Version}");
-    }
-
-    private static void ShowStock(IAnsiConsole console, StockLevel stock)
-    {
-        var table = Tables.New(">on hand", ">reserved", ">available", ">version", ">epoch", "owner");
-        table.AddRow(Tables.Text(stock.OnHand), Tables.Text(stock.Reserved), Tables.Text(stock.Available), Tables.Text(stock.Version),
-            Tables.Text(stock.Epoch), Tables.Text(stock.Owner));
-        console.Write(table);
-    }
-
-    private static void ShowOrder(IAnsiConsole console, Order order)
-    {
-        console.WriteLine(
-            $"order {order.OrderId} of cart {order.Cart}: "
-            + $"{order.Status.ToString().ToLowerInvariant()}{(order.Reason is null ? "" : $", {order.Reason}")}");
-        var table = Tables.New("sku", ">quantity", ">unit price", ">sum");
-        foreach (var line in order.Lines)
-            table.AddRow(Tables.Text(line.Sku), Tables.Text(line.Quantity), Tables.Text(Cents(line.UnitPriceCents)),
-                Tables.Text(Cents(line.Quantity * line.UnitPriceCents)));
-        console.Write(table);
-        console.WriteLine($"total {Cents(order.TotalCents)}");
-    }
-
-    private static void ShowBestSellers(IAnsiConsole console, BestSellers best)
-    {
-        foreach (var product in best.Items) console.WriteLine($"{product.Sku}: {product.Sold} sold");
-        if (best.Items.Count == 0) console.WriteLine("nothing sold yet today");
-    }
-
-    private static void ShowViews(IAnsiConsole console, ProductViews views) => console.WriteLine($"{views.Sku}: {views.Views} views");
-
-    private static string Cents(long cents) => (cents / 100m).ToString("0.00", CultureInfo.InvariantCulture);
 }

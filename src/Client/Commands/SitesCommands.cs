@@ -30,9 +30,8 @@ internal static class SitesCommands
     private static Command List(CommonOptions common)
     {
         var command = new Command("list", "Show what each site knows. Exit code 1 when they differ or one does not answer.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var document = await admin.GetSitesAsync(stop).ConfigureAwait(false);
             common.Screen(parsed).Show(document, console => Show(console, document));
             return document.Sites.All(s => s.Known is not null)
@@ -41,7 +40,6 @@ internal static class SitesCommands
                 ? ClientProgram.Ok
                 : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static Command Act(CommonOptions common, string name, string description, bool remove)
@@ -51,15 +49,13 @@ internal static class SitesCommands
         var command = new Command(name, description);
         command.Arguments.Add(site);
         command.Options.Add(reason);
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var document = await admin.ChangeSiteAsync(parsed.GetValue(site)!, remove, parsed.GetValue(reason)!, stop)
                 .ConfigureAwait(false);
             common.Screen(parsed).Show(document, console => Show(console, document));
             return document.Sites.All(s => s.Known is not null) ? ClientProgram.Ok : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static void Show(IAnsiConsole console, SitesDocument document)
@@ -68,9 +64,8 @@ internal static class SitesCommands
         foreach (var at in document.Sites)
             foreach (var known in at.Known ?? [])
                 table.AddRow(
-                    Tables.Text(at.At), Tables.Text(known.Site), Tables.Text(known.IsRegistered ? "registered" : "removed"),
-                    Tables.Text(known.At.ToString("u", CultureInfo.InvariantCulture)), Tables.Text(known.By),
-                    Tables.Text(known.Reason));
+                    at.At, known.Site, known.IsRegistered ? "registered" : "removed",
+                    known.At.ToString("u", CultureInfo.InvariantCulture), known.By, known.Reason);
         console.Write(table);
         foreach (var at in document.Sites.Where(s => s.Problem is not null)) console.WriteLine($"site {at.At}: {at.Problem}");
     }

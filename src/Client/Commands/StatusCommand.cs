@@ -13,9 +13,8 @@ internal static class StatusCommand
     public static Command Create(CommonOptions common)
     {
         var command = new Command("status", "Show sites, processes, traffic and faults.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var world = await admin.GetWorldAsync(stop).ConfigureAwait(false);
             var traffic = await TryAsync(() => admin.GetTrafficAsync(stop)).ConfigureAwait(false);
             var faults = await TryAsync(() => admin.GetFaultsAsync(stop)).ConfigureAwait(false);
@@ -28,7 +27,6 @@ internal static class StatusCommand
                 console => Show(console, world, traffic, faults));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     private static void Show(
@@ -40,14 +38,12 @@ internal static class StatusCommand
             + $"{world.At.ToLocalTime():HH:mm:ss}");
         var sites = Tables.New("site", "status", "cluster", "dashboard");
         foreach (var site in world.Sites)
-            sites.AddRow(Tables.Text(site.Site), Tables.Text(site.Status), Tables.Text(site.ClusterId), Tables.Text(site.Dashboard));
+            sites.AddRow(site.Site, site.Status, site.ClusterId, site.Dashboard);
         console.Write(sites);
 
         var processes = Tables.New("site", "name", "kind", "status", ">pid", ">restarts", "endpoint");
         foreach (var process in new[] { world.Gateways, world.Silos, world.Stores, world.Hubs, world.Arbiters }.SelectMany(p => p))
-            processes.AddRow(
-                Tables.Text(process.Site), Tables.Text(process.Name), Tables.Text(process.Kind), Tables.Text(process.Status),
-                Tables.Text(process.Pid), Tables.Text(process.Restarts), Tables.Text(process.Endpoint));
+            processes.AddRow(process.Site, process.Name, process.Kind, process.Status, process.Pid, process.Restarts, process.Endpoint);
         console.Write(processes);
 
         if (traffic.Problem is not null) console.WriteLine($"traffic: {traffic.Problem}");
@@ -91,8 +87,9 @@ internal static class StatusCommand
 
         var table = Tables.New("fault", "kind", "target", "until");
         foreach (var fault in active)
-            table.AddRow(Tables.Text(fault.Id), Tables.Text(fault.Kind), Tables.Text(fault.Target),
-                Tables.Text(fault.Until.ToLocalTime().ToString("HH:mm:ss", System.Globalization.CultureInfo.InvariantCulture)));
+            table.AddRow(
+                fault.Id, fault.Kind, fault.Target,
+                fault.Until.ToLocalTime().ToString("HH:mm:ss", System.Globalization.CultureInfo.InvariantCulture));
         console.Write(table);
     }
 

@@ -15,9 +15,8 @@ internal static class TrafficCommands
 {
     public static Command Create(CommonOptions common)
     {
-        var root = new Command("traffic", "Show and change by which rules calls go to sites; explain one call; shift traffic in steps.");
-        root.Subcommands.Add(Show(common));
-        root.Subcommands.Add(TrafficEditCommand.Create(common));
+        var root = new Command("traffic", "Show and change by which rules calls go to sites; explain one call; shift traffic in steps.")
+        { Show(common), TrafficEditCommand.Create(common) };
         root.Subcommands.Add(
             OfFile(common, "apply", "Put the policy of a file in force, whole or not at all. What it does not say stays.", isCheck: false));
         root.Subcommands.Add(OfFile(common, "check", "Say whether a policy could be put in force, and change nothing.", isCheck: true));
@@ -30,14 +29,12 @@ internal static class TrafficCommands
     private static Command Show(CommonOptions common)
     {
         var command = new Command("show", "Show rules, weights, drains and the last shift, and how the sites are.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var traffic = await admin.GetTrafficAsync(stop).ConfigureAwait(false);
             common.Screen(parsed).Show(traffic, console => Print(console, traffic));
             return ClientProgram.Ok;
         });
-        return command;
     }
 
     private static Command OfFile(CommonOptions common, string name, string description, bool isCheck)
@@ -155,9 +152,9 @@ internal static class TrafficCommands
         {
             var calls = site.GetProperty("calls");
             sites.AddRow(
-                Tables.Text(site.GetProperty("site").GetString()),
-                Tables.Text(site.GetProperty("health").GetString() + (site.GetProperty("drained").GetBoolean() ? ", drained" : "")),
-                Tables.Text(Percent(site, "busy")), Tables.Text(site.GetProperty("weight").ToString()), Number(calls, "callsPerSecond"),
+                site.GetProperty("site").GetString(),
+                site.GetProperty("health").GetString() + (site.GetProperty("drained").GetBoolean() ? ", drained" : ""),
+                Percent(site, "busy"), site.GetProperty("weight").ToString(), Number(calls, "callsPerSecond"),
                 Number(calls, "failuresPerSecond"), Number(calls, "meanMilliseconds"));
         }
 
@@ -166,9 +163,7 @@ internal static class TrafficCommands
         {
             var table = Tables.New(">#", "rule", "calls", "go to");
             foreach (var (rule, number) in rules.EnumerateArray().Select((r, i) => (r, i + 1)))
-                table.AddRow(
-                    Tables.Text(number), Tables.Text(rule.GetProperty("name").GetString()), Tables.Text(Conditions(rule)),
-                    Tables.Text(Effect(rule)));
+                table.AddRow(number, rule.GetProperty("name").GetString(), Conditions(rule), Effect(rule));
             console.Write(table);
         }
 

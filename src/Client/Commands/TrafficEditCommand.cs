@@ -33,9 +33,8 @@ internal static class TrafficEditCommand
         var command = new Command(
             "edit", "Open the policy in your editor ($VISUAL, $EDITOR), and put in force what you save. After a mistake it opens again; "
                 + "change nothing to give up.");
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var screen = common.Screen(parsed);
             var draft = Encoding.UTF8.GetBytes(Draft(await admin.GetTrafficAsync(stop).ConfigureAwait(false)));
             var path = Path.Combine(Path.GetTempPath(), $"traffic-{Guid.NewGuid():N}.json");
@@ -57,7 +56,6 @@ internal static class TrafficEditCommand
                 if (Saved(path).SequenceEqual(draft)) File.Delete(path);
             }
         });
-        return command;
     }
 
     /// <summary>False when the draft was left as it is.</summary>

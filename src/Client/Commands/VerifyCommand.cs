@@ -24,9 +24,8 @@ internal static class VerifyCommand
                 + "or a site did not answer.");
         command.Options.Add(sites);
         command.Options.Add(wait);
-        command.SetAction(async (parsed, stop) =>
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            using var admin = common.Admin(parsed);
             var named = parsed.GetValue(sites) is { } given
                 ? given.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 : [.. (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites.Select(s => s.Site.Value)];
@@ -40,7 +39,6 @@ internal static class VerifyCommand
             screen.Show(result, console => Show(console, result));
             return result.Identical ? ClientProgram.Ok : ClientProgram.Failed;
         });
-        return command;
     }
 
     private static void Show(IAnsiConsole console, VerifyResult result)
@@ -60,8 +58,8 @@ internal static class VerifyCommand
         var table = Tables.New("grain", "state", ">partition", "how");
         foreach (var difference in result.Differences)
             table.AddRow(
-                Tables.Text(difference.Grain), Tables.Text(difference.State), Tables.Text(difference.Partition),
-                Tables.Text(difference.Lacking.Count > 0 ? $"site {string.Join(", ", difference.Lacking)} lacks it" : "differs"));
+                difference.Grain, difference.State, difference.Partition,
+                difference.Lacking.Count > 0 ? $"site {string.Join(", ", difference.Lacking)} lacks it" : "differs");
         console.Write(table);
         if (result.Differing > result.Differences.Count)
             console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"and {result.Differing - result.Differences.Count} more"));

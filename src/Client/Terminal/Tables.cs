@@ -30,8 +30,9 @@ internal sealed class FittedTable(string[] columns) : Renderable
 
     public bool IsEmpty => _rows.Count == 0;
 
-    public void AddRow(params IEnumerable<string> cells) =>
-        _rows.Add([.. cells.Select(c => c.ReplaceLineEndings(" ")).Concat(Enumerable.Repeat("", _heads.Length)).Take(_heads.Length)]);
+    /// <summary>Adds a row of values of any type. Null, and cells that are left out at the end, are empty.</summary>
+    public void AddRow(params IEnumerable<object?> cells) => _rows.Add(
+        [.. cells.Select(c => Tables.Text(c).ReplaceLineEndings(" ")).Concat(Enumerable.Repeat("", _heads.Length)).Take(_heads.Length)]);
 
     protected override IEnumerable<Segment> Render(RenderOptions options, int maxWidth)
     {
