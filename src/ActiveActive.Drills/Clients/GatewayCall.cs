@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -28,6 +29,9 @@ internal sealed record GatewayCall
     /// <summary>The token that came with an earlier answer; null for none.</summary>
     public string? Session { get; init; }
 
+    /// <summary>Bearer key, for a listener that asks for one; null for none.</summary>
+    public string? Key { get; init; }
+
     /// <summary>A read.</summary>
     public static GatewayCall Get(string path, string? preferSite = null) =>
         new() { Method = HttpMethod.Get, Path = path, PreferSite = preferSite };
@@ -45,18 +49,47 @@ internal sealed record GatewayCall
         if (PreferSite is not null) request.Headers.Add("Prefer-Site", PreferSite);
         if (IsPinned) request.Headers.Add("Allow-Duplicate", "false");
         if (Session is not null) request.Headers.Add("Session", Session);
+        if (Key is not null) request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", Key);
         return request;
+    }
+
+    /// <summary>Makes one attempt. A broken connection or a timeout is a reply with status 0, not an exception.</summary>
+    /// <param name="http">The connections.</param>
+    /// <param name="gateway">Where to send it.</param>
+    /// <param name="patience">How long to wait for the answer.</param>
+    /// <param name="cancellationToken">Gives up, with an exception.</param>
+    public async Task<GatewayReply> SendAsync(HttpClient http, string gateway, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        using var request = ToRequest(gateway);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(patience);
+        try
+        {
+            using var response = await http.SendAsync(request, deadline.Token);
+            return await GatewayReply.ReadAsync(response, deadline.Token);
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return new GatewayReply(0, "", "", null, null) { Error = error };
+        }
     }
 }
 
 /// <summary>One answer of a gateway, whatever it says.</summary>
-/// <param name="Status">HTTP status.</param>
+/// <param name="Status">HTTP status; 0 when no answer came.</param>
 /// <param name="Site">Site that executed the call; empty when nobody says.</param>
 /// <param name="Reason">Why that site.</param>
 /// <param name="Session">The session's token; null when none came.</param>
 /// <param name="Body">Its body; null when there is none or it is no JSON.</param>
 internal readonly record struct GatewayReply(int Status, string Site, string Reason, string? Session, JsonNode? Body)
 {
+    /// <summary>Why no answer came; null when one did.</summary>
+    public Exception? Error { get; init; }
+
+    /// <summary>True when it was done.</summary>
+    public bool IsSuccess => Status is >= 200 and < 300;
+
     /// <summary>Reads an answer.</summary>
     public static async Task<GatewayReply> ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {

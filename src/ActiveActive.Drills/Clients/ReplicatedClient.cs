@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
 
@@ -147,54 +146,4 @@ internal sealed class ReplicatedClient(
 
     /// <summary>Version of an answered set or counter.</summary>
     public static long VersionOf(TestAnswer answer) => (long)answer.Body!["version"]!;
-}
-
-/// <summary>
-/// Which keys clients use when. New ones every <see cref="Period"/>, so that the history of each stays short enough to be judged whatever
-/// the length of the run; now and then an old one, which may have been at rest through several changes of its owner.
-/// </summary>
-/// <param name="prefix">What their names begin with.</param>
-/// <param name="width">How many are new at a time.</param>
-internal sealed class KeyWindow(string prefix, int width)
-{
-    /// <summary>How long keys are new.</summary>
-    public static readonly TimeSpan Period = TimeSpan.FromSeconds(20);
-
-    private const int OneInOld = 10;
-
-    /// <summary>A key to use.</summary>
-    public string Next(Random random, TimeSpan elapsed)
-    {
-        var generation = (int)(elapsed / Period);
-        if (random.Next(OneInOld) == 0) generation = random.Next(generation + 1);
-        return string.Create(CultureInfo.InvariantCulture, $"{prefix}{generation}-{random.Next(width)}");
-    }
-}
-
-/// <summary>How fast a client works, and its chance. One per client.</summary>
-/// <param name="random">Its chance.</param>
-/// <param name="time">The clock.</param>
-/// <param name="busyFor">How long it works at full speed: afterwards the processes that faults have ended are to have the machine.</param>
-internal sealed class Pace(Random random, TimeProvider time, TimeSpan busyFor)
-{
-    private const int Least = 20;
-    private const int Most = 90;
-    private const int AfterTrouble = 200;
-    private const int TimesSlower = 8;
-    private readonly long _began = time.GetTimestamp();
-
-    /// <summary>The client's chance.</summary>
-    public Random Random => random;
-
-    /// <summary>Since the client began.</summary>
-    public TimeSpan Elapsed => time.GetElapsedTime(_began);
-
-    /// <summary>Waits before the next call; not at all once stopped.</summary>
-    /// <param name="went">Whether the last call succeeded: after one that did not a client takes a breath.</param>
-    /// <param name="stop">Ends the waiting.</param>
-    public async Task WaitAsync(bool went, CancellationToken stop) =>
-        await Task.Delay(
-            TimeSpan.FromMilliseconds((random.Next(Least, Most) * (Elapsed > busyFor ? TimesSlower : 1)) + (went ? 0 : AfterTrouble)), time,
-            stop)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

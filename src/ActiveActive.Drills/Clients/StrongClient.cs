@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
+using ActiveActive.Drills.Pacing;
+using ActiveActive.Drills.Runs;
 
 namespace ActiveActive.Drills.Clients;
 
@@ -30,10 +32,36 @@ internal sealed class StrongClient(
     /// <summary>Path of a register.</summary>
     public static string PathOf(string key) => $"/test/strong/{key}";
 
-    /// <summary>What a read was told.</summary>
-    public static RecordedOperation ReadOf(RecordedOperation intent, TestAnswer answer) => answer.IsSuccess
-        ? intent with { Outcome = RecordedOutcome.Applied, Result = (long?)answer.Body!["value"] }
-        : intent with { Outcome = RecordedOutcome.Unknown };
+    /// <summary>Reads every register of a history through every site, and adds the reads to the history.</summary>
+    /// <param name="history">The history, once its clients have ended.</param>
+    /// <param name="callers">By site, who reads.</param>
+    /// <param name="atOnce">Most reads at a time.</param>
+    /// <param name="polling">Repeats a read that is not answered.</param>
+    /// <param name="cancellationToken">Ends the run.</param>
+    public static Task ReadAllAsync(
+        HistoryRecorder history, IReadOnlyDictionary<string, TestCaller> callers, int atOnce, Polling polling,
+        CancellationToken cancellationToken)
+    {
+        var reads = from key in history.Operations.Select(o => o.Key).Distinct(StringComparer.Ordinal)
+                    from site in callers.Keys
+                    select (key, site);
+        return reads.ForAllAsync(atOnce, (read, cancel) =>
+        {
+            var intent = new RecordedOperation
+            {
+                Client = RecordedRun.FinalReader(read.site), Key = read.key, Kind = OperationKind.Read, Outcome = RecordedOutcome.Unknown,
+                InvokedAt = 0, ReturnedAt = 0,
+            };
+            return polling.UntilAsync(
+                () => history.RecordAsync(intent, operation => ReadAsync(callers[read.site], operation, cancel)),
+                told => told.Outcome == RecordedOutcome.Applied, cancel);
+        }, cancellationToken);
+    }
+
+    private static async Task<RecordedOperation> ReadAsync(TestCaller reader, RecordedOperation intent, CancellationToken abort) =>
+        await reader.SendAsync(GatewayCall.Get(PathOf(intent.Key)), abort) is { IsSuccess: true } answer
+            ? intent with { Outcome = RecordedOutcome.Applied, Result = (long?)answer.Body!["value"] }
+            : intent with { Outcome = RecordedOutcome.Unknown };
 
     private RecordedOperation Draw()
     {
@@ -56,8 +84,7 @@ internal sealed class StrongClient(
 
     private async Task<RecordedOperation> CallAsync(RecordedOperation intent, CancellationToken stop, CancellationToken abort)
     {
-        if (intent.Kind == OperationKind.Read)
-            return ReadOf(intent, await caller.SendAsync(HttpMethod.Get, PathOf(intent.Key), null, null, null, abort));
+        if (intent.Kind == OperationKind.Read) return await ReadAsync(caller, intent, abort);
 
         var operation = $"{name}-{++_count}";
         var (method, path, body) = intent.Kind == OperationKind.Write

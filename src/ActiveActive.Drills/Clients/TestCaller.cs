@@ -32,37 +32,28 @@ internal sealed class TestCaller(HttpClient http, IReadOnlyList<string> gateways
     /// <param name="site">The site that is to execute it, and no other one; null: whichever.</param>
     /// <param name="cancellationToken">Ends the run.</param>
     /// <param name="session">The token that came with the answer to an earlier attempt: it belongs to the site that took that one.</param>
-    public async Task<TestAnswer> SendAsync(
+    public Task<TestAnswer> SendAsync(
         HttpMethod method, string path, JsonObject? body, string? operation, string? site, CancellationToken cancellationToken,
         string? session = null)
     {
-        var gateway = Choose();
         var call = new GatewayCall
         {
             Method = method, Path = path, Body = body, IdempotencyKey = operation, PreferSite = site,
             IsPinned = site is not null && operation is not null, Session = session,
         };
-        using var request = call.ToRequest(gateways[gateway]);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(Patience);
-        try
-        {
-            using var response = await http.SendAsync(request, deadline.Token);
-            var reply = await GatewayReply.ReadAsync(response, deadline.Token);
-            return Judge(reply.Status, reply.Site, reply.Body) with { Session = reply.Session };
-        }
-        catch (HttpRequestException error) when (error.HttpRequestError == HttpRequestError.ConnectionError)
-        {
-            // No connection was made, so that nothing was sent.
-            Leave(gateway);
-            return new TestAnswer(RecordedOutcome.NotApplied, 0, "", null);
-        }
-        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            Leave(gateway);
-            return new TestAnswer(RecordedOutcome.Unknown, 0, "", null);
-        }
+        return SendAsync(call, cancellationToken);
+    }
+
+    /// <summary>Makes one attempt.</summary>
+    public async Task<TestAnswer> SendAsync(GatewayCall call, CancellationToken cancellationToken)
+    {
+        var gateway = Choose();
+        var reply = await call.SendAsync(http, gateways[gateway], Patience, cancellationToken);
+        if (reply.Error is null) return Judge(reply.Status, reply.Site, reply.Body) with { Session = reply.Session };
+        Leave(gateway);
+        // Without a connection nothing was sent.
+        var isUnsent = reply.Error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
+        return new TestAnswer(isUnsent ? RecordedOutcome.NotApplied : RecordedOutcome.Unknown, 0, "", null);
     }
 
     /// <summary>What an answer says about the effect: what it names, and nothing that could be guessed from its status.</summary>

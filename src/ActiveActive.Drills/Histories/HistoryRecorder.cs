@@ -32,3 +32,32 @@ public sealed class HistoryRecorder(TimeProvider time)
         }
     }
 }
+
+/// <summary>Records what clients of replicated state do and see while a fault is on. May be used concurrently.</summary>
+/// <param name="time">Its timestamp is the clock of the history.</param>
+public sealed class ReplicatedRecorder(TimeProvider time)
+{
+    private readonly ConcurrentQueue<ReplicatedOperation> _operations = new();
+
+    /// <summary>Everything recorded so far, in order of completion.</summary>
+    public IReadOnlyList<ReplicatedOperation> Operations => [.. _operations];
+
+    /// <summary>Runs an attempt and records it. An exception from the call is recorded as unknown and passed on.</summary>
+    /// <param name="intent">What is asked of whom; outcome and times are filled in here.</param>
+    /// <param name="call">Makes the call and returns what the client was told: the intent with outcome and what was read.</param>
+    public async Task<ReplicatedOperation> RecordAsync(
+        ReplicatedOperation intent, Func<ReplicatedOperation, Task<ReplicatedOperation>> call)
+    {
+        var invokedAt = time.GetTimestamp();
+        var told = intent with { Outcome = RecordedOutcome.Unknown };
+        try
+        {
+            told = await call(intent);
+            return told;
+        }
+        finally
+        {
+            _operations.Enqueue(told with { InvokedAt = invokedAt, ReturnedAt = time.GetTimestamp() });
+        }
+    }
+}

@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Nemesis;
 using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Admin.Conflicts;
@@ -17,6 +18,8 @@ namespace ActiveActive.Gateway.Admin;
 /// <summary>What the admin listener works with.</summary>
 internal static class AdminServices
 {
+    private static readonly TimeSpan ControlTimeout = TimeSpan.FromSeconds(15);
+
     public static void AddAdminServices(this IServiceCollection services, GatewaySettings settings, GatewayFiles files)
     {
         services.AddSingleton(settings).AddSingleton(files);
@@ -41,21 +44,18 @@ internal static class AdminServices
         services.AddHostedService<ShiftDriver>();
         services.AddSingleton<FailoverWatch>().AddSingleton<FailoverMetrics>().AddSingleton<FailoverDriver>();
         services.AddHostedService(s => s.GetRequiredService<FailoverDriver>());
-        if (settings.Control is { } control) services.AddSingleton(_ => new ControlClient(control, files.ControlKey!));
+        if (settings.Control is { } control)
+            services.AddSingleton(_ => new ControlClient(control, () => files.ControlKey!.Text, ControlTimeout));
         services.AddSingleton(
             s => new SupervisedWorld(s.GetService<ControlClient>(), settings.World.File, s.GetRequiredService<ILogger<SupervisedWorld>>()));
         services.AddSingleton<ClusterMembers>().AddSingleton<WorldReader>().AddSingleton<ReplicationSites>().AddSingleton<OwnershipSites>()
             .AddSingleton<ConflictSites>();
         services.AddHostedService<TakeOverAudit>();
         services.AddSingleton<HistoryRecorder>().AddHostedService(s => s.GetRequiredService<HistoryRecorder>());
-        services.AddSingleton(settings.Drills).AddSingleton<AdminAddress>().AddSingleton<DrillLibrary>().AddSingleton<DrillBoard>().AddSingleton<DrillMetrics>()
-            .AddSingleton<DrillHands>().AddSingleton(s => new DrillFaults(
-                settings.Drills, s.GetRequiredService<WorldReader>(), s.GetRequiredService<TimeProvider>(), s.GetService<ControlClient>()))
-            .AddSingleton<DrillDesk>();
-        services.AddHostedService(s => s.GetRequiredService<DrillDesk>());
-        services.AddSingleton(s => new DoctorReader(
-            s.GetRequiredService<TrafficReader>(), s.GetRequiredService<WorldReader>(), s.GetRequiredService<ReplicationSites>(),
-            s.GetRequiredService<OwnershipSites>(), s.GetRequiredService<DrillBoard>(), s.GetRequiredService<TimeProvider>(),
-            s.GetService<ControlClient>()));
+        services.AddSingleton(settings.Drills).AddSingleton<AdminAddress>().AddSingleton<DrillLibrary>().AddSingleton<DrillBoard>()
+            .AddSingleton<DrillMetrics>().AddSingleton<DrillHands>().AddSingleton<DrillFaults>().AddSingleton<DrillDesk>();
+        // The desk stops first, and with it the drill that runs.
+        services.AddHostedService<DrillWatch>().AddHostedService(s => s.GetRequiredService<DrillDesk>());
+        services.AddSingleton<DoctorReader>();
     }
 }

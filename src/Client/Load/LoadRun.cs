@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using ActiveActive.Client.Shop;
+using ActiveActive.Drills.Pacing;
 using global::Shop.Contracts;
 
 namespace ActiveActive.Client.Load;
@@ -10,6 +11,7 @@ namespace ActiveActive.Client.Load;
 /// </summary>
 public sealed class LoadRun : IAsyncDisposable
 {
+    private const int AtOnce = 16;
     private readonly LoadOptions _options;
     private readonly ShopHttpClientOptions _client;
     private readonly TimeProvider _time;
@@ -53,13 +55,13 @@ public sealed class LoadRun : IAsyncDisposable
         var wishes = _options.Sites.Count == 0
             ? [ShopCallOptions.None] : _options.Sites.Select(site => new ShopCallOptions { PreferSite = site }).ToArray();
         var work = Enumerable.Range(0, _options.Products).SelectMany(product => wishes.Select(wish => (product, wish)));
-        await Parallel.ForEachAsync(work, new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = cancellationToken }, async (item, stop) =>
+        await work.ForAllAsync(AtOnce, async (item, stop) =>
         {
             var sku = ShopperScript.Sku(_options.RunId, item.product);
             await shop.PutProductAsync(sku, new ProductDetails($"Load product {item.product}", 100 + item.product), item.wish, stop)
                 .ConfigureAwait(false);
             await shop.SetStockAsync(sku, _options.Stock, item.wish, stop).ConfigureAwait(false);
-        }).ConfigureAwait(false);
+        }, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Runs; ends early, in order, when cancelled.</summary>
@@ -67,7 +69,8 @@ public sealed class LoadRun : IAsyncDisposable
     {
         _startedAt = _intervalAt = _time.GetTimestamp();
         var shoppers = Enumerable.Range(0, _options.Shoppers).Select(ShopAsync).ToArray();
-        await PaceAsync(cancellationToken).ConfigureAwait(false);
+        var total = (long)Math.Floor(_options.Rate * _options.Duration.TotalSeconds);
+        await OpenLoop.RunAsync(_time, _startedAt, _options.Rate, total, Begin, cancellationToken).ConfigureAwait(false);
         foreach (var due in _due) due.Writer.Complete();
         await Task.WhenAll(shoppers).ConfigureAwait(false);
         var summary = _statistics.Summary(_options, _time.GetElapsedTime(_startedAt));
@@ -89,31 +92,8 @@ public sealed class LoadRun : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Hands out what is due, to one shopper after the other. Never waits for a shopper.</summary>
-    private async Task PaceAsync(CancellationToken cancellationToken)
-    {
-        var total = (long)Math.Floor(_options.Rate * _options.Duration.TotalSeconds);
-        for (var i = 0L; i < total && !cancellationToken.IsCancellationRequested;)
-        {
-            var now = _time.GetTimestamp();
-            for (; i < total && DueAt(i) <= now; i++) Begin(i);
-            if (i >= total) return;
-            var wait = _time.GetElapsedTime(now, DueAt(i));
-            try
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(wait.TotalMilliseconds))), _time, cancellationToken)
-                    .ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-        }
-    }
-
-    private long DueAt(long operation) => _startedAt + (long)(operation / _options.Rate * _time.TimestampFrequency);
-
-    private void Begin(long operation)
+    /// <summary>Hands what is due to the next shopper in turn. Never waits for a shopper.</summary>
+    private void Begin(long operation, long dueAt)
     {
         _statistics.Begun();
         if (Interlocked.Increment(ref _waiting) > _options.MaxWaiting)
@@ -123,7 +103,7 @@ public sealed class LoadRun : IAsyncDisposable
             return;
         }
 
-        _due[operation % _due.Length].Writer.TryWrite(DueAt(operation));
+        _due[operation % _due.Length].Writer.TryWrite(dueAt);
     }
 
     private async Task ShopAsync(int shopper)

@@ -1,4 +1,5 @@
 using ActiveActive.Client.Shop;
+using ActiveActive.Drills.Pacing;
 
 namespace ActiveActive.Client.Load;
 
@@ -8,7 +9,7 @@ internal sealed class LoadVerifier(LoadLedger ledger, ShopHttpClient shop, long 
     private const int MaxCarts = 500;
     private const int MaxOrders = 1000;
     private const int MaxShown = 100;
-    private const int Parallel = 16;
+    private const int AtOnce = 16;
     private readonly Lock _lock = new();
     private readonly List<string> _violations = [];
     private int _count;
@@ -17,20 +18,13 @@ internal sealed class LoadVerifier(LoadLedger ledger, ShopHttpClient shop, long 
 
     public async Task<VerificationReport> RunAsync(CancellationToken cancellationToken)
     {
-        await ForAllAsync(ledger.Views(), ViewsAsync, cancellationToken).ConfigureAwait(false);
-        await ForAllAsync(
-            ledger.Carts().Take(MaxCarts).SelectMany(
-                c => c.Lines.GroupBy(l => l.Site).Select(g => (c.Cart, Site: g.Key, Lines: g.ToArray()))), CartAsync, cancellationToken)
-                .ConfigureAwait(false);
-        await ForAllAsync(ledger.Orders().Take(MaxOrders), OrderAsync, cancellationToken).ConfigureAwait(false);
-        await ForAllAsync(ledger.Reserved(), StockAsync, cancellationToken).ConfigureAwait(false);
+        await ledger.Views().ForAllAsync(AtOnce, ViewsAsync, cancellationToken).ConfigureAwait(false);
+        await ledger.Carts().Take(MaxCarts).SelectMany(c => c.Lines.GroupBy(l => l.Site).Select(g => (c.Cart, g.Key, g.ToArray())))
+            .ForAllAsync(AtOnce, CartAsync, cancellationToken).ConfigureAwait(false);
+        await ledger.Orders().Take(MaxOrders).ForAllAsync(AtOnce, OrderAsync, cancellationToken).ConfigureAwait(false);
+        await ledger.Reserved().ForAllAsync(AtOnce, StockAsync, cancellationToken).ConfigureAwait(false);
         return new VerificationReport(_checked, _unchecked, _violations, _count);
     }
-
-    private static Task ForAllAsync<T>(IEnumerable<T> facts, Func<T, CancellationToken, Task> check, CancellationToken cancellationToken) =>
-        System.Threading.Tasks.Parallel.ForEachAsync(
-            facts, new ParallelOptions { MaxDegreeOfParallelism = Parallel, CancellationToken = cancellationToken }, async (
-                fact, stop) => await check(fact, stop).ConfigureAwait(false));
 
     private async Task ViewsAsync(LoadLedger.Expectation expected, CancellationToken stop)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActiveActive.Client.Admin;
+using ActiveActive.Drills.Pacing;
 
 namespace ActiveActive.Client.Verify;
 
@@ -32,8 +33,7 @@ public sealed class StateVerifier(AdminClient admin, IReadOnlyList<string> sites
         for (var pass = 1; ; pass++)
         {
             var done = 0;
-            var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
-            await Parallel.ForEachAsync(partitions, options, async (partition, stop) =>
+            await partitions.ForAllAsync(AtOnce, async (partition, stop) =>
             {
                 try
                 {
@@ -51,7 +51,7 @@ public sealed class StateVerifier(AdminClient admin, IReadOnlyList<string> sites
                     new VerifyProgress(
                         pass, Interlocked.Increment(ref done), partitions.Length, found.Sum(f => f.Value.States),
                         found.Sum(f => f.Value.Differences.Count)));
-            }).ConfigureAwait(false);
+            }, cancellationToken).ConfigureAwait(false);
             if (pass == 1) firstPassed = time.GetTimestamp();
             partitions = [.. found.Where(f => f.Value.Differences.Count > 0).Select(f => f.Key).Union(unread.Keys).Order()];
             if (partitions.Length == 0 || time.GetElapsedTime(firstPassed) >= wait)

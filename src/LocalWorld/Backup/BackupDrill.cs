@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.Demo.Calls;
@@ -14,9 +15,10 @@ namespace ActiveActive.LocalWorld.Backup;
 /// </summary>
 /// <param name="http">Makes all calls.</param>
 /// <param name="seed">Chance of the callers.</param>
+/// <param name="length">How long they work before the backup, and a quarter of it after.</param>
 /// <param name="voice">Says how it goes.</param>
 /// <param name="time">The clock.</param>
-internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, TimeProvider time)
+internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, ChaosVoice voice, TimeProvider time)
 {
     private const int Clients = 4;
     private const int Keys = 40;
@@ -25,24 +27,21 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
     private static readonly TimeSpan SettleWithin = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan MemoryAge = TimeSpan.FromSeconds(5);
 
-    private readonly HistoryRecorder _strong = new(time);
-    private readonly ReplicatedRecorder _replicated = new(time);
+    private readonly Workload _load = new("backup-", Keys, Keys, Keys, 2 * length, time);
     private readonly RegisterBank _bank = new("backup-m");
-    private long _lastValue;
 
     /// <summary>Lets callers work, and backs up site a in the middle of it.</summary>
     /// <param name="world">The world.</param>
     /// <param name="file">Gets the backup.</param>
-    /// <param name="length">How long they work before it, and a quarter of it after.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>What the backup has to know of their history.</returns>
-    public async Task<BackedUpHistory> BackUpAsync(RunningWorld world, string file, TimeSpan length, CancellationToken cancellationToken)
+    public async Task<BackedUpHistory> BackUpAsync(RunningWorld world, string file, CancellationToken cancellationToken)
     {
         var addresses = ShopAddresses.Of(world.Plan, world.Key.Text);
         for (var register = 0; register < PlainRegisters; register++)
             await AskAsync(HttpMethod.Put, register, new JsonObject { ["value"] = register }, addresses, cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var clients = StartClients(addresses, length, stop.Token, cancellationToken);
+        var clients = StartClients(addresses, stop.Token, cancellationToken);
         long began, ended;
         try
         {
@@ -69,13 +68,13 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
         RunningWorld world, BackedUpHistory history, CancellationToken cancellationToken)
     {
         var addresses = ShopAddresses.Of(world.Plan, world.Key.Text);
-        var callers = addresses.Sites.ToDictionary(site => site, site => new TestCaller(http, addresses.From(site), site, time));
+        var callers = addresses.Sites.ToDictionary(site => site, site => addresses.CallerAt(site, http, time));
         var operators = new OperatorClient(http, addresses, time);
         var silos = (await operators.WorldAsync(cancellationToken)).Silos
-            .Select(silo => new SiloCaller(http, world.Key, silo, time)).ToArray();
+            .Select(silo => new SiloCaller(http, world.Key, silo)).ToArray();
         var reader = new FinalReader(operators, callers, silos, MemoryAge, time);
-        var (replicated, strong) = (history.Of(_replicated.Operations).ToArray(), new HistoryRecorder(time));
-        foreach (var operation in history.Of(_strong.Operations)) strong.Take(operation);
+        var (replicated, strong) = (history.Of(_load.Replicated.Operations).ToArray(), new HistoryRecorder(time));
+        foreach (var operation in history.Of(_load.Strong.Operations)) strong.Take(operation);
         var known = strong.Operations.Count(o => o is { Outcome: RecordedOutcome.Applied, Kind: not OperationKind.Read })
             + replicated.Count(o => o is { Outcome: RecordedOutcome.Applied, IsRead: false });
 
@@ -118,44 +117,20 @@ internal sealed class BackupDrill(HttpClient http, int seed, ChaosVoice voice, T
     {
         var site = WorldOptions.Sites[0];
         var caller = new TestCaller(http, [addresses.From(site)[0]], site, time);
-        var began = time.GetTimestamp();
-        while (true)
-        {
-            var answer = await caller.SendAsync(method, $"/test/plain/backup-{register}", body, null, null, cancellationToken);
-            if (answer.IsSuccess) return (long?)answer.Body?["value"];
-            if (time.GetElapsedTime(began) > SettleWithin)
-                throw new WorldException($"site {site} does not answer {method} /test/plain: {answer.Status} {answer.Body}");
-            await Task.Delay(Pause, time, cancellationToken);
-        }
+        var answer = await new Polling(time, SettleWithin, Pause).UntilAsync(
+            () => caller.SendAsync(method, $"/test/plain/backup-{register}", body, null, null, cancellationToken), told => told.IsSuccess,
+            cancellationToken);
+        return answer.IsSuccess ? (long?)answer.Body?["value"]
+            : throw new WorldException($"site {site} does not answer {method} /test/plain: {answer.Status} {answer.Body}");
     }
 
-    private Task[] StartClients(ShopAddresses addresses, TimeSpan length, CancellationToken stop, CancellationToken abort)
-    {
-        var (registers, sets, counters) =
-            (new KeyWindow("backup-r", Keys), new KeyWindow("backup-s", Keys), new KeyWindow("backup-c", Keys));
-        return
-        [
-            .. from site in addresses.Sites.Index()
-               let turns = new SemaphoreSlim(Clients)
-               let caller = new TestCaller(http, addresses.From(site.Item), site.Item, time)
-               from n in Enumerable.Range(0, Clients)
-               let chance = unchecked((seed * 1000) + (site.Index * 100) + n)
-               let strong = new Pace(new Random(chance), time, 2 * length)
-               let replicated = new Pace(new Random(~chance), time, 2 * length)
-               from client in new[]
-               {
-                   new StrongClient(
-                       $"{site.Item}-s{n}", caller, _strong, () => registers.Next(strong.Random, strong.Elapsed),
-                       () => Interlocked.Increment(ref _lastValue), strong).RunAsync(stop, abort),
-                   new ReplicatedClient(
-                       $"{site.Item}-r{n}", caller, _replicated, turns, sets, counters, replicated, staysHome: n % 2 == 0)
-                       .RunAsync(stop, abort),
-               }
-               select client,
-            .. from site in addresses.Sites.Index()
-               let pace = new Pace(new Random(unchecked((seed * 1000) + 700 + site.Index)), time, 2 * length)
-               let caller = new TestCaller(http, addresses.From(site.Item), site.Item, time)
-               select _bank.RunAsync($"{site.Item}-m", new Attempts(caller, pace, time), stop, abort),
-        ];
-    }
+    private Task[] StartClients(ShopAddresses addresses, CancellationToken stop, CancellationToken abort) =>
+    [
+        .. _load.StartInSites(
+            addresses.Sites.Select(site => (site, new SemaphoreSlim(Clients))), Clients, site => addresses.CallerAt(site, http, time), seed,
+            stop, abort),
+        .. from site in addresses.Sites.Index()
+           let pace = new Pace(new Random(unchecked((seed * 1000) + 700 + site.Index)), time, 2 * length)
+           select _bank.RunAsync($"{site.Item}-m", new Attempts(addresses.CallerAt(site.Item, http, time), pace, time), stop, abort),
+    ];
 }

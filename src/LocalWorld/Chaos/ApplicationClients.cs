@@ -1,4 +1,3 @@
-using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.World;
@@ -14,12 +13,10 @@ internal sealed class ApplicationClients
     private const int Registers = 4;
     private const int Sets = 3;
     private const int Counters = 2;
-    private readonly HistoryRecorder _strong;
-    private readonly ReplicatedRecorder _replicated;
+    private readonly Workload _load;
     private readonly Dictionary<string, TestCaller> _callers;
     private readonly ChaosOptions _options;
     private readonly TimeProvider _time;
-    private long _lastValue;
 
     /// <summary>Creates clients that have not begun.</summary>
     /// <param name="http">The connections.</param>
@@ -29,7 +26,7 @@ internal sealed class ApplicationClients
     /// <param name="time">The clock.</param>
     public ApplicationClients(HttpClient http, IReadOnlyList<WorldProcess> silos, string path, ChaosOptions options, TimeProvider time)
     {
-        (_strong, _replicated) = (new HistoryRecorder(time), new ReplicatedRecorder(time));
+        _load = new Workload($"{options.KeyPrefix}p", Registers, Sets, Counters, options.Length, time);
         _callers = silos.GroupBy(silo => silo.Site).ToDictionary(
             site => site.Key, site => new TestCaller(http, [.. site.Select(silo => silo.OperationsUrl + path)], site.Key, time));
         (_options, _time) = (options, time);
@@ -42,22 +39,10 @@ internal sealed class ApplicationClients
     /// <param name="turns">As <see cref="ReplicatedClient"/> takes them.</param>
     /// <param name="stop">Ends the clients; calls under way are finished.</param>
     /// <param name="abort">Ends the run.</param>
-    public IEnumerable<Task> Start(IReadOnlyDictionary<string, SemaphoreSlim> turns, CancellationToken stop, CancellationToken abort)
-    {
-        var registers = new KeyWindow($"{_options.KeyPrefix}pr", Registers);
-        var (sets, counters) = (new KeyWindow($"{_options.KeyPrefix}ps", Sets), new KeyWindow($"{_options.KeyPrefix}pc", Counters));
-        foreach (var (index, (site, caller)) in _callers.Index())
-        {
-            var seed = unchecked((_options.Seed * 1000) + 900 + index);
-            var (strong, replicated) =
-                (new Pace(new Random(seed), _time, _options.Length), new Pace(new Random(~seed), _time, _options.Length));
-            yield return new StrongClient(
-                $"{site}-ps", caller, _strong, () => registers.Next(strong.Random, strong.Elapsed),
-                () => Interlocked.Increment(ref _lastValue), strong).RunAsync(stop, abort);
-            yield return new ReplicatedClient(
-                $"{site}-pr", caller, _replicated, turns[site], sets, counters, replicated, staysHome: true).RunAsync(stop, abort);
-        }
-    }
+    public IEnumerable<Task> Start(IReadOnlyDictionary<string, SemaphoreSlim> turns, CancellationToken stop, CancellationToken abort) =>
+        _callers.SelectMany((at, index) => _load.StartPair(
+            kind => $"{at.Key}-p{kind}", at.Value, unchecked((_options.Seed * 1000) + 900 + index), turns[at.Key], staysHome: true, stop,
+            abort));
 
     /// <summary>Reads what is left when everything is at rest.</summary>
     /// <param name="run">What was recorded of the shop: the circumstances and the faults are the same.</param>
@@ -66,9 +51,10 @@ internal sealed class ApplicationClients
     public async Task<RecordedRun> SettleAsync(RecordedRun run, OperatorClient operators, CancellationToken cancellationToken)
     {
         var reader = new FinalReader(operators, _callers, [], TimeSpan.Zero, _time);
-        var (unshipped, states, after, _) = await reader.SettleAsync(_replicated.Operations, _options.SettleWithin, cancellationToken);
-        await reader.ReadRegistersAsync(_strong, _options.SettleWithin, cancellationToken);
+        var (unshipped, states, after, _) =
+            await reader.SettleAsync(_load.Replicated.Operations, _options.SettleWithin, cancellationToken);
+        await reader.ReadRegistersAsync(_load.Strong, _options.SettleWithin, cancellationToken);
         var header = run.Header with { Unshipped = unshipped, ConvergedAfterSeconds = after?.TotalSeconds, Silos = null, HeldUp = null };
-        return new RecordedRun(header, _strong.Operations, _replicated.Operations, states, run.Faults);
+        return _load.ToRun(header, states, run.Faults);
     }
 }

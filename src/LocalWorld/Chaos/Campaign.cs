@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Launch;
@@ -61,7 +62,8 @@ internal sealed class Campaign(
         try
         {
             await UntilNothingMissingAsync(own, told, cancellationToken);
-            var run = await new ChaosRun(world, http, own, told, time).RunAsync(cancellationToken);
+            using var chaos = new ChaosRun(world, http, own, told, time);
+            var run = await chaos.RunAsync(cancellationToken);
             var problems = judge(run, told);
             var isKept = keepsAll || problems.Count > 0;
             if (isKept) await RunFolder.WriteAsync(name, run, cancellationToken);
@@ -86,17 +88,57 @@ internal sealed class Campaign(
     /// </summary>
     private async Task UntilNothingMissingAsync(ChaosOptions own, ChaosVoice told, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
+        var polling = new Polling(time, own.SettleWithin, Pause);
         var losses = new StoreLoss(
             new OperatorClient(http, ShopAddresses.Of(world.Plan, world.Key.Text), time),
             WorldOptions.Sites.ToDictionary(site => site, _ => new SemaphoreSlim(0)), 0, time);
-        while (await losses.MissingAsync(cancellationToken) is { } missing)
-        {
-            if (time.GetElapsedTime(began) > own.SettleWithin)
-                throw new WorldException($"{own.SettleWithin.TotalSeconds:0} s after the seed before, {missing}.");
-            await Task.Delay(Pause, time, cancellationToken);
-        }
-
-        told.Say($"nothing is missing {time.GetElapsedTime(began).TotalSeconds:0.0} s after the seed before");
+        if (await polling.WhileAsync(() => losses.MissingAsync(cancellationToken), cancellationToken) is { } missing)
+            throw new WorldException($"{own.SettleWithin.TotalSeconds:0} s after the seed before, {missing}.");
+        told.Say($"nothing is missing {polling.Elapsed.TotalSeconds:0.0} s after the seed before");
     }
+}
+
+/// <summary>What became of one seed of a campaign.</summary>
+internal sealed record SeedResult
+{
+    /// <summary>The seed.</summary>
+    public required int Seed { get; init; }
+
+    /// <summary>How long it took, healing and judging included.</summary>
+    public required TimeSpan Took { get; init; }
+
+    /// <summary>The recorded run; null when the world did not come back, so that there was nothing to judge.</summary>
+    public RecordedRun? Run { get; init; }
+
+    /// <summary>What did not hold, one line each.</summary>
+    public required IReadOnlyList<string> Problems { get; init; }
+
+    /// <summary>Where its history is kept; null when it is not.</summary>
+    public string? History { get; init; }
+
+    /// <summary>The command that runs it alone.</summary>
+    public required string Again { get; init; }
+
+    /// <summary>Whether everything held.</summary>
+    public bool Held => Problems.Count == 0;
+
+    /// <summary>The faults that were made.</summary>
+    public IReadOnlyList<RecordedFault> Faults => [.. Run?.Faults.Where(f => f.Withheld is null) ?? []];
+
+    /// <summary>Operations of clients.</summary>
+    public int Operations => Run is { } run
+        ? run.Strong.Count + run.Replicated.Count + run.Transactions.Count + run.Ledgers.Sum(l => l.Transfers.Count + l.Audits.Count) : 0;
+
+    /// <summary>The longest time without an acknowledged write.</summary>
+    public TimeSpan Pause => Longest.Pause;
+
+    /// <summary>Whose writes these were.</summary>
+    public string PauseOf => Longest.Of;
+
+    private (TimeSpan Pause, string Of) Longest => Run is not { } run ? (TimeSpan.Zero, "nobody") : run.Header.Sites.SelectMany(site =>
+    {
+        var (replicated, strong) = RunFigures.WritesOf(run, site);
+        return new[] { (RunFigures.LongestPause(run, replicated), $"replicated state of site {site}"),
+            (RunFigures.LongestPause(run, strong), $"strong state called in site {site}") };
+    }).MaxBy(p => p.Item1);
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Nemesis;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Demo.Calls;
@@ -10,6 +9,7 @@ namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>One run on a world that is whole: clients in both sites, a nemesis, healing, rest, and everything recorded.</summary>
 internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions options, ChaosVoice voice, TimeProvider time)
+    : IDisposable
 {
     private const int Registers = 12;
     private const int Sets = 8;
@@ -20,10 +20,9 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
     /// <summary>What silos trust the memory of grains for when nothing else is set.</summary>
     private static readonly TimeSpan DefaultMemoryAge = TimeSpan.FromSeconds(5);
 
-    private readonly ControlClient _control = new(http, world.Plan, world.Key);
+    private readonly ControlClient _control = new(world.Plan.ControlUrl, () => world.Key.Text, http.Timeout);
     private readonly ShopAddresses _addresses = ShopAddresses.Of(world.Plan, world.Key.Text);
-    private readonly HistoryRecorder _strong = new(time);
-    private readonly ReplicatedRecorder _replicated = new(time);
+    private readonly Workload _load = new(options.KeyPrefix, Registers, Sets, Counters, options.Length, time);
     private readonly Dictionary<string, SemaphoreSlim> _turns = WorldOptions.Sites.ToDictionary(
         site => site, _ => new SemaphoreSlim(options.Clients));
     private readonly long _repeatedBefore = world.EventsRepeated;
@@ -31,27 +30,27 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
         ? TimeSpan.Parse(age, CultureInfo.InvariantCulture) : DefaultMemoryAge;
     private IReadOnlyList<SiloCaller> _silos = [];
     private ApplicationClients? _application;
-    private long _lastValue;
 
     /// <summary>Makes the run.</summary>
     /// <exception cref="WorldException">The world is not whole again in time.</exception>
     public async Task<RecordedRun> RunAsync(CancellationToken cancellationToken)
     {
-        var document = await _control.WorldAsync(cancellationToken);
-        _silos = [.. document.Silos.Select(silo => new SiloCaller(http, world.Key, silo, time))];
+        var document = await _control.GetWorldAsync(cancellationToken);
+        _silos = [.. document.Silos.Select(silo => new SiloCaller(http, world.Key, silo))];
         _application = options.Application is { } path ? new ApplicationClients(http, document.Silos, path, options, time) : null;
         var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), options.Areas);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var transactions = new TransactionClients(http, _addresses, options, time);
         await transactions.OpenAsync(world.Plan.Options is not { SiloProgram: null, GatewayProgram: null }, voice, cancellationToken);
         voice.Begin(options, schedule, (2 * options.Clients * _addresses.Sites.Count()) + transactions.Count + (_application?.Count ?? 0));
+        var operators = new OperatorClient(http, _addresses, time);
         var began = time.GetTimestamp();
         Task[] clients = [.. StartClients(stop.Token, cancellationToken), transactions.RunAsync(stop.Token, cancellationToken)];
         IReadOnlyList<RecordedFault> faults;
         TimeSpan whole;
         try
         {
-            var losses = new StoreLoss(new OperatorClient(http, _addresses, time), _turns, options.Clients, time);
+            var losses = new StoreLoss(operators, _turns, options.Clients, time);
             faults = await new Nemesis(_control, losses, schedule, voice, time).RunAsync(options.Length, cancellationToken);
             voice.Say("healing everything");
             var healed = time.GetTimestamp();
@@ -69,19 +68,26 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
         await Task.WhenAll(clients);
         var stopped = time.GetTimestamp();
         voice.Say($"clients have ended; every process is back. Waiting for both sites to agree");
-        return await transactions.SettleAsync(await SettleAsync(began, stopped, whole, faults, cancellationToken), cancellationToken);
+        var run = await SettleAsync(operators, began, stopped, whole, faults, cancellationToken);
+        return await transactions.SettleAsync(run, cancellationToken);
     }
 
+    /// <inheritdoc/>
+    public void Dispose() => _control.Dispose();
+
     private async Task<RecordedRun> SettleAsync(
-        long began, long stopped, TimeSpan whole, IReadOnlyList<RecordedFault> faults, CancellationToken cancellationToken)
+        OperatorClient operators, long began, long stopped, TimeSpan whole, IReadOnlyList<RecordedFault> faults,
+        CancellationToken cancellationToken)
     {
-        var callers = _addresses.Sites.ToDictionary(site => site, site => new TestCaller(http, _addresses.From(site), site, time));
-        var reader = new FinalReader(new OperatorClient(http, _addresses, time), callers, _silos, _memoryAge, time);
-        var (_, _, agreed) = await reader.AgreeAsync(_replicated.Operations, options.SettleWithin, cancellationToken);
+        var callers = _addresses.Sites.ToDictionary(site => site, site => _addresses.CallerAt(site, http, time));
+        var reader = new FinalReader(operators, callers, _silos, _memoryAge, time);
+        var (_, _, agreed) = await reader.AgreeAsync(_load.Replicated.Operations, options.SettleWithin, cancellationToken);
         var heldUp = agreed is null ? null
-            : await new UnfitGrains(_control, callers, _replicated, options.KeyPrefix, time).RunAsync(options.Seed, cancellationToken);
-        var (unshipped, states, after, answers) = await reader.SettleAsync(_replicated.Operations, options.SettleWithin, cancellationToken);
-        await reader.ReadRegistersAsync(_strong, options.SettleWithin, cancellationToken);
+            : await new UnfitGrains(_control, callers, _load.Replicated, options.KeyPrefix, time)
+                .RunAsync(options.Seed, cancellationToken);
+        var (unshipped, states, after, answers) =
+            await reader.SettleAsync(_load.Replicated.Operations, options.SettleWithin, cancellationToken);
+        await reader.ReadRegistersAsync(_load.Strong, options.SettleWithin, cancellationToken);
         var header = new RunHeader
         {
             Seed = options.Seed,
@@ -99,44 +105,27 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
             HeldUp = heldUp,
             MaxMemoryAgeSeconds = _memoryAge.TotalSeconds,
         };
-        var run = new RecordedRun(header, _strong.Operations, _replicated.Operations, states, faults) { Answers = answers };
-        return _application is null
-            ? run : run with { Application = await _application.SettleAsync(run, new OperatorClient(http, _addresses, time), cancellationToken) };
+        var run = _load.ToRun(header, states, faults) with { Answers = answers };
+        return _application is null ? run : run with { Application = await _application.SettleAsync(run, operators, cancellationToken) };
     }
 
-    private Task[] StartClients(CancellationToken stop, CancellationToken abort)
-    {
-        var registers = new KeyWindow($"{options.KeyPrefix}r", Registers);
-        var (sets, counters) = (new KeyWindow($"{options.KeyPrefix}s", Sets), new KeyWindow($"{options.KeyPrefix}c", Counters));
-        var tasks = new List<Task>();
-        foreach (var (index, site) in _addresses.Sites.Index())
-            for (var n = 0; n < options.Clients; n++)
-            {
-                var seed = unchecked((options.Seed * 1000) + (index * 100) + n);
-                var (strong, replicated) =
-                    (new Pace(new Random(seed), time, options.Length), new Pace(new Random(~seed), time, options.Length));
-                var caller = new TestCaller(http, _addresses.From(site), site, time);
-                tasks.Add(new StrongClient(
-                    $"{site}-s{n}", caller, _strong, () => registers.Next(strong.Random, strong.Elapsed),
-                    () => Interlocked.Increment(ref _lastValue), strong).RunAsync(stop, abort));
-                tasks.Add(new ReplicatedClient(
-                    $"{site}-r{n}", caller, _replicated, _turns[site], sets, counters, replicated, staysHome: n % 2 == 0).RunAsync(
-                        stop, abort));
-            }
-
-        foreach (var (index, silo) in _silos.Index())
-            tasks.Add(new SiloReader(
-                silo, _replicated, sets, counters,
-                new Pace(new Random(unchecked((options.Seed * 1000) + 500 + index)), time, options.Length)).RunAsync(stop));
-        return [.. tasks, .. _application?.Start(_turns, stop, abort) ?? []];
-    }
+    private Task[] StartClients(CancellationToken stop, CancellationToken abort) =>
+    [
+        .. _load.StartInSites(
+            _addresses.Sites.Select(site => (site, _turns[site])), options.Clients, site => _addresses.CallerAt(site, http, time),
+            options.Seed, stop, abort),
+        .. _silos.Select((silo, index) => new SiloReader(
+            silo, _load.Replicated, _load.Sets, _load.Counters,
+            new Pace(new Random(unchecked((options.Seed * 1000) + 500 + index)), time, options.Length)).RunAsync(stop)),
+        .. _application?.Start(_turns, stop, abort) ?? [],
+    ];
 
     private async Task UntilWholeAsync(long healed, CancellationToken cancellationToken)
     {
         var awaited = "";
         while (true)
         {
-            var document = await _control.WorldAsync(cancellationToken);
+            var document = await _control.GetWorldAsync(cancellationToken);
             var missing = Nemesis.Processes(document).Where(p => p.Status != WorldStatus.Up).Select(p => $"{p.Name} is {p.Status}")
                 .ToArray();
             if (missing.Length == 0) break;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Histories;
-using ActiveActive.Drills.Runs;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Demo;
 using ActiveActive.LocalWorld.Demo.Calls;
 
@@ -43,86 +43,49 @@ internal sealed class FinalReader(
     public async Task<(string? Unshipped, IReadOnlyList<SiteState> Stored, TimeSpan? After)> AgreeAsync(
         IReadOnlyList<ReplicatedOperation> history, TimeSpan within, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
-        var unshipped = await UntilShippedAsync(began, within, cancellationToken);
+        var polling = new Polling(time, within, Pause);
+        var unshipped = await polling.WhileAsync(() => UnshippedAsync(cancellationToken), cancellationToken);
         var keys = history.Select(o => o.Key).ToHashSet(StringComparer.Ordinal);
-        SiteState[] stored;
-        TimeSpan? after;
-        while (true)
-        {
-            stored = await Task.WhenAll(callers.Keys.Select(site => StoredAsync(site, keys, began, within, cancellationToken)));
-            after = stored.Skip(1).All(s => StatesIdentical.Check(stored[0], s).Count == 0) ? time.GetElapsedTime(began) : null;
-            if (after is not null || time.GetElapsedTime(began) > within) break;
-            await Task.Delay(Pause, time, cancellationToken);
-        }
+        var stored = await polling.UntilAsync(
+            () => Task.WhenAll(callers.Keys.Select(site => StoredAsync(site, keys, polling, cancellationToken))), AreSame,
+            cancellationToken);
+        return (unshipped, stored, AreSame(stored) ? polling.Elapsed : null);
 
-        return (unshipped, stored, after);
+        static bool AreSame(SiteState[] states) => states.Skip(1).All(s => StatesIdentical.Check(states[0], s).Count == 0);
     }
 
     /// <summary>Reads every register through every site, as operations of the history.</summary>
-    public Task ReadRegistersAsync(HistoryRecorder recorder, TimeSpan within, CancellationToken cancellationToken)
-    {
-        var began = time.GetTimestamp();
-        var reads = from key in recorder.Operations.Select(o => o.Key)
-            .Distinct(StringComparer.Ordinal)
-                    from site in callers.Keys
-                    select (key, site);
-        return ForAllAsync(reads.ToArray(), async (read, cancel) =>
-        {
-            var intent = new RecordedOperation
-            {
-                Client = RecordedRun.FinalReader(read.site), Key = read.key, Kind = OperationKind.Read, Outcome = RecordedOutcome.Unknown,
-                InvokedAt = 0, ReturnedAt = 0,
-            };
-            while (true)
-            {
-                var told = await recorder.RecordAsync(
-                    intent, async operation => StrongClient.ReadOf(
-                        operation, await callers[read.site].SendAsync(
-                            HttpMethod.Get, StrongClient.PathOf(read.key), null, null, null, cancel)));
-                if (told.Outcome == RecordedOutcome.Applied || time.GetElapsedTime(began) > within) return;
-                await Task.Delay(Pause, time, cancel);
-            }
-        }, cancellationToken);
-    }
+    public Task ReadRegistersAsync(HistoryRecorder recorder, TimeSpan within, CancellationToken cancellationToken) =>
+        StrongClient.ReadAllAsync(recorder, callers, AtOnce, new Polling(time, within, Pause), cancellationToken);
 
-    private async Task<string?> UntilShippedAsync(long began, TimeSpan within, CancellationToken cancellationToken)
+    /// <summary>What is still to be shipped, or why that is not known; null when nothing is.</summary>
+    private async Task<string?> UnshippedAsync(CancellationToken cancellationToken)
     {
-        var left = "";
-        while (time.GetElapsedTime(began) < within)
+        try
         {
-            try
-            {
-                var document = await operators.ReplicationAsync(cancellationToken);
-                var waiting = document.Sites.Where(s => s.Report is not { Outbox.Grains: 0, SilentSilos.Count: 0 })
-                    .Select(s => s.Report is { } report
-                        ? $"{report.Outbox.Grains} grains of site {s.Site} wait to be shipped, "
-                        + $"{report.SilentSilos.Count} of its silos are silent" : $"site {s.Site} says nothing").ToArray();
-                if (waiting.Length == 0) return null;
-                left = string.Join("; ", waiting);
-            }
-            catch (StepFailedException error)
-            {
-                // Nobody answers yet; what is asked for then is asked for again.
-                left = error.Message;
-            }
-
-            await Task.Delay(Pause, time, cancellationToken);
+            var document = await operators.ReplicationAsync(cancellationToken);
+            var waiting = document.Sites.Where(s => s.Report is not { Outbox.Grains: 0, SilentSilos.Count: 0 })
+                .Select(s => s.Report is { } report
+                    ? $"{report.Outbox.Grains} grains of site {s.Site} wait to be shipped, "
+                    + $"{report.SilentSilos.Count} of its silos are silent" : $"site {s.Site} says nothing").ToArray();
+            return waiting.Length == 0 ? null : string.Join("; ", waiting);
         }
-
-        return left;
+        catch (StepFailedException error)
+        {
+            return error.Message; // nobody answers yet
+        }
     }
 
-    private async Task<SiteState> StoredAsync(
-        string site, HashSet<string> keys, long began, TimeSpan within, CancellationToken cancellationToken)
+    private async Task<SiteState> StoredAsync(string site, HashSet<string> keys, Polling polling, CancellationToken cancellationToken)
     {
         var stored = new ConcurrentDictionary<string, string>(StringComparer.Ordinal);
-        await ForAllAsync(Enumerable.Range(0, DigestPage.Partitions).ToArray(), async (partition, cancel) =>
+        await Enumerable.Range(0, DigestPage.Partitions).ForAllAsync(AtOnce, async (partition, cancel) =>
         {
             for (string? after = ""; after is not null;)
             {
                 var from = after;
-                if (await AskAsync(() => PageAsync(site, partition, from, cancel), began, within, cancel) is not { } page) return;
+                var page = await polling.UntilAsync(() => PageAsync(site, partition, from, cancel), told => told is not null, cancel);
+                if (page is null) return; // the checks say what is missing
                 // A world may hold what earlier runs left: it was judged with them.
                 foreach (var item in page.Items)
                     if (keys.Contains(item.Grain[(item.Grain.IndexOf('/', StringComparison.Ordinal) + 1)..]))
@@ -140,18 +103,17 @@ internal sealed class FinalReader(
     private async Task<IReadOnlyList<SiteAnswer>> AnswersAsync(
         IReadOnlyList<ReplicatedOperation> reads, TimeSpan within, CancellationToken cancellationToken)
     {
-        var quiet = time.GetTimestamp();
+        var quiet = new Polling(time, within, Pause);
         while (true)
         {
-            var trusted = time.GetElapsedTime(quiet) <= memoryAge;
+            var trusted = quiet.Elapsed <= memoryAge;
             var answers = new ConcurrentBag<SiteAnswer>();
             var questions = from read in reads from source in Sources(read) select (read, source);
-            await ForAllAsync(questions.ToArray(), async (question, cancel) =>
+            await questions.ForAllAsync(AtOnce, async (question, cancel) =>
             {
                 var (read, (site, name, ask)) = question;
-                var answer = await AskAsync(
-                    async () => await ask(cancel) is { IsSuccess: true } told && told.Site == site ? told : null, quiet, within, cancel);
-                answers.Add(answer is null
+                var answer = await quiet.UntilAsync(() => ask(cancel), told => told.IsSuccess && told.Site == site, cancel);
+                answers.Add(!answer.IsSuccess || answer.Site != site
                     ? new SiteAnswer(site, name, read.Key, null, null, 0)
                     : new SiteAnswer(
                         site, name, read.Key, read.Action == ReplicatedAction.ReadSet ? ReplicatedClient.ItemsOf(answer) : null,
@@ -175,12 +137,12 @@ internal sealed class FinalReader(
         {
             if (silos.Count == 0)
             {
-                yield return (site, GatewayOf(site), cancel => callers[site].SendAsync(HttpMethod.Get, path, null, null, site, cancel));
+                yield return (site, GatewayOf(site), cancel => callers[site].SendAsync(GatewayCall.Get(path, site), cancel));
                 continue;
             }
 
             foreach (var (gateway, caller) in callers) yield return (site, GatewayOf(gateway),
-                cancel => caller.SendAsync(HttpMethod.Get, path, null, null, site, cancel));
+                cancel => caller.SendAsync(GatewayCall.Get(path, site), cancel));
             yield return (site, SiteAnswer.Store,
                 cancel => silos.First(s => s.Site == site).ReadAsync(
                     path.Replace("/replicated/", "/stored/", StringComparison.Ordinal), cancel));
@@ -213,20 +175,4 @@ internal sealed class FinalReader(
             return null;
         }
     }
-
-    /// <summary>Asks until there is an answer; null when there is none in time, which the checks then say.</summary>
-    private async Task<T?> AskAsync<T>(Func<Task<T?>> ask, long began, TimeSpan within, CancellationToken cancellationToken) where T : class
-    {
-        while (true)
-        {
-            if (await ask() is { } answer) return answer;
-            if (time.GetElapsedTime(began) > within) return null;
-            await Task.Delay(Pause, time, cancellationToken);
-        }
-    }
-
-    private static Task ForAllAsync<T>(
-        IEnumerable<T> items, Func<T, CancellationToken, Task> act, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        items, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (
-            item, cancel) => await act(item, cancel));
 }

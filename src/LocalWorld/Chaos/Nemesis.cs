@@ -28,7 +28,7 @@ internal sealed class Nemesis(
         while (engine.NextAt is { } at)
         {
             await UntilAsync(began, at, cancellationToken);
-            var world = await control.WorldAsync(cancellationToken);
+            var world = await control.GetWorldAsync(cancellationToken);
             var isDataMissing = lost > 0 && await losses.MissingAsync(cancellationToken) is not null;
             foreach (var order in engine.Step(
                          time.GetElapsedTime(began),

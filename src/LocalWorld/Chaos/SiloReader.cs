@@ -1,6 +1,3 @@
-using System.Net.Http.Headers;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Operations;
 using ActiveActive.World;
@@ -45,7 +42,7 @@ internal sealed class SiloReader(SiloCaller silo, ReplicatedRecorder recorder, K
 }
 
 /// <summary>Asks one silo itself, past every gateway. Safe for concurrent use.</summary>
-internal sealed class SiloCaller(HttpClient http, OperationsKey key, WorldProcess silo, TimeProvider time)
+internal sealed class SiloCaller(HttpClient http, OperationsKey key, WorldProcess silo)
 {
     /// <summary>Longer than any pause: what a silo says first when it goes on is the most interesting.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -61,23 +58,12 @@ internal sealed class SiloCaller(HttpClient http, OperationsKey key, WorldProces
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<TestAnswer> ReadAsync(string path, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, silo.OperationsUrl + path);
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", key.Text);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var timer = new CancellationTokenSource(Patience, time);
-        await using var expiry = timer.Token.Register(deadline.Cancel);
-        try
-        {
-            using var response = await http.SendAsync(request, deadline.Token);
-            if (!response.IsSuccessStatusCode) return new TestAnswer(RecordedOutcome.Unknown, (int)response.StatusCode, "", null);
-            return new TestAnswer(
-                RecordedOutcome.Applied, (int)response.StatusCode, silo.Site,
-                JsonNode.Parse(await response.Content.ReadAsStringAsync(deadline.Token)));
-        }
-        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException or JsonException)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            return new TestAnswer(RecordedOutcome.Unknown, 0, "", null);
-        }
+        var call = GatewayCall.Get(path) with { Key = key.Text };
+        var reply = await call.SendAsync(http, silo.OperationsUrl!, Patience, cancellationToken);
+        if (!reply.IsSuccess) return new TestAnswer(RecordedOutcome.Unknown, reply.Status, "", null);
+        // An answer that cannot be read is no answer.
+        return reply.Body is null
+            ? new TestAnswer(RecordedOutcome.Unknown, 0, "", null)
+            : new TestAnswer(RecordedOutcome.Applied, reply.Status, Site, reply.Body);
     }
 }

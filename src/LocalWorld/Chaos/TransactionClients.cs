@@ -114,6 +114,6 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
     }
 
     private Attempts At(string site) => new(
-        new TestCaller(http, addresses.From(site), site, time),
+        addresses.CallerAt(site, http, time),
         new Pace(new Random(unchecked((options.Seed * 1000) + 700 + _paces++)), time, options.Length), time);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Nemesis;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Chaos;
@@ -47,9 +48,10 @@ internal sealed class UnfitGrains(
                 await Task.Delay(Pause, time, cancellationToken);
             }
 
-            await ForAllAsync(Keys("u", Unfit, DrillFaultKinds.UnfitKeys), (key, cancel) => AddAsync(writer, key, cancel), cancellationToken);
+            await Keys("u", Unfit, DrillFaultKinds.UnfitKeys)
+                .ForAllAsync(AtOnce, (key, cancel) => AddAsync(writer, key, cancel), cancellationToken);
             var others = Keys("o", Others, "");
-            await ForAllAsync(others, (key, cancel) => AddAsync(writer, key, cancel), cancellationToken);
+            await others.ForAllAsync(AtOnce, (key, cancel) => AddAsync(writer, key, cancel), cancellationToken);
             return await UntilShownAsync(hurt, others, kind, cancellationToken);
         }
         finally
@@ -75,19 +77,20 @@ internal sealed class UnfitGrains(
 
     private async Task<string?> UntilShownAsync(string site, string[] keys, string kind, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
         var missing = keys;
-        while (true)
+        await new Polling(time, Patience, Pause).UntilAsync(async () =>
         {
-            var shown = await Task.WhenAll(missing.Select(async key => (await callers[site].SendAsync(
-                HttpMethod.Get, ReplicatedClient.CounterPath(key), null, null, site, cancellationToken)) is { IsSuccess: true } answer
-                && answer.Site == site && ReplicatedClient.NumberOf(answer) == 1));
-            missing = [.. missing.Where((_, i) => !shown[i])];
-            if (missing.Length == 0) return null;
-            if (time.GetElapsedTime(began) > Patience)
-                return $"{missing.Length} of {keys.Length} counters written elsewhere had not arrived at site {site} after "
-                    + $"{Patience.TotalSeconds:0} s ({kind} of {Unfit} others stood), {missing[0]} among them.";
-            await Task.Delay(Pause, time, cancellationToken);
+            var shown = await Task.WhenAll(missing.Select(IsShownAsync));
+            return missing = [.. missing.Where((_, i) => !shown[i])];
+        }, left => left.Length == 0, cancellationToken);
+        return missing.Length == 0 ? null
+            : $"{missing.Length} of {keys.Length} counters written elsewhere had not arrived at site {site} after "
+                + $"{Patience.TotalSeconds:0} s ({kind} of {Unfit} others stood), {missing[0]} among them.";
+
+        async Task<bool> IsShownAsync(string key)
+        {
+            var answer = await callers[site].SendAsync(GatewayCall.Get(ReplicatedClient.CounterPath(key), site), cancellationToken);
+            return answer.IsSuccess && answer.Site == site && ReplicatedClient.NumberOf(answer) == 1;
         }
     }
 
@@ -95,9 +98,4 @@ internal sealed class UnfitGrains(
     {
         Client = $"unfit-{site}", Site = site, Key = key, Action = action, Outcome = RecordedOutcome.Unknown, InvokedAt = 0, ReturnedAt = 0,
     };
-
-    private static Task ForAllAsync(IEnumerable<string> keys, Func<string, CancellationToken, Task> act, CancellationToken cancellationToken) =>
-        Parallel.ForEachAsync(
-            keys, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
-            async (key, cancel) => await act(key, cancel));
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using ActiveActive.LocalWorld.Backup;
 using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.Launch;
-using ActiveActive.LocalWorld.Terminal;
 
 namespace ActiveActive.LocalWorld.Commands;
 
@@ -30,53 +29,25 @@ internal static class BackupDrillCommand
     private static async Task<int> RunAsync(Func<string, WorldOptions> optionsFor, TimeSpan length, int seed, bool json)
     {
         var time = TimeProvider.System;
-        using var interrupts = new Interrupts(time);
-        IWorldReporter reporter = json ? new JsonReporter(Console.Out, time) : new PlainReporter(Console.Out, Console.Error, time);
+        using var exercise = new Exercise(json, time);
         var voice = new ChaosVoice(Console.Out, json, time);
-        var folder = DemoCommand.TemporaryFolder("backup");
+        var folder = Exercise.TemporaryFolder("backup");
         var file = Path.Combine(folder, "world.backup");
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) });
-        var drill = new BackupDrill(http, seed, voice, time);
+        var drill = new BackupDrill(exercise.Http, seed, length, voice, time);
         var held = false;
-        try
+        await exercise.RunAsync(async () =>
         {
-            var history = await OnWorldAsync(
-                optionsFor(Path.Combine(folder, "first")), reporter, time, interrupts,
-                world => drill.BackUpAsync(world, file, length, interrupts.First));
-            var verdicts = await OnWorldAsync(
-                optionsFor(Path.Combine(folder, "second")) with { Restore = file }, reporter, time, interrupts,
-                world => drill.JudgeAsync(world, history, interrupts.First));
+            var history = await exercise.OnWorldAsync(
+                optionsFor(Path.Combine(folder, "first")), world => drill.BackUpAsync(world, file, exercise.Interrupted));
+            var verdicts = await exercise.OnWorldAsync(
+                optionsFor(Path.Combine(folder, "second")) with { Restore = file },
+                world => drill.JudgeAsync(world, history, exercise.Interrupted));
             voice.Verdicts(verdicts);
             held = verdicts.All(v => v.Held);
             voice.Finish(held, seed, null);
-        }
-        catch (WorldException error)
-        {
-            reporter.Failed(error.Message);
-        }
-        catch (OperationCanceledException) when (interrupts.First.IsCancellationRequested)
-        {
-            reporter.Failed("interrupted; nothing is left running.");
-        }
-
+        });
         if (held) Directory.Delete(folder, recursive: true);
         else await Console.Error.WriteLineAsync($"localworld: the backup, data and logs are in {folder}");
         return held ? 0 : 1;
-    }
-
-    private static async Task<T> OnWorldAsync<T>(
-        WorldOptions options, IWorldReporter reporter, TimeProvider time, Interrupts interrupts, Func<RunningWorld, Task<T>> act)
-    {
-        var world = await RunningWorld.StartAsync(options, reporter, time, interrupts.First);
-        try
-        {
-            await world.WholeAsync(interrupts.First);
-            return await act(world);
-        }
-        finally
-        {
-            // Nobody uses it again: there is no reason for good order.
-            await UpCommand.StopAsync(world, reporter, time, new CancellationToken(canceled: true));
-        }
     }
 }

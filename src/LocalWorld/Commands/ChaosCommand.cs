@@ -5,7 +5,6 @@ using ActiveActive.Drills.Nemesis;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.Launch;
-using ActiveActive.LocalWorld.Terminal;
 
 namespace ActiveActive.LocalWorld.Commands;
 
@@ -127,31 +126,17 @@ internal static class ChaosCommand
         ChaosOptions options, int? runs, string? data, Func<string, WorldOptions> optionsFor, string? history, Anomaly? plant, bool json)
     {
         var time = TimeProvider.System;
-        using var interrupts = new Interrupts(time);
-        IWorldReporter reporter = json ? new JsonReporter(Console.Out, time) : new PlainReporter(Console.Out, Console.Error, time);
+        using var exercise = new Exercise(json, time);
         var voice = new ChaosVoice(Console.Out, json, time);
-        var folder = data ?? DemoCommand.TemporaryFolder("chaos");
+        var folder = data ?? Exercise.TemporaryFolder("chaos");
         var record = history ?? Path.Combine(folder, "history");
-        var (held, isOver) = (false, true);
-        try
-        {
-            held = await OnWorldAsync(optionsFor(folder), reporter, time, interrupts, async (world, http) => runs is { } many
-                ? await new Campaign(world, http, options, record, voice, time).RunAsync(
-                    many, history is not null, (run, told) => Judge(run, plant, told), interrupts.First)
-                : await RunOneAsync(
-                    world, http, options with { KeyPrefix = data is null ? "" : $"{world.Plan.RunId[..4]}-" }, history, record, plant,
-                    voice, time, interrupts.First));
-        }
-        catch (WorldException error)
-        {
-            reporter.Failed(error.Message);
-        }
-        catch (OperationCanceledException) when (interrupts.First.IsCancellationRequested)
-        {
-            reporter.Failed("interrupted; nothing is left running.");
-            isOver = false;
-        }
-
+        var held = false;
+        var isOver = await exercise.RunAsync(async () => held = await exercise.OnWorldAsync(optionsFor(folder), world => runs is { } many
+            ? new Campaign(world, exercise.Http, options, record, voice, time).RunAsync(
+                many, history is not null, (run, told) => Judge(run, plant, told), exercise.Interrupted)
+            : RunOneAsync(
+                world, exercise.Http, options with { KeyPrefix = data is null ? "" : $"{world.Plan.RunId[..4]}-" }, history, record, plant,
+                voice, time, exercise.Interrupted)));
         if (data is null && held) Directory.Delete(folder, recursive: true);
         else if (!held) await Console.Error.WriteLineAsync(
             $"localworld: {(isOver ? $"chaos with seed {options.Seed} did not hold; " : "")}data and logs are in {folder}");
@@ -162,29 +147,12 @@ internal static class ChaosCommand
         RunningWorld world, HttpClient http, ChaosOptions options, string? history, string record, Anomaly? plant, ChaosVoice voice,
         TimeProvider time, CancellationToken cancellationToken)
     {
-        var run = await new ChaosRun(world, http, options, voice, time).RunAsync(cancellationToken);
+        using var chaos = new ChaosRun(world, http, options, voice, time);
+        var run = await chaos.RunAsync(cancellationToken);
         await RunFolder.WriteAsync(record, run, CancellationToken.None);
         var held = Judge(run, plant, voice).Length == 0;
         voice.Finish(held, options.Seed, held && history is null ? null : record);
         return held;
-    }
-
-    private static async Task<bool> OnWorldAsync(
-        WorldOptions worldOptions, IWorldReporter reporter, TimeProvider time, Interrupts interrupts,
-        Func<RunningWorld, HttpClient, Task<bool>> act)
-    {
-        var world = await RunningWorld.StartAsync(worldOptions, reporter, time, interrupts.First);
-        try
-        {
-            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) });
-            await world.WholeAsync(interrupts.First);
-            return await act(world, http);
-        }
-        finally
-        {
-            // What it held is recorded, and nobody uses it again: there is no reason for good order.
-            await UpCommand.StopAsync(world, reporter, time, new CancellationToken(canceled: true));
-        }
     }
 
     private static async Task<int> CheckAsync(string folder, Anomaly? plant, ChaosVoice voice)

@@ -1,3 +1,5 @@
+using System.Globalization;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Demo.Calls;
 
 namespace ActiveActive.LocalWorld.Demo;
@@ -16,6 +18,9 @@ internal sealed class TourContext(ShopAddresses addresses, HttpClient http, Time
 
     /// <summary>Longest time for a process, or a site, to be replaced.</summary>
     public static readonly TimeSpan ReplaceWithin = TimeSpan.FromSeconds(180);
+
+    /// <summary>Between two looks at something that is waited for.</summary>
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Part of every key the tour writes, so that several tours can be made of one world.</summary>
     public string Id { get; } = Guid.NewGuid().ToString("N")[..6];
@@ -42,18 +47,10 @@ internal sealed class TourContext(ShopAddresses addresses, HttpClient http, Time
     /// <summary>Asks one gateway once, without the patience of a caller.</summary>
     public async Task<(string Site, string Reason)> WhoAnswersAsync(string gateway, string? preferSite, CancellationToken cancellationToken)
     {
-        using var request = GatewayCall.Get("/shop/products", preferSite).ToRequest(addresses.Gateways[gateway]);
-        try
-        {
-            using var response = await http.SendAsync(request, cancellationToken);
-            return response.IsSuccessStatusCode
-                ? (response.Headers.GetValues("Site").First(), response.Headers.GetValues("Site-Reason").First())
-                : ("", ((int)response.StatusCode).ToString(System.Globalization.CultureInfo.InvariantCulture));
-        }
-        catch (HttpRequestException error)
-        {
-            return ("", error.Message);
-        }
+        var reply = await GatewayCall.Get("/shop/products", preferSite)
+            .SendAsync(http, addresses.Gateways[gateway], Timeout.InfiniteTimeSpan, cancellationToken);
+        return reply.IsSuccess
+            ? (reply.Site, reply.Reason) : ("", reply.Error?.Message ?? reply.Status.ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>Waits until a gateway's calls are answered by a site for a reason.</summary>
@@ -61,19 +58,12 @@ internal sealed class TourContext(ShopAddresses addresses, HttpClient http, Time
     public async Task WaitForAsync(
         string gateway, string? preferSite, string site, string reason, TimeSpan within, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
-        while (true)
-        {
-            var answer = await WhoAnswersAsync(gateway, preferSite, cancellationToken);
-            if (answer == (site, reason)) return;
-            if (time.GetElapsedTime(began) > within)
-                throw new StepFailedException(
-                    $"waited {within.TotalSeconds:0} s for "
-                    + $"gateway-{gateway}{(preferSite is null ? "" : $" with Prefer-Site: {preferSite}")} to answer from "
-                    + $"site {site} ({reason}); " +
-                    $"at the end it answered from site '{answer.Site}' ({answer.Reason})");
-            await Task.Delay(TimeSpan.FromMilliseconds(100), time, cancellationToken);
-        }
+        var answer = await new Polling(time, within, Pause).UntilAsync(
+            () => WhoAnswersAsync(gateway, preferSite, cancellationToken), told => told == (site, reason), cancellationToken);
+        StepContext.Require(
+            answer == (site, reason),
+            $"waited {within.TotalSeconds:0} s for gateway-{gateway}{(preferSite is null ? "" : $" with Prefer-Site: {preferSite}")} "
+            + $"to answer from site {site} ({reason}); at the end it answered from site '{answer.Site}' ({answer.Reason})");
     }
 }
 

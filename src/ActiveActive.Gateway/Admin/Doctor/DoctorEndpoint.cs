@@ -1,14 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
-using ActiveActive.Drills.Runs;
+using ActiveActive.Drills.Nemesis;
 using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Ownership;
 using ActiveActive.Gateway.Admin.Replication;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Gateway.Admin.World;
 using ActiveActive.Traffic;
-using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.Doctor;
 
@@ -50,8 +48,8 @@ internal sealed class DoctorReader(
         {
             Traffic = traffic.Read(), World = await TryAsync("what runs", seen), Replication = await TryAsync("how replication stands", replicated),
             Ownership = await TryAsync("who owns strong state", owned), Unanswered = unanswered,
-            Faults = await AskWorldAsync("faults", WorldJson.Default.IReadOnlyListFaultStatus),
-            Ended = await AskWorldAsync("ended", EndedJson.Default.IReadOnlyListEndedProcess), Drill = await drill,
+            Faults = await AskWorldAsync(control?.GetFaultsAsync(CancellationToken.None)),
+            Ended = await AskWorldAsync(control?.GetEndedAsync(CancellationToken.None)), Drill = await drill,
         };
         var findings = Diagnosis.Of(found);
         return new DoctorDocument(found.At, findings.Count == 0 ? Well(found) : findings[0].What, findings);
@@ -78,13 +76,11 @@ internal sealed class DoctorReader(
     }
 
     /// <summary>What only a local world has.</summary>
-    private async Task<IReadOnlyList<T>> AskWorldAsync<T>(string path, JsonTypeInfo<IReadOnlyList<T>> json)
+    private static async Task<IReadOnlyList<T>> AskWorldAsync<T>(Task<IReadOnlyList<T>>? asking)
     {
-        if (control is null) return [];
         try
         {
-            var answer = await control.SendAsync<FaultRequest>(HttpMethod.Get, path, null, null, CancellationToken.None);
-            return JsonSerializer.Deserialize(answer.Body, json) ?? [];
+            return asking is null ? [] : await asking;
         }
         catch (Exception error) when (error is ActiveActiveException or JsonException)
         {

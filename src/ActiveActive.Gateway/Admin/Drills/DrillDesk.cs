@@ -8,37 +8,23 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>
-/// Begins drills, on command and by schedule, one at a time in the whole installation; and puts the world back after a gateway that was lost
-/// while it ran one.
-/// </summary>
+/// <summary>Begins, runs and aborts drills, one at a time in the whole installation.</summary>
 internal sealed partial class DrillDesk(
     DrillBoard board, DrillLibrary library, DrillHands hands, DrillFaults faults, GatewaySettings settings, GatewayFiles files,
-    PolicyExchange exchange, AdminAddress address, IMultiClusterClient clusters, ITrafficControl traffic, AuditTrail audit, DrillMetrics metrics, TimeProvider time,
-    ILogger<DrillDesk> logger)
-    : BackgroundService
+    PolicyExchange exchange, AdminAddress address, IMultiClusterClient clusters, ITrafficControl traffic, AuditTrail audit,
+    DrillMetrics metrics, TimeProvider time, ILogger<DrillDesk> logger)
+    : IHostedService, IDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
-
-    /// <summary>How much longer the next gateway in the order of their names waits.</summary>
-    private static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
-
-    /// <summary>How long it is waited for what is missing, once everything was put back.</summary>
-    private static readonly TimeSpan Recovering = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _logger = logger;
     private readonly string _name = settings.Gateway.Name;
     private readonly CancellationTokenSource _leaving = new();
     private Task _running = Task.CompletedTask;
-
-    /// <summary>Drills that run here, or are about to: nobody else's.</summary>
-    private readonly ConcurrentDictionary<string, bool> _own = new(StringComparer.Ordinal);
-
-    /// <summary>The last sign of life of somebody else's drill, and when it was first seen.</summary>
-    private (string? Id, long Beat, long At) _seen;
-
     private readonly SharedAnswer<DrillListing> _listing = new(time);
+
+    /// <summary>Drills that run here, are about to, or are being taken back here.</summary>
+    public ConcurrentDictionary<string, bool> Own { get; } = new(StringComparer.Ordinal);
 
     /// <summary>What runs, what there is, and what became of earlier ones.</summary>
     public Task<DrillListing> ListAsync(CancellationToken stop) => _listing.GetAsync(ListAsync, stop);
@@ -111,7 +97,7 @@ internal sealed partial class DrillDesk(
         };
         using var act = audit.Begin(actor, "drill.run", plan.Name, null, run, DrillJson.Default.DrillRun);
         // Before it is on record: who looks after records would take it for one that was lost.
-        _own[run.Id] = true;
+        Own[run.Id] = true;
         try
         {
             // An attempt of which nobody heard may have put it there.
@@ -122,7 +108,7 @@ internal sealed partial class DrillDesk(
         catch (Exception refused)
         {
             // If it is there all the same, it is taken for lost, and nothing was done yet.
-            _own.TryRemove(run.Id, out _);
+            Own.TryRemove(run.Id, out _);
             act.Failed((refused as ActiveActiveException)?.Outcome ?? CallOutcome.Unknown, refused.Message);
             throw;
         }
@@ -167,22 +153,26 @@ internal sealed partial class DrillDesk(
     }
 
     /// <inheritdoc/>
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
         // Another gateway puts the world back, or this one when it starts again: all they need is on record.
         await _leaving.CancelAsync();
         await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await base.StopAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
-    public override void Dispose()
-    {
-        _leaving.Dispose();
-        base.Dispose();
-    }
+    public void Dispose() => _leaving.Dispose();
 
-    private async Task<(DrillPlan Plan, IReadOnlyList<DrillFault> Faults)> CheckAsync(DrillRequest asked, CancellationToken stop)
+    /// <summary>When each schedule was last dealt with, this one included.</summary>
+    public static Dictionary<string, DateTimeOffset> Dealt(DrillState state, (string Name, DateTimeOffset At) due) =>
+        new(state.Scheduled) { [due.Name] = due.At };
+
+    /// <summary>Reads a drill, and finds out which faults it would make.</summary>
+    /// <exception cref="InvalidRequestException">It cannot work.</exception>
+    public async Task<(DrillPlan Plan, IReadOnlyList<DrillFault> Faults)> CheckAsync(DrillRequest asked, CancellationToken stop)
     {
         var site = asked.Site ?? settings.Sites.All.FirstOrDefault(s => s != settings.Sites.Home, settings.Sites.Home);
         var plan = new DrillReader(site, settings.Sites).Read(asked.Drill);
@@ -204,7 +194,7 @@ internal sealed partial class DrillDesk(
     }
 
     /// <summary>Why another gateway has to run it; null when this one can.</summary>
-    private string? Elsewhere(DrillPlan plan, IReadOnlyList<DrillFault> made, bool isPractice) =>
+    public string? Elsewhere(DrillPlan plan, IReadOnlyList<DrillFault> made, bool isPractice) =>
         !isPractice && (plan.LostSites.Contains(settings.Sites.Home.Value)
             || made.Any(f => f.Target == _name || f.Target == $"gateway:{settings.Sites.Home}"))
         ? $"the drill would take {_name} away, which is to run it: ask a gateway of another site, or have it be about another site." : null;
@@ -227,14 +217,15 @@ internal sealed partial class DrillDesk(
         }
         finally
         {
-            _own.TryRemove(run.Id, out _);
+            Own.TryRemove(run.Id, out _);
         }
     }
 
-    private async Task FinishAsync(DrillReport report, DrillJournal journal, CancellationToken stop)
+    /// <summary>Stores the report and closes the record, however long the arbiter is away.</summary>
+    public async Task FinishAsync(DrillReport report, DrillJournal journal, CancellationToken stop)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, journal.TakenOver);
-        for (var isKept = false; ; await Task.Delay(Look, time, either.Token))
+        for (var isKept = false; ; await Task.Delay(Pause, time, either.Token))
         {
             try
             {
@@ -268,15 +259,6 @@ internal sealed partial class DrillDesk(
 
     [LoggerMessage(3, LogLevel.Error, "drill {Drill} ({Id}) failed; what it did is taken back by whichever gateway sees its record stand still")]
     private partial void LogFailed(Exception error, string drill, string id);
-
-    [LoggerMessage(4, LogLevel.Warning, "drill {Drill} ({Id}) is taken back here: {Gateway}, which ran it, is not heard any more")]
-    private partial void LogTakenOver(string drill, string id, string gateway);
-
-    [LoggerMessage(5, LogLevel.Warning, "drill {Drill} of schedule {Schedule} did not begin: {Reason}")]
-    private partial void LogNotBegun(string drill, string schedule, string reason);
-
-    [LoggerMessage(6, LogLevel.Debug, "drills are looked after later: {Reason}")]
-    private partial void LogLater(string reason);
 }
 
 /// <summary>What somebody asks for.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActiveActive.Drills.Nemesis;
 using ActiveActive.Gateway.Admin.World;
 using ActiveActive.World;
@@ -92,9 +93,8 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
         if (control is null)
             throw new ConflictException(
                 "nobody can make faults here: set Drills:FaultCommand to a program that does, or run the drill as practice.");
-        var answer = await control.SendAsync(method, path, body, WorldJson.Default.FaultRequest, stop);
-        if ((int)answer.Status is >= 200 and < 300) return answer;
-        throw new ConflictException($"the local world refused: {Detail(answer)}");
+        var answer = await control.SendAsync(method, path, body, stop);
+        return answer.IsSuccess ? answer : throw new ConflictException($"the local world refused: {Detail(answer)}");
     }
 
     private static string Detail(ControlAnswer answer)
@@ -179,4 +179,22 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
             // Nobody waits for the rest.
         }
     }
+}
+
+/// <summary>
+/// What an operator's program may be passed: no option, and nothing that a shell would interpret. Checked when a drill is read, and again
+/// when its record comes back from the arbiter. Pure.
+/// </summary>
+internal static partial class FaultWords
+{
+    /// <summary>A word such as kill, pause or cut.</summary>
+    [GeneratedRegex("^[a-z][a-z-]{0,39}\\z", RegexOptions.CultureInvariant)]
+    public static partial Regex Kind { get; }
+
+    /// <summary>Name of a process, or a part of the installation; a link may have a direction.</summary>
+    [GeneratedRegex("^([A-Za-z0-9_][A-Za-z0-9._:/@=,+-]{0,199}|link:[a-z0-9-]+>[a-z0-9-]+)\\z", RegexOptions.CultureInvariant)]
+    public static partial Regex Target { get; }
+
+    /// <summary>Whether a fault is one that a drill may have.</summary>
+    public static bool Are(DrillFault fault) => Kind.IsMatch(fault.Kind) && Target.IsMatch(fault.Target);
 }

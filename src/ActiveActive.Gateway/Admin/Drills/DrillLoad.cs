@@ -1,6 +1,7 @@
 using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Clients;
 using ActiveActive.Drills.Histories;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.Traffic;
 using Shop.Contracts;
@@ -15,6 +16,7 @@ internal sealed class DrillLoad : IAsyncDisposable
     private const int Registers = 6;
     private const int Sets = 4;
     private const int Counters = 2;
+    private const int PairsOfAGateway = 2;
     private const int ReadsAtOnce = 8;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -32,14 +34,12 @@ internal sealed class DrillLoad : IAsyncDisposable
     private readonly IReadOnlyList<DrillGateway> _gateways;
     private readonly string _id;
     private readonly TimeProvider _time;
-    private readonly HistoryRecorder _strong;
-    private readonly ReplicatedRecorder _replicated;
+    private readonly Workload _load;
     private readonly SemaphoreSlim _turns = new(int.MaxValue);
     private readonly RegisterBank _bank;
     private readonly long _began;
     private Task<TestAnswer>[] _openings = [];
     private Task[] _clients = [];
-    private long _lastValue;
 
     /// <param name="clusters">Is asked in the end what each site holds: a traffic rule does not count there.</param>
     /// <param name="gateways">Admin listeners of the gateways.</param>
@@ -49,7 +49,7 @@ internal sealed class DrillLoad : IAsyncDisposable
     public DrillLoad(IMultiClusterClient clusters, IReadOnlyList<DrillGateway> gateways, PeerHandler peers, string id, TimeProvider time)
     {
         (_clusters, _gateways, _id, _time, _began) = (clusters, gateways, id, time, time.GetTimestamp());
-        (_strong, _replicated) = (new HistoryRecorder(time), new ReplicatedRecorder(time));
+        _load = new Workload($"drill-{id}-", Registers, Sets, Counters, Busy, time);
         (_http, _bank) = (new HttpClient(peers), new RegisterBank($"drill-{id}-m"));
     }
 
@@ -61,24 +61,12 @@ internal sealed class DrillLoad : IAsyncDisposable
     /// <summary>Begins the work.</summary>
     public void Begin()
     {
-        var registers = new KeyWindow($"drill-{_id}-r", Registers);
-        var (sets, counters) = (new KeyWindow($"drill-{_id}-s", Sets), new KeyWindow($"drill-{_id}-c", Counters));
         var tasks = new List<Task>();
         foreach (var (index, gateway) in _gateways.Index())
-        {
-            for (var n = 0; n < 2; n++)
-            {
-                var seed = HashCode.Combine(_id, index, n);
-                var (strong, replicated) = (new Pace(new Random(seed), _time, Busy), new Pace(new Random(~seed), _time, Busy));
-                var caller = CallerAt(gateway);
-                tasks.Add(new StrongClient(
-                    $"{gateway.Site}/{gateway.Name}/s{n}", caller, _strong, () => registers.Next(strong.Random, strong.Elapsed),
-                    () => Interlocked.Increment(ref _lastValue), strong).RunAsync(_stop.Token, _abort.Token));
-                tasks.Add(new ReplicatedClient(
-                    $"{gateway.Site}/{gateway.Name}/r{n}", caller, _replicated, _turns, sets, counters, replicated, staysHome: false)
-                    .RunAsync(_stop.Token, _abort.Token));
-            }
-        }
+            foreach (var n in Enumerable.Range(0, PairsOfAGateway))
+                tasks.AddRange(_load.StartPair(
+                    kind => $"{gateway.Site}/{gateway.Name}/{kind}{n}", CallerAt(gateway), HashCode.Combine(_id, index, n), _turns,
+                    staysHome: false, _stop.Token, _abort.Token));
 
         var tellers = _gateways.Select(AttemptsAt).ToArray();
         _openings = [.. tellers.Select(teller => _bank.OpenAsync(teller, Opening, _abort.Token))];
@@ -93,14 +81,17 @@ internal sealed class DrillLoad : IAsyncDisposable
     /// <remarks>Transfers count neither here nor among the calls that fail: some silos may have no transactions yet.</remarks>
     public string? Unserved(long since)
     {
-        var strong = _strong.Operations.Where(o => o.ReturnedAt > since && o is { Kind: not OperationKind.Read, Outcome: RecordedOutcome.Applied })
+        var strong = _load.Strong.Operations
+            .Where(o => o.ReturnedAt > since && o is { Kind: not OperationKind.Read, Outcome: RecordedOutcome.Applied })
             .Select(o => o.Client).ToHashSet(StringComparer.Ordinal);
-        var replicated = _replicated.Operations.Where(o => o.ReturnedAt > since && o is { IsRead: false, Outcome: RecordedOutcome.Applied })
+        var replicated = _load.Replicated.Operations
+            .Where(o => o.ReturnedAt > since && o is { IsRead: false, Outcome: RecordedOutcome.Applied })
             .Select(o => o.Client).ToHashSet(StringComparer.Ordinal);
         foreach (var gateway in _gateways)
         {
             var own = $"{gateway.Site}/{gateway.Name}/";
-            if (!strong.Any(c => c.StartsWith(own, StringComparison.Ordinal))) return $"strong writes of the callers of {gateway.Name} are not taken";
+            if (!strong.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
+                return $"strong writes of the callers of {gateway.Name} are not taken";
             if (!replicated.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
                 return $"replicated writes of the callers of {gateway.Name} are not taken";
         }
@@ -112,8 +103,8 @@ internal sealed class DrillLoad : IAsyncDisposable
     public double? FailedPercent(long since)
     {
         const int Few = 20;
-        var ended = _strong.Operations.Where(o => o.ReturnedAt > since).Select(o => o.Outcome)
-            .Concat(_replicated.Operations.Where(o => o.ReturnedAt > since).Select(o => o.Outcome)).ToArray();
+        var ended = _load.Strong.Operations.Where(o => o.ReturnedAt > since).Select(o => o.Outcome)
+            .Concat(_load.Replicated.Operations.Where(o => o.ReturnedAt > since).Select(o => o.Outcome)).ToArray();
         return ended.Length < Few ? null : 100.0 * ended.Count(o => o != RecordedOutcome.Applied) / ended.Length;
     }
 
@@ -123,15 +114,12 @@ internal sealed class DrillLoad : IAsyncDisposable
         await _stop.CancelAsync();
         await Task.WhenAll(_clients).WaitAsync(stop);
         var stopped = _time.GetTimestamp();
-        SiteState[] states;
-        do
-        {
-            states = await Task.WhenAll(sites.Select(site => ReadAsync(site, stop)));
-            if (states.All(s => IsWhole(s) && StatesIdentical.Check(states[0], s).Count == 0)) break;
-            await Task.Delay(Pause, _time, stop);
-        }
-        while (_time.GetElapsedTime(stopped) < within);
-        await ReadRegistersAsync(sites, stopped, within, stop);
+        var polling = new Polling(_time, within, Pause);
+        var states = await polling.UntilAsync(
+            () => Task.WhenAll(sites.Select(site => ReadAsync(site, stop))),
+            held => held.All(s => IsWhole(s) && StatesIdentical.Check(held[0], s).Count == 0), stop);
+        var readers = sites.ToDictionary(site => site, site => CallerAt(_gateways.FirstOrDefault(g => g.Site == site) ?? _gateways[0]));
+        await StrongClient.ReadAllAsync(_load.Strong, readers, ReadsAtOnce, polling, stop);
         var served = ServedTransactions();
         if (served.Length > 0)
             await Task.WhenAll(sites.Select(site => _bank.CloseAsync(
@@ -141,10 +129,7 @@ internal sealed class DrillLoad : IAsyncDisposable
             Seed = 0, Seconds = _time.GetElapsedTime(_began, stopped).TotalSeconds, Profile = "deployed", Sites = sites, BeganAt = _began,
             StoppedAt = stopped, UnitsPerSecond = _time.TimestampFrequency, WholeAfterSeconds = 0,
         };
-        return new RecordedRun(header, _strong.Operations, _replicated.Operations, states, [])
-        {
-            Ledgers = served.Length > 0 ? [_bank.Ledger] : [],
-        };
+        return _load.ToRun(header, states, []) with { Ledgers = served.Length > 0 ? [_bank.Ledger] : [] };
     }
 
     /// <inheritdoc/>
@@ -160,55 +145,34 @@ internal sealed class DrillLoad : IAsyncDisposable
     }
 
     /// <summary>Whether everything of it could be read.</summary>
-    private bool IsWhole(SiteState state) => state.Sets.Count + state.Counters.Count == _replicated.Operations.DistinctBy(o => o.Key).Count();
+    private bool IsWhole(SiteState state) =>
+        state.Sets.Count + state.Counters.Count == _load.Replicated.Operations.DistinctBy(o => o.Key).Count();
 
     private async Task<SiteState> ReadAsync(string site, CancellationToken stop)
     {
         var (sets, counters) = (new Dictionary<string, IReadOnlySet<string>>(), new Dictionary<string, long>());
-        await Parallel.ForEachAsync(
-            _replicated.Operations.DistinctBy(o => o.Key).ToArray(),
-            new ParallelOptions { MaxDegreeOfParallelism = ReadsAtOnce, CancellationToken = stop }, async (o, cancel) =>
+        await _load.Replicated.Operations.DistinctBy(o => o.Key).ForAllAsync(ReadsAtOnce, async (o, cancel) =>
+        {
+            try
             {
-                try
+                var cluster = _clusters.GetCluster(SiteId.Parse(site));
+                if (o.Action is ReplicatedAction.AddNumber or ReplicatedAction.ReadNumber)
                 {
-                    var cluster = _clusters.GetCluster(SiteId.Parse(site));
-                    if (o.Action is ReplicatedAction.AddNumber or ReplicatedAction.ReadNumber)
-                    {
-                        var counter = await cluster.GetGrain<IReplicatedCounterGrain>(o.Key).Get(cancel).WaitAsync(Patience, _time, cancel);
-                        lock (sets) counters[o.Key] = counter.Value;
-                    }
-                    else
-                    {
-                        var set = await cluster.GetGrain<IReplicatedSetGrain>(o.Key).Get(cancel).WaitAsync(Patience, _time, cancel);
-                        lock (sets) sets[o.Key] = set.Items.ToHashSet(StringComparer.Ordinal);
-                    }
+                    var counter = await cluster.GetGrain<IReplicatedCounterGrain>(o.Key).Get(cancel).WaitAsync(Patience, _time, cancel);
+                    lock (sets) counters[o.Key] = counter.Value;
                 }
-                catch (Exception) when (!cancel.IsCancellationRequested)
+                else
                 {
-                    // The next look may find it; what nobody can read is told in the report.
+                    var set = await cluster.GetGrain<IReplicatedSetGrain>(o.Key).Get(cancel).WaitAsync(Patience, _time, cancel);
+                    lock (sets) sets[o.Key] = set.Items.ToHashSet(StringComparer.Ordinal);
                 }
-            });
+            }
+            catch (Exception) when (!cancel.IsCancellationRequested)
+            {
+                // The next look may find it; what nobody can read is told in the report.
+            }
+        }, stop);
         return new SiteState(site, sets, counters, new Dictionary<string, string>());
-    }
-
-    /// <summary>Reads every register through the gateways of every site, as operations of the history.</summary>
-    private Task ReadRegistersAsync(IReadOnlyList<string> sites, long began, TimeSpan within, CancellationToken stop)
-    {
-        var readers = sites.ToDictionary(site => site, site => CallerAt(_gateways.FirstOrDefault(g => g.Site == site) ?? _gateways[0]));
-        return Parallel.ForEachAsync(
-            from key in _strong.Operations.Select(o => o.Key).Distinct(StringComparer.Ordinal).ToArray() from site in sites select (key, site),
-            new ParallelOptions { MaxDegreeOfParallelism = ReadsAtOnce, CancellationToken = stop }, async (read, cancel) =>
-            {
-                var intent = new RecordedOperation
-                {
-                    Client = RecordedRun.FinalReader(read.site), Key = read.key, Kind = OperationKind.Read, Outcome = RecordedOutcome.Unknown,
-                    InvokedAt = 0, ReturnedAt = 0,
-                };
-                while ((await _strong.RecordAsync(intent, async operation => StrongClient.ReadOf(operation, await readers[read.site].SendAsync(
-                    HttpMethod.Get, StrongClient.PathOf(read.key), null, null, null, cancel)))).Outcome != RecordedOutcome.Applied
-                    && _time.GetElapsedTime(began) < within)
-                    await Task.Delay(Pause, _time, cancel);
-            });
     }
 
     /// <summary>The gateways through which a transaction was made at the beginning.</summary>

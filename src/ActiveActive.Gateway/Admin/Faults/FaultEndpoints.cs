@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
+using ActiveActive.Drills.Nemesis;
 using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Audit;
-using ActiveActive.Gateway.Admin.World;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Operations;
 using ActiveActive.World;
@@ -24,8 +24,8 @@ internal static class FaultEndpoints
             return;
         }
 
-        admin.MapGet("/faults", async (
-            CancellationToken aborted) => Pass(await control.SendAsync<FaultRequest>(HttpMethod.Get, "faults", null, null, aborted)));
+        admin.MapGet(
+            "/faults", async (CancellationToken aborted) => Pass(await control.SendAsync(HttpMethod.Get, "faults", null, aborted)));
         admin.MapPost("/faults", (HttpContext context, AuditTrail audit) => StartAsync(context, control, audit));
         admin.MapDelete("/faults/{id}", (string id, HttpContext context, AuditTrail audit) => EndAsync(id, context, control, audit));
     }
@@ -34,9 +34,8 @@ internal static class FaultEndpoints
     {
         var fault = await JsonBody.ReadAsync(context.Request, Read);
         using var act = audit.Begin(AuditTrail.ActorOf(context), "fault.start", fault.Target, null, null, WorldJson.Default.FaultStatus);
-        var answer = await CarryOutAsync(
-            act, () => control.SendAsync(HttpMethod.Post, "faults", fault, WorldJson.Default.FaultRequest, CancellationToken.None));
-        if (IsSuccess(answer) && ReadStatus(answer) is { } status)
+        var answer = await CarryOutAsync(act, control, HttpMethod.Post, "faults", fault);
+        if (answer.IsSuccess && ReadStatus(answer) is { } status)
             context.Response.Headers.Location = $"/admin/faults/{PathKeys.Escape(status.Id)}";
         return Pass(answer);
     }
@@ -45,9 +44,7 @@ internal static class FaultEndpoints
     {
         var key = PathKeys.Read(nameof(id), id);
         using var act = audit.Begin(AuditTrail.ActorOf(context), "fault.end", key, null, null, WorldJson.Default.FaultStatus);
-        return Pass(await CarryOutAsync(
-            act, () => control.SendAsync<FaultRequest>(
-                HttpMethod.Delete, $"faults/{PathKeys.Escape(key)}", null, null, CancellationToken.None)));
+        return Pass(await CarryOutAsync(act, control, HttpMethod.Delete, $"faults/{PathKeys.Escape(key)}"));
     }
 
     private static async Task<IResult> StartProcessAsync(string name, HttpContext context, ControlClient? control, AuditTrail audit)
@@ -57,21 +54,20 @@ internal static class FaultEndpoints
                 ErrorSlugs.NotYetAvailable, "Only a local world is told to start a process: ask whatever runs yours.").ToResult();
         var key = PathKeys.Read(nameof(name), name);
         using var act = audit.Begin(AuditTrail.ActorOf(context), "process.start", key, null, null, WorldJson.Default.FaultStatus);
-        return Pass(await CarryOutAsync(
-            act, () => control.SendAsync<FaultRequest>(HttpMethod.Post,
-                $"processes/{PathKeys.Escape(key)}/start", null, null, CancellationToken.None)));
+        return Pass(await CarryOutAsync(act, control, HttpMethod.Post, $"processes/{PathKeys.Escape(key)}/start"));
     }
 
     /// <summary>
     /// Sends a command whose intent is recorded, and records what became of it. A command that was sent is carried through, even if its
     /// caller leaves.
     /// </summary>
-    private static async Task<ControlAnswer> CarryOutAsync(AuditAct act, Func<Task<ControlAnswer>> send)
+    private static async Task<ControlAnswer> CarryOutAsync(
+        AuditAct act, ControlClient control, HttpMethod method, string path, FaultRequest? fault = null)
     {
         try
         {
-            var answer = await send();
-            if (IsSuccess(answer)) act.Done(ReadStatus(answer), WorldJson.Default.FaultStatus);
+            var answer = await control.SendAsync(method, path, fault, CancellationToken.None);
+            if (answer.IsSuccess) act.Done(ReadStatus(answer), WorldJson.Default.FaultStatus);
             else act.Failed(
                 (int)answer.Status is >= 400 and < 500 ? CallOutcome.NotApplied : CallOutcome.Unknown,
                 string.Create(CultureInfo.InvariantCulture, $"the local world answered {(int)answer.Status}"));
@@ -92,8 +88,6 @@ internal static class FaultEndpoints
         DelayMilliseconds = fields.OptionalNumber("delayMilliseconds", 0, 10_000),
     };
 
-    private static bool IsSuccess(ControlAnswer answer) => (int)answer.Status is >= 200 and < 300;
-
     private static FaultStatus? ReadStatus(ControlAnswer answer)
     {
         try
@@ -111,8 +105,8 @@ internal static class FaultEndpoints
     /// </summary>
     private static IResult Pass(ControlAnswer answer)
     {
-        if (IsSuccess(answer) && answer.Body.Length == 0) return Results.StatusCode((int)answer.Status);
-        if (IsSuccess(answer) || answer.MediaType == Problem.MediaType) return new PassedAnswer(answer);
+        if (answer.IsSuccess && answer.Body.Length == 0) return Results.StatusCode((int)answer.Status);
+        if (answer.IsSuccess || answer.MediaType == Problem.MediaType) return new PassedAnswer(answer);
         return answer.Status == System.Net.HttpStatusCode.Unauthorized
             ? ProblemMap.Of(ErrorSlugs.SiteUnavailable, "the control endpoint does not take the key of World:ControlKeyFile.").ToResult()
             : ProblemMap.Of(ErrorSlugs.OutcomeUnknown,

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
+using ActiveActive.Drills.Nemesis;
 using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Replication;
 using ActiveActive.Gateway.Admin.Traffic;
-using ActiveActive.Gateway.Admin.World;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Routing;
 using ActiveActive.World;
@@ -80,22 +79,19 @@ internal sealed partial class HistoryRecorder(
     private SiteSample CallsOf(SiteId site)
     {
         var seconds = (int)Sample.Period.TotalSeconds;
-        var seen = watch.ViewsOf(site).Select(view => view.Seen.Calls).ToArray();
-        var timed = seen.Sum(calls => calls.CallsPerSecond);
+        var seen = watch.ViewsOf(site).Select(view => view.Seen).ToArray();
         return new(
             site.Value,
-            seen.Sum(calls => calls.Calls.TakeLast(seconds).Sum()) / (double)seconds,
-            seen.Sum(calls => calls.Failures.TakeLast(seconds).Sum()) / (double)seconds,
-            timed > 0 ? Math.Round(seen.Sum(calls => calls.MeanMilliseconds * calls.CallsPerSecond) / timed, 2) : null, null, null);
+            seen.Sum(s => s.Calls.Calls.TakeLast(seconds).Sum()) / (double)seconds,
+            seen.Sum(s => s.Calls.Failures.TakeLast(seconds).Sum()) / (double)seconds,
+            TrafficWatch.MeanMilliseconds(seen) is { } mean ? Math.Round(mean, 2) : null, null, null);
     }
 
     private async Task<DrillRun?> DrillAsync(CancellationToken stop) => (await drills.ReadAsync(stop)).State.Run;
 
     /// <summary>Only a local world has any.</summary>
-    private async Task<IReadOnlyList<FaultStatus>?> FaultsAsync(CancellationToken stop) => control is null ? null
-        : JsonSerializer.Deserialize(
-            (await control.SendAsync<FaultRequest>(HttpMethod.Get, "faults", null, null, stop)).Body,
-            WorldJson.Default.IReadOnlyListFaultStatus);
+    private async Task<IReadOnlyList<FaultStatus>> FaultsAsync(CancellationToken stop) =>
+        control is null ? [] : await control.GetFaultsAsync(stop);
 
     private async Task<T?> TryAsync<T>(Task<T> asking, CancellationToken stop)
     {

@@ -26,12 +26,15 @@ internal sealed class TrafficWatch(
     public ShiftSight CallsOf(SiteId site, TimeSpan? lag, bool areGroupsMoved)
     {
         var seen = ViewsOf(site).Select(v => v.Seen).ToArray();
-        var calls = seen.Sum(s => s.Calls.CallsPerSecond);
         return new ShiftSight(
-            IsUp: seen.Any(s => s.Health != "down"), calls, seen.Sum(s => s.Calls.FailuresPerSecond),
-            TimeSpan.FromMilliseconds(calls == 0 ? 0 : seen.Sum(s => s.Calls.MeanMilliseconds * s.Calls.CallsPerSecond) / calls),
-            lag, areGroupsMoved);
+            IsUp: seen.Any(s => s.Health != "down"), seen.Sum(s => s.Calls.CallsPerSecond), seen.Sum(s => s.Calls.FailuresPerSecond),
+            TimeSpan.FromMilliseconds(MeanMilliseconds(seen) ?? 0), lag, areGroupsMoved);
     }
+
+    /// <summary>Mean duration of the calls through all these gateways; null without calls.</summary>
+    public static double? MeanMilliseconds(IReadOnlyList<SiteReport> seen) =>
+        seen.Sum(s => s.Calls.CallsPerSecond) is > 0 and var calls
+            ? seen.Sum(s => s.Calls.MeanMilliseconds * s.Calls.CallsPerSecond) / calls : null;
 
     /// <summary>How old the oldest write is that one of these sites may have alone; null when one of them does not say.</summary>
     public async Task<TimeSpan?> LagAsync(IReadOnlyCollection<SiteId> sites, CancellationToken stop)

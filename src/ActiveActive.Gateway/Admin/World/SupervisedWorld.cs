@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActiveActive.Drills.Nemesis;
 using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.World;

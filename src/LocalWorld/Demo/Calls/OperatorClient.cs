@@ -1,4 +1,5 @@
 using ActiveActive.Client.Admin;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Demo.Calls;
@@ -6,7 +7,6 @@ namespace ActiveActive.LocalWorld.Demo.Calls;
 /// <summary>What an operator can do: through any admin listener that answers, so also while a site is gone.</summary>
 internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, TimeProvider time)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, AdminClient> _admins = addresses.Admins.ToDictionary(
@@ -34,8 +34,9 @@ internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, T
 
     /// <summary>Writes a discarded value again.</summary>
     public Task<ConflictReplayed> ReplayConflictAsync(ListedConflict conflict, CancellationToken cancellationToken) =>
-        AskAsync("the replay", (
-            admin, stop) => admin.ReplayConflictAsync(new ConflictReplayRequest(conflict.Grain, conflict.State, conflict.Id), stop),
+        AskAsync(
+            "the replay",
+            (admin, stop) => admin.ReplayConflictAsync(new ConflictReplayRequest(conflict.Grain, conflict.State, conflict.Id), stop),
             cancellationToken);
 
     /// <summary>Waits until the world is as asked.</summary>
@@ -47,15 +48,11 @@ internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, T
     public async Task<WorldDocument> WaitAsync(
         string what, Func<WorldDocument, string?> condition, TimeSpan within, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
-        while (true)
-        {
-            var world = await WorldAsync(cancellationToken);
-            if (condition(world) is not { } instead) return world;
-            if (time.GetElapsedTime(began) > within)
-                throw new StepFailedException($"waited {within.TotalSeconds:0} s for {what}; at the end: {instead}");
-            await Task.Delay(Pause, time, cancellationToken);
-        }
+        string? instead = null;
+        var world = await new Polling(time, within, TourContext.Pause).UntilAsync(
+            () => WorldAsync(cancellationToken), seen => (instead = condition(seen)) is null, cancellationToken);
+        return instead is null
+            ? world : throw new StepFailedException($"waited {within.TotalSeconds:0} s for {what}; at the end: {instead}");
     }
 
     /// <summary>
@@ -64,8 +61,8 @@ internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, T
     public async Task<FaultStatus> InjectAsync(FaultRequest request, CancellationToken cancellationToken)
     {
         var status = await AskAsync(
-            $"{request.Kind} {request.Target}", (
-                admin, stop) => admin.StartFaultAsync(request, stop), cancellationToken, avoid: request.Target);
+            $"{request.Kind} {request.Target}", (admin, stop) => admin.StartFaultAsync(request, stop), cancellationToken,
+            avoid: request.Target);
         return status.State == "failed"
             ? throw new StepFailedException($"{request.Kind} {request.Target} failed: {status.Detail}") : status;
     }

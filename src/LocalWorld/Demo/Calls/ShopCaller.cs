@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Roles;
 
@@ -36,12 +37,11 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
         var pause = FirstPause;
         for (var attempts = 1; ; attempts++)
         {
-            var answer = await AttemptAsync(call, doubtful, cancellationToken);
+            var (reply, failed) = await AttemptAsync(call, doubtful, cancellationToken);
             var elapsed = time.GetElapsedTime(due);
-            if (answer.Trouble is null || elapsed >= Deadline)
-                return new ShopAnswer(
-                    answer.Status, answer.Site, answer.Reason, answer.Body, attempts, elapsed, doubtful, answer.Trouble ?? trouble);
-            trouble = answer.Trouble;
+            trouble = failed ?? trouble;
+            if (failed is null || elapsed >= Deadline)
+                return new ShopAnswer(reply.Status, reply.Site, reply.Reason, reply.Body, attempts, elapsed, doubtful, trouble);
             await Task.Delay(pause, time, cancellationToken);
             pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
@@ -55,44 +55,33 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
     /// Makes a call that one site has to answer, and repeats it until it does. A read that this site leaves unanswered for too long is
     /// answered by the other one, rightly.
     /// </summary>
-    public async Task<ShopAnswer> SendToAsync(string site, GatewayCall call, CancellationToken cancellationToken)
+    public Task<ShopAnswer> SendToAsync(string site, GatewayCall call, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
         var pinned = call with { PreferSite = site, IsPinned = call.Method != HttpMethod.Get };
-        while (true)
-        {
-            var answer = await SendAsync(pinned, cancellationToken);
-            if ((answer.Site == site && answer.Status is > 0 and < 500) || time.GetElapsedTime(began) > TourContext.RecoverWithin)
-                return answer;
-            await Task.Delay(LookEvery, time, cancellationToken);
-        }
+        return new Polling(time, TourContext.RecoverWithin, LookEvery).UntilAsync(
+            () => SendAsync(pinned, cancellationToken), answer => answer.Site == site && answer.Status is > 0 and < 500, cancellationToken);
     }
 
-    private async Task<Attempt> AttemptAsync(GatewayCall call, HashSet<string> doubtful, CancellationToken cancellationToken)
+    private async Task<(GatewayReply Reply, string? Trouble)> AttemptAsync(
+        GatewayCall call, HashSet<string> doubtful, CancellationToken cancellationToken)
     {
         var atHome = Volatile.Read(ref _away) == 0;
         // Wherever the call enters, the caller would like its own site, as a name service close to it would send it there.
         var meant = call.PreferSite is null && !atHome ? call with { PreferSite = home } : call;
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(AttemptTimeout);
-        using var request = meant.ToRequest(addresses.Gateways[atHome ? home : _other]);
-        try
+        var gateway = atHome ? home : _other;
+        var reply = await meant.SendAsync(http, addresses.Gateways[gateway], AttemptTimeout, cancellationToken);
+        if (reply.Error is { } error)
         {
-            using var response = await http.SendAsync(request, deadline.Token);
-            var (status, site, reason, _, body) = await GatewayReply.ReadAsync(response, deadline.Token);
-            var trouble = status is 429 or >= 500 ? $"{status} {body?["type"]} from site {site}" : null;
-            // 429 and 503 say that it was not applied; anything else of this kind does not.
-            if (trouble is not null && status is not (429 or 503)) Doubt(doubtful, site);
-            return new Attempt(status, site, reason, body, trouble);
-        }
-        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
             // The connection may have carried the call, and the gateway may have taken it to either site.
-            foreach (var site in addresses.Sites) doubtful.Add(site);
+            doubtful.UnionWith(addresses.Sites);
             if (atHome && Interlocked.Exchange(ref _away, 1) == 0) _ = ReturnAsync();
-            return new Attempt(0, "", "", null, $"gateway-{(atHome ? home : _other)}: {error.Message}");
+            return (reply, $"gateway-{gateway}: {error.Message}");
         }
+
+        if (reply.Status is not (429 or >= 500)) return (reply, null);
+        // 429 and 503 say that it was not applied; anything else of this kind does not.
+        if (reply.Status is not (429 or 503)) Doubt(doubtful, reply.Site);
+        return (reply, $"{reply.Status} {reply.Body?["type"]} from site {reply.Site}");
     }
 
     /// <summary>Looks after the own gateway until it is ready. Calls do not find out for it: each would pay with a delay.</summary>
@@ -123,8 +112,6 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
         if (addresses.Gateways.ContainsKey(site)) doubtful.Add(site);
         else doubtful.UnionWith(addresses.Sites);
     }
-
-    private readonly record struct Attempt(int Status, string Site, string Reason, JsonNode? Body, string? Trouble);
 }
 
 /// <summary>What a caller knows of the world: a gateway and an admin address per site. Nothing else of it is used.</summary>
@@ -143,6 +130,9 @@ internal sealed record ShopAddresses(IReadOnlyDictionary<string, string> Gateway
 
     /// <summary>Gateways as callers of a site try them: its own first.</summary>
     public IReadOnlyList<string> From(string site) => [Gateways[site], .. Gateways.Where(g => g.Key != site).Select(g => g.Value)];
+
+    /// <summary>A new caller of a site that makes single attempts.</summary>
+    public TestCaller CallerAt(string site, HttpClient http, TimeProvider time) => new(http, From(site), site, time);
 
     /// <summary>Another site than this one.</summary>
     public string OtherThan(string site) => Sites.First(s => s != site);

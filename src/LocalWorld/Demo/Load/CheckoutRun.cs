@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Demo.Calls;
 
 namespace ActiveActive.LocalWorld.Demo.Load;
@@ -12,10 +13,9 @@ namespace ActiveActive.LocalWorld.Demo.Load;
 internal sealed class CheckoutRun : IDisposable
 {
     private const int ShoppersOfASite = 3;
-    private const int Parallel = 8;
+    private const int AtOnce = 8;
     private const long Plenty = 100_000;
     private const long Scarce = 10;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly StepContext _step;
     private readonly string _name;
@@ -54,14 +54,10 @@ internal sealed class CheckoutRun : IDisposable
     /// <summary>Waits until so many more orders were confirmed.</summary>
     public async Task ProceedAsync(int orders, TimeSpan within, CancellationToken cancellationToken)
     {
-        var (began, from) = (_step.Tour.Time.GetTimestamp(), Confirmed);
-        while (Confirmed < from + orders)
-        {
-            if (_step.Since(began) > within)
-                throw new StepFailedException(
-                    $"waited {within.TotalSeconds:0} s for {orders} more confirmed orders; {Confirmed - from} were");
-            await Task.Delay(Pause, _step.Tour.Time, cancellationToken);
-        }
+        var from = Confirmed;
+        var more = await new Polling(_step.Tour.Time, within, TourContext.Pause).UntilAsync(
+            () => Task.FromResult(Confirmed - from), confirmed => confirmed >= orders, cancellationToken);
+        StepContext.Require(more >= orders, $"waited {within.TotalSeconds:0} s for {orders} more confirmed orders; {more} were");
     }
 
     /// <summary>Lets every shopper finish the order under way.</summary>
@@ -80,21 +76,19 @@ internal sealed class CheckoutRun : IDisposable
     {
         var sold = new ConcurrentDictionary<string, long>(StringComparer.Ordinal);
         var wrong = new ConcurrentQueue<string>();
-        await System.Threading.Tasks.Parallel.ForEachAsync(
-            _orders, new ParallelOptions { MaxDegreeOfParallelism = Parallel, CancellationToken = cancellationToken }, async (
-                order, cancel) =>
-            {
-                var now = await AskAsync(order.Id, caller, cancel);
-                var status = now.Status == 404
-                    ? "never placed" : now.IsSuccess ? (string)now.Body!["status"]! : $"not told ({now.Status} {now.LastTrouble})";
-                if (status is not ("confirmed" or "rejected" or "never placed")) wrong.Enqueue($"order {order.Id} is {status}");
-                if (order.IsConfirmed && (status != "confirmed" || now.Body!["lines"]!.ToJsonString() != order.Lines))
-                    wrong.Enqueue($"order {order.Id} was confirmed and is {status}");
-                if (order.IsRefused && status == "confirmed") wrong.Enqueue($"order {order.Id} was refused and is confirmed");
-                if (status == "confirmed")
-                    foreach (var line in now.Body!["lines"]!.AsArray())
-                        sold.AddOrUpdate((string)line!["sku"]!, (long)line["quantity"]!, (_, sum) => sum + (long)line["quantity"]!);
-            });
+        await _orders.ForAllAsync(AtOnce, async (order, cancel) =>
+        {
+            var now = await AskAsync(order.Id, caller, cancel);
+            var status = now.Status == 404
+                ? "never placed" : now.IsSuccess ? (string)now.Body!["status"]! : $"not told ({now.Status} {now.LastTrouble})";
+            if (status is not ("confirmed" or "rejected" or "never placed")) wrong.Enqueue($"order {order.Id} is {status}");
+            if (order.IsConfirmed && (status != "confirmed" || now.Body!["lines"]!.ToJsonString() != order.Lines))
+                wrong.Enqueue($"order {order.Id} was confirmed and is {status}");
+            if (order.IsRefused && status == "confirmed") wrong.Enqueue($"order {order.Id} was refused and is confirmed");
+            if (status == "confirmed")
+                foreach (var line in now.Body!["lines"]!.AsArray())
+                    sold.AddOrUpdate((string)line!["sku"]!, (long)line["quantity"]!, (_, sum) => sum + (long)line["quantity"]!);
+        }, cancellationToken);
         foreach (var sku in _skus)
         {
             var (held, onHand) = await ReservedAsync(sku, caller, cancellationToken);
@@ -117,17 +111,10 @@ internal sealed class CheckoutRun : IDisposable
     /// Asks until it is told and decided: who owns the order may just be changing, and an order that nobody waits for any more is finished
     /// by its reminder.
     /// </summary>
-    private async Task<ShopAnswer> AskAsync(string order, ShopCaller caller, CancellationToken cancellationToken)
-    {
-        var began = _step.Tour.Time.GetTimestamp();
-        while (true)
-        {
-            var answer = await caller.SendAsync(GatewayCall.Get($"/shop/orders/{order}"), cancellationToken);
-            if ((answer.IsSuccess && (string?)answer.Body!["status"] != "pending") || answer.Status == 404
-                || _step.Since(began) > TourContext.RecoverWithin) return answer;
-            await Task.Delay(Pause, _step.Tour.Time, cancellationToken);
-        }
-    }
+    private Task<ShopAnswer> AskAsync(string order, ShopCaller caller, CancellationToken cancellationToken) =>
+        new Polling(_step.Tour.Time, TourContext.RecoverWithin, TourContext.Pause).UntilAsync(
+            () => caller.SendAsync(GatewayCall.Get($"/shop/orders/{order}"), cancellationToken),
+            answer => (answer.IsSuccess && (string?)answer.Body!["status"] != "pending") || answer.Status == 404, cancellationToken);
 
     private static async Task<(long Reserved, long OnHand)> ReservedAsync(
         string sku, ShopCaller caller, CancellationToken cancellationToken)

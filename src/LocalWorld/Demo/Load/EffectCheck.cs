@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Demo.Calls;
 
 namespace ActiveActive.LocalWorld.Demo.Load;
@@ -9,15 +10,14 @@ namespace ActiveActive.LocalWorld.Demo.Load;
 /// </summary>
 internal static class EffectCheck
 {
-    private const int Parallel = 16;
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+    private const int AtOnce = 16;
 
     /// <summary>Repeats in one site the writes whose outcome there is not known.</summary>
     public static async Task SettleAsync(
         IReadOnlyCollection<WriteRecord> writes, string site, ShopCaller caller, CancellationToken cancellationToken)
     {
         var open = writes.Where(w => w.Doubtful.Contains(site) && !w.Acknowledged.Contains(site)).ToArray();
-        await ForAllAsync(open, async (write, cancel) =>
+        await open.ForAllAsync(AtOnce, async (write, cancel) =>
         {
             var answer = await caller.SendToAsync(site, LoadRun.Write(write.Cart, write.Key), cancel);
             RequireFrom(site, answer, $"the repetition of write {write.Key}");
@@ -42,18 +42,12 @@ internal static class EffectCheck
     public static Task<int> RequireAllAsync(
         IReadOnlyCollection<WriteRecord> writes, string site, ShopCaller caller, TimeProvider time, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
+        var polling = new Polling(time, TourContext.RecoverWithin, TourContext.Pause);
         return CheckAsync(writes, site, w => w.Acknowledged.Count, async (cart, all, cancel) =>
         {
-            while (true)
-            {
-                var held = await HeldAsync(cart, site, caller, cancel);
-                if (held == all) return null;
-                if (held > all || time.GetElapsedTime(began) > TourContext.RecoverWithin)
-                    return $"cart {cart} holds {held} for {all} acknowledged writes, {time.GetElapsedTime(began).TotalSeconds:0} s "
-                        + $"after both sites were there";
-                await Task.Delay(Poll, time, cancel);
-            }
+            var held = await polling.UntilAsync(() => HeldAsync(cart, site, caller, cancel), units => units >= all, cancel);
+            return held == all ? null
+                : $"cart {cart} holds {held} for {all} acknowledged writes, {polling.Elapsed.TotalSeconds:0} s after both sites were there";
         }, cancellationToken);
     }
 
@@ -63,7 +57,7 @@ internal static class EffectCheck
     {
         var wrong = new List<string>();
         var expected = writes.GroupBy(w => w.Cart).ToDictionary(g => g.Key, g => g.Sum(units));
-        await ForAllAsync(expected, async (pair, cancel) =>
+        await expected.ForAllAsync(AtOnce, async (pair, cancel) =>
         {
             if (await check(pair.Key, pair.Value, cancel) is not { } violation) return;
             lock (wrong) wrong.Add(violation);
@@ -79,11 +73,6 @@ internal static class EffectCheck
         RequireFrom(site, answer, $"cart {cart}");
         return answer.Body!["items"]!.AsArray().Where(i => (string?)i!["sku"] == LoadRun.Sku).Sum(i => (long)i!["quantity"]!);
     }
-
-    private static Task ForAllAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, Task> act, CancellationToken cancellationToken) =>
-        System.Threading.Tasks.Parallel.ForEachAsync(
-            items, new ParallelOptions { MaxDegreeOfParallelism = Parallel, CancellationToken = cancellationToken }, async (
-                item, cancel) => await act(item, cancel));
 
     private static void RequireFrom(string site, ShopAnswer answer, string what)
     {

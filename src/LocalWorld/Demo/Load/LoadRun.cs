@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Demo.Calls;
 
 namespace ActiveActive.LocalWorld.Demo.Load;
@@ -21,10 +22,8 @@ internal sealed class LoadRun : IDisposable
     public const int MaxUnderWay = 400;
 
     private const int CartsOfASite = 8;
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private const int WriteEvery = 3;
 
-    private readonly IReadOnlyList<ShopCaller> _callers;
     private readonly TimeProvider _time;
     private readonly string _name;
     private readonly CancellationTokenSource _ending = new();
@@ -34,12 +33,7 @@ internal sealed class LoadRun : IDisposable
     private Task _driving = Task.CompletedTask;
     private int _shed;
 
-    private LoadRun(IReadOnlyList<ShopCaller> callers, string name, TimeProvider time)
-    {
-        _callers = callers;
-        _name = name;
-        _time = time;
-    }
+    private LoadRun(string name, TimeProvider time) => (_name, _time) = (name, time);
 
     /// <summary>What was written.</summary>
     public IReadOnlyCollection<WriteRecord> Writes => _writes;
@@ -53,7 +47,7 @@ internal sealed class LoadRun : IDisposable
     /// <param name="time">The clock.</param>
     public static LoadRun Start(IReadOnlyList<ShopCaller> callers, string name, TimeProvider time)
     {
-        var run = new LoadRun(callers, name, time);
+        var run = new LoadRun(name, time);
         run._driving = Task.WhenAll(callers.Select(run.DriveAsync));
         return run;
     }
@@ -82,7 +76,7 @@ internal sealed class LoadRun : IDisposable
                 throw new StepFailedException(
                     $"waited {within.TotalSeconds:0} s for {span.TotalSeconds:0} s without a disturbed call; {lateUnderWay} calls wait, "
                     + $"last trouble: {Report.LastTrouble ?? "slow answers"}");
-            await Task.Delay(Poll, _time, cancellationToken);
+            await Task.Delay(TourContext.Pause, _time, cancellationToken);
         }
     }
 
@@ -98,33 +92,17 @@ internal sealed class LoadRun : IDisposable
     /// <summary>Only after <see cref="StopAsync"/>.</summary>
     public void Dispose() => _ending.Dispose();
 
-    private async Task DriveAsync(ShopCaller caller)
+    private Task DriveAsync(ShopCaller caller) => OpenLoop.RunAsync(
+        _time, _time.GetTimestamp(), CallsPerSecond, long.MaxValue, (number, due) => Begin(caller, number, due), _ending.Token);
+
+    private void Begin(ShopCaller caller, long number, long due)
     {
-        var period = TimeSpan.FromSeconds(1.0 / CallsPerSecond);
-        var began = _time.GetTimestamp();
-        for (var number = 0; ; number++)
+        if (_underWay.Count >= MaxUnderWay)
         {
-            var wait = number * period - _time.GetElapsedTime(began);
-            if (wait > TimeSpan.Zero)
-            {
-                try
-                {
-                    await Task.Delay(wait, _time, _ending.Token);
-                }
-                catch (OperationCanceledException)
-                {
-                    return;
-                }
-            }
-
-            if (_ending.IsCancellationRequested) return;
-            if (_underWay.Count >= MaxUnderWay) Interlocked.Increment(ref _shed);
-            else Begin(caller, number, began + (long)(number * period.TotalSeconds * _time.TimestampFrequency));
+            Interlocked.Increment(ref _shed);
+            return;
         }
-    }
 
-    private void Begin(ShopCaller caller, int number, long due)
-    {
         var cart = $"{_name}-{caller.Home}-{number % CartsOfASite}";
         var call = number % WriteEvery == 0
             ? WriteAsync(caller, cart, $"{_name}-{caller.Home}-{number}", due) : ReadAsync(caller, cart, due);

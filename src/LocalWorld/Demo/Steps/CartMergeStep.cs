@@ -22,19 +22,13 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
     public IReadOnlyList<string> ByHand => SitesApart.ByHand(site, other);
 
     /// <inheritdoc/>
-    public bool AllowsRetries => false;
-
-    /// <inheritdoc/>
-    public string? LostSite => null;
-
-    /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
         var cart = $"shared-{step.Tour.Id}";
         await AddAsync(step, site, cart, "mug", 1, cancellationToken);
         await UntilAsync(step, cart, "mug 1", cancellationToken);
 
-        var began = step.Tour.Time.GetTimestamp();
+        var began = step.Now;
         var apart = await SitesApart.BeginAsync(step, site, other, cancellationToken);
 
         await AddAsync(step, site, cart, "tea", 2, cancellationToken);
@@ -45,13 +39,13 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
         StepContext.Require(
             here.Items == "mug 1, tea 2" && there.Items == "tea 3",
             $"cut off, site {site} shows '{here.Items}' and site {other} '{there.Items}'");
-        await step.Load.CalmAsync(TourContext.Calm, began, TourContext.RecoverWithin, cancellationToken);
+        await step.CalmAsync(began, cancellationToken);
 
-        var healed = step.Tour.Time.GetTimestamp();
+        var healed = step.Now;
         await apart.HealAsync(step, cancellationToken);
         await UntilAsync(step, cart, "tea 5", cancellationToken);
         step.Measure("cartsMergedAfterSeconds", step.Since(healed));
-        await step.Load.CalmAsync(TourContext.Calm, healed, TourContext.RecoverWithin, cancellationToken);
+        await step.CalmAsync(healed, cancellationToken);
     }
 
     private static Task<JsonNode> AddAsync(
@@ -61,20 +55,13 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
             $"add-{cart}-{at}-{sku}"), cancellationToken);
 
     /// <summary>Waits until both sites show the same cart, as of the same writes.</summary>
-    private async Task UntilAsync(StepContext step, string cart, string items, CancellationToken cancellationToken)
+    private Task UntilAsync(StepContext step, string cart, string items, CancellationToken cancellationToken) => step.UntilAsync(async () =>
     {
-        var began = step.Tour.Time.GetTimestamp();
-        while (true)
-        {
-            var (here, there) =
-                (await ReadAsync(step, site, cart, cancellationToken), await ReadAsync(step, other, cart, cancellationToken));
-            if (here == there && here.Items == items) return;
-            StepContext.Require(step.Since(began) < TourContext.RecoverWithin,
-                $"after {TourContext.RecoverWithin.TotalSeconds:0} s site {site} shows '{here.Items}' (version {here.Version}) and site "
-                + $"{other} '{there.Items}' (version {there.Version}), not '{items}' in both");
-            await Task.Delay(TimeSpan.FromMilliseconds(50), step.Tour.Time, cancellationToken);
-        }
-    }
+        var (here, there) = (await ReadAsync(step, site, cart, cancellationToken), await ReadAsync(step, other, cart, cancellationToken));
+        return here == there && here.Items == items ? null
+            : $"site {site} shows '{here.Items}' (version {here.Version}) and site {other} '{there.Items}' (version {there.Version}), "
+                + $"not '{items}' in both";
+    }, cancellationToken);
 
     private static async Task<(string Items, long Version)> ReadAsync(
         StepContext step, string at, string cart, CancellationToken cancellationToken)

@@ -19,12 +19,6 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
     public IReadOnlyList<string> ByHand => [.. SitesApart.ByHand(site, other), "conflicts list", "conflicts replay ID"];
 
     /// <inheritdoc/>
-    public bool AllowsRetries => false;
-
-    /// <inheritdoc/>
-    public string? LostSite => null;
-
-    /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
         var sku = $"renamed-{step.Tour.Id}";
@@ -49,36 +43,25 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
     }
 
     /// <summary>Waits until both sites have the conflict on record.</summary>
-    private static Task<ListedConflict> RecordedAsync(
-        StepContext step, string grain, CancellationToken cancellationToken) => UntilAsync(step, async () =>
+    private static async Task<ListedConflict> RecordedAsync(StepContext step, string grain, CancellationToken cancellationToken)
     {
-        var listing = await step.Operator.ConflictsAsync(grain, cancellationToken);
-        return listing.Items is [{ RecordedAt.Count: 2 } both] ? (both, "")
-            : (null, $"the ledgers hold {string.Join(", ", listing.Items.Select(c => $"{c.Path} at {string.Join('+', c.RecordedAt)}"))} "
-                + $"{string.Join(' ', listing.Unknown)}");
-    }, cancellationToken);
+        ConflictListing? listing = null;
+        await step.UntilAsync(async () =>
+        {
+            listing = await step.Operator.ConflictsAsync(grain, cancellationToken);
+            return listing.Items is [{ RecordedAt.Count: 2 }] ? null
+                : $"the ledgers hold {string.Join(", ", listing.Items.Select(c => $"{c.Path} at {string.Join('+', c.RecordedAt)}"))} "
+                    + $"{string.Join(' ', listing.Unknown)}";
+        }, cancellationToken);
+        return listing!.Items[0];
+    }
 
-    private Task<string> UntilShownAsync(
-        StepContext step, string sku, string name, CancellationToken cancellationToken) => UntilAsync(step, async () =>
+    private Task UntilShownAsync(
+        StepContext step, string sku, string name, CancellationToken cancellationToken) => step.UntilAsync(async () =>
     {
         var (here, there) = (await NameAsync(step, site, sku, cancellationToken), await NameAsync(step, other, sku, cancellationToken));
-        return here == name && there == name
-            ? (name, "") : (null, $"site {site} shows '{here}' and site {other} '{there}', not '{name}' in both");
+        return here == name && there == name ? null : $"site {site} shows '{here}' and site {other} '{there}', not '{name}' in both";
     }, cancellationToken);
-
-    private static async Task<T> UntilAsync<T>(
-        StepContext step, Func<Task<(T? Found, string Instead)>> look, CancellationToken cancellationToken) where T : class
-    {
-        var began = step.Tour.Time.GetTimestamp();
-        while (true)
-        {
-            var (found, instead) = await look();
-            if (found is not null) return found;
-            StepContext.Require(
-                step.Since(began) < TourContext.RecoverWithin, $"after {TourContext.RecoverWithin.TotalSeconds:0} s {instead}");
-            await Task.Delay(TimeSpan.FromMilliseconds(50), step.Tour.Time, cancellationToken);
-        }
-    }
 
     private static async Task PutAsync(StepContext step, string at, string sku, string name, CancellationToken cancellationToken)
     {

@@ -14,27 +14,21 @@ internal sealed class DrainStep(string site, string other) : IDemoStep
     public IReadOnlyList<string> ByHand => [$"drain {site}", $"undrain {site}"];
 
     /// <inheritdoc/>
-    public bool AllowsRetries => false;
-
-    /// <inheritdoc/>
-    public string? LostSite => null;
-
-    /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
-        await step.Load.CalmAsync(TimeSpan.FromSeconds(1), step.Tour.Time.GetTimestamp(), TourContext.RecoverWithin, cancellationToken);
-        var began = step.Tour.Time.GetTimestamp();
+        await step.SteadyAsync(cancellationToken);
+        var began = step.Now;
         await step.Operator.DrainAsync(site, drain: true, cancellationToken);
         await step.Tour.WaitForAsync(site, null, other, "drain", TourContext.RecoverWithin, cancellationToken);
         await step.Tour.WaitForAsync(other, site, other, "drain", TourContext.RecoverWithin, cancellationToken);
         step.Measure("drainedAtBothGatewaysAfterSeconds", step.Since(began));
-        await step.Load.CalmAsync(TourContext.Calm, step.Tour.Time.GetTimestamp(), TourContext.RecoverWithin, cancellationToken);
+        await step.CalmAsync(step.Now, cancellationToken);
 
-        var undrained = step.Tour.Time.GetTimestamp();
+        var undrained = step.Now;
         await step.Operator.DrainAsync(site, drain: false, cancellationToken);
         await step.Tour.WaitForAsync(site, null, site, "home", TourContext.RecoverWithin, cancellationToken);
         await step.Tour.WaitForAsync(other, site, site, "preferred", TourContext.RecoverWithin, cancellationToken);
         step.Measure("undrainedAtBothGatewaysAfterSeconds", step.Since(undrained));
-        await step.Load.CalmAsync(TourContext.Calm, undrained, TourContext.RecoverWithin, cancellationToken);
+        await step.CalmAsync(undrained, cancellationToken);
     }
 }

@@ -22,19 +22,13 @@ internal sealed class ShopStep : IDemoStep
     public IReadOnlyList<string> ByHand => ["shop --help"];
 
     /// <inheritdoc/>
-    public bool AllowsRetries => false;
-
-    /// <inheritdoc/>
-    public string? LostSite => null;
-
-    /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
-        var began = step.Tour.Time.GetTimestamp();
+        var began = step.Now;
         foreach (var (site, caller) in step.Tour.Callers) step.Tour.Purchases[site] = await BuyAsync(
             $"{step.Tour.Id}-{site}", site, caller, cancellationToken);
         step.Measure("ordersConfirmed", step.Tour.Purchases.Count);
-        await step.Load.CalmAsync(TourContext.Calm, began, TourContext.RecoverWithin, cancellationToken);
+        await step.CalmAsync(began, cancellationToken);
     }
 
     /// <summary>Looks whether everything that was bought in a site is as it was left.</summary>

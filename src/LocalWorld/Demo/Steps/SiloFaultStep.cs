@@ -33,15 +33,12 @@ internal sealed class SiloFaultStep : IDemoStep
     public bool AllowsRetries => true;
 
     /// <inheritdoc/>
-    public string? LostSite => null;
-
-    /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
         var before = await step.Operator.WorldAsync(cancellationToken);
-        await step.Load.CalmAsync(TimeSpan.FromSeconds(1), step.Tour.Time.GetTimestamp(), TourContext.RecoverWithin, cancellationToken);
+        await step.SteadyAsync(cancellationToken);
 
-        var began = step.Tour.Time.GetTimestamp();
+        var began = step.Now;
         var fault = await step.Operator.InjectAsync(
             new FaultRequest { Kind = Kind, Target = Silo, DurationSeconds = DurationSeconds }, cancellationToken);
         if (HealsWhenCallsRecovered)
@@ -54,7 +51,7 @@ internal sealed class SiloFaultStep : IDemoStep
         }
 
         var end = HealsWhenCallsRecovered ? "AfterResumeSeconds" : "AfterSeconds";
-        var from = HealsWhenCallsRecovered ? step.Tour.Time.GetTimestamp() : began;
+        var from = HealsWhenCallsRecovered ? step.Now : began;
         var left = await step.Operator.WaitAsync(
             $"{Silo} to leave", w => Find(w).Pid == Find(before).Pid ? $"process {Find(w).Pid} is {Find(w).Status}" : null,
             TourContext.ReplaceWithin, cancellationToken);

@@ -31,10 +31,10 @@ internal sealed class SiteLossStep(string site, string survivor) : IDemoStep
     /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
-        await step.Load.CalmAsync(TimeSpan.FromSeconds(1), step.Tour.Time.GetTimestamp(), TourContext.RecoverWithin, cancellationToken);
+        await step.SteadyAsync(cancellationToken);
         using var checkout = await CheckoutRun.StartAsync(step, cancellationToken);
         await checkout.ProceedAsync(OrdersAround, TourContext.RecoverWithin, cancellationToken);
-        var began = step.Tour.Time.GetTimestamp();
+        var began = step.Now;
         var fault = await step.Operator.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = DurationSeconds }, cancellationToken);
         step.Tour.SiteFault = fault.Id;

@@ -18,12 +18,9 @@ internal sealed class SiteReturnStep(string site, string survivor) : IDemoStep
     public bool AllowsRetries => true;
 
     /// <inheritdoc/>
-    public string? LostSite => null;
-
-    /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
-        var began = step.Tour.Time.GetTimestamp();
+        var began = step.Now;
         await step.Operator.HealAsync(step.Tour.SiteFault!, cancellationToken);
         await step.Tour.WaitForAsync(survivor, site, site, "preferred", TourContext.ReplaceWithin, cancellationToken);
         step.Measure("otherGatewayServesItAfterSeconds", step.Since(began));

@@ -1,10 +1,30 @@
 using ActiveActive.Drills.Reports;
+using ActiveActive.Gateway.Admin.Traffic;
+using ActiveActive.Gateway.Hosting;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <remarks>What nobody asks for: drills that are due, and those whose gateway was lost.</remarks>
-internal sealed partial class DrillDesk
+/// <summary>Begins drills that are due, and restores the installation after a drill whose gateway was lost.</summary>
+/// <remarks>It logs under the desk's category, so that one filter shows everything about drills.</remarks>
+internal sealed partial class DrillWatch(
+    DrillDesk desk, DrillBoard board, DrillLibrary library, DrillHands hands, GatewaySettings settings, PolicyExchange exchange,
+    TimeProvider time, ILogger<DrillDesk> logger) : BackgroundService
 {
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
+    /// <summary>How much longer the next gateway in the order of their names waits.</summary>
+    private static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long to wait for what is missing, once everything was put back.</summary>
+    private static readonly TimeSpan Recovering = TimeSpan.FromMinutes(5);
+
+    private readonly ILogger _logger = logger;
+    private readonly string _name = settings.Gateway.Name;
+
+    /// <summary>The last sign of life of somebody else's drill, and when it was first seen.</summary>
+    private (string? Id, long Beat, long At) _seen;
+
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -27,12 +47,12 @@ internal sealed partial class DrillDesk
 
     private async Task LookAfterAsync(DrillRun run, CancellationToken stop)
     {
-        if (_own.ContainsKey(run.Id)) return;
+        if (desk.Own.ContainsKey(run.Id)) return;
         if ((_seen.Id, _seen.Beat) != (run.Id, run.Beat)) _seen = (run.Id, run.Beat, time.GetTimestamp());
         // One of its own that it does not run was lost when it was started anew.
         if (run.Gateway != _name && time.GetElapsedTime(_seen.At) < DrillJournal.DeadAfter + Turn(run.Gateway)) return;
 
-        _own[run.Id] = true;
+        desk.Own[run.Id] = true;
         try
         {
             var state = await board.ChangeAsync(state => state.Run is { } there && there.Id == run.Id && there.Beat == run.Beat
@@ -42,14 +62,14 @@ internal sealed partial class DrillDesk
             await using var journal = new DrillJournal(board, state.Run!, time);
             if (run.Phase == DrillPhase.Checking && (await board.ReportsAsync(stop)).FirstOrDefault(r => r.Id == run.Id) is { } known)
             {
-                await FinishAsync(known, journal, stop); // it had only not been closed
+                await desk.FinishAsync(known, journal, stop); // it had only not been closed
                 return;
             }
 
             journal.Note(DrillEventKind.Trouble, $"{run.Gateway}, which ran the drill, is gone at step {run.Step}; {_name} puts everything back");
             // By the time of the check it is back, or was left as it is, and somebody may have moved things since.
             var left = run.Phase == DrillPhase.Checking ? null : await TakeBackAsync(state.Run!, journal, stop);
-            await FinishAsync(new DrillReport
+            await desk.FinishAsync(new DrillReport
             {
                 Id = run.Id, Drill = run.Drill, About = run.About, By = run.By, Gateway = _name, IsPractice = run.IsPractice,
                 BeganAt = run.BeganAt, EndedAt = time.GetUtcNow(), Outcome = DrillOutcome.Aborted, Events = [.. run.Events, .. journal.Events],
@@ -59,7 +79,7 @@ internal sealed partial class DrillDesk
         }
         finally
         {
-            _own.TryRemove(run.Id, out _);
+            desk.Own.TryRemove(run.Id, out _);
         }
     }
 
@@ -100,16 +120,16 @@ internal sealed partial class DrillDesk
             {
                 var asked = new DrillRequest(
                     library.Find(drill.Drill), drill.Site is { } site ? SiteId.Parse(site) : null, drill.IsPractice, IsForced: false, (drill.Name, at));
-                var (plan, made) = await CheckAsync(asked, stop);
-                if (Elsewhere(plan, made, drill.IsPractice) is not null) continue; // the next gateway begins it
+                var (plan, made) = await desk.CheckAsync(asked, stop);
+                if (desk.Elsewhere(plan, made, drill.IsPractice) is not null) continue; // the next gateway begins it
                 if (state.Run is { Phase: not DrillPhase.Over } other) throw new ConflictException($"the drill {other.Drill} ran");
-                await BeginAsync(asked, $"schedule:{drill.Name}", stop);
+                await desk.BeginAsync(asked, $"schedule:{drill.Name}", stop);
                 return;
             }
             catch (ActiveActiveException refused) when (refused is ConflictException or InvalidRequestException)
             {
                 // It is not tried again before it is due again, and people read why it was not made.
-                await board.ChangeAsync(there => there with { Scheduled = Dealt(there, (drill.Name, at)) }, stop);
+                await board.ChangeAsync(there => there with { Scheduled = DrillDesk.Dealt(there, (drill.Name, at)) }, stop);
                 await board.AddAsync(new DrillReport
                 {
                     Id = Guid.NewGuid().ToString("N")[..8], Drill = drill.Drill, By = $"schedule:{drill.Name}", Gateway = _name, BeganAt = now,
@@ -120,10 +140,16 @@ internal sealed partial class DrillDesk
         }
     }
 
-    private static Dictionary<string, DateTimeOffset> Dealt(DrillState state, (string Name, DateTimeOffset At) due) =>
-        new(state.Scheduled) { [due.Name] = due.At };
-
     /// <summary>How long the gateways before this one are given, in the order of their names.</summary>
     private TimeSpan Turn(string? lost) => TurnTime * exchange.Peers.Count(
         p => p is { Reachable: true, Report: { } report } && report.Name != lost && string.CompareOrdinal(report.Name, _name) < 0);
+
+    [LoggerMessage(4, LogLevel.Warning, "drill {Drill} ({Id}) is taken back here: {Gateway}, which ran it, is not heard any more")]
+    private partial void LogTakenOver(string drill, string id, string gateway);
+
+    [LoggerMessage(5, LogLevel.Warning, "drill {Drill} of schedule {Schedule} did not begin: {Reason}")]
+    private partial void LogNotBegun(string drill, string schedule, string reason);
+
+    [LoggerMessage(6, LogLevel.Debug, "drills are looked after later: {Reason}")]
+    private partial void LogLater(string reason);
 }

@@ -1,0 +1,129 @@
+using System.Globalization;
+using ActiveActive.Drills.Histories;
+using ActiveActive.Drills.Runs;
+
+namespace ActiveActive.Drills.Clients;
+
+/// <summary>
+/// Clients of strong and of replicated state that share their keys and one history. Chaos runs, backup drills and an operator's drills
+/// all put this load on; they differ in where the clients call, and in what breaks meanwhile.
+/// </summary>
+/// <param name="prefix">What all keys begin with: new to the installation.</param>
+/// <param name="registers">How many registers are in use at a time.</param>
+/// <param name="sets">How many sets.</param>
+/// <param name="counters">How many counters.</param>
+/// <param name="busyFor">As in <see cref="Pace"/>.</param>
+/// <param name="time">The clock of the history.</param>
+internal sealed class Workload(string prefix, int registers, int sets, int counters, TimeSpan busyFor, TimeProvider time)
+{
+    private readonly KeyWindow _registers = new($"{prefix}r", registers);
+    private long _lastValue;
+
+    /// <summary>Keys of sets.</summary>
+    public KeyWindow Sets { get; } = new($"{prefix}s", sets);
+
+    /// <summary>Keys of counters.</summary>
+    public KeyWindow Counters { get; } = new($"{prefix}c", counters);
+
+    /// <summary>What clients of strong state were told.</summary>
+    public HistoryRecorder Strong { get; } = new(time);
+
+    /// <summary>What clients of replicated state were told.</summary>
+    public ReplicatedRecorder Replicated { get; } = new(time);
+
+    /// <summary>Starts one client of strong state and one of replicated state.</summary>
+    /// <param name="name">Makes their names, from <c>s</c> for the first and <c>r</c> for the second.</param>
+    /// <param name="caller">Calls for both.</param>
+    /// <param name="seed">Decides what they do.</param>
+    /// <param name="turns">As in <see cref="ReplicatedClient"/>.</param>
+    /// <param name="staysHome">As in <see cref="ReplicatedClient"/>.</param>
+    /// <param name="stop">Ends them; calls under way are finished.</param>
+    /// <param name="abort">Ends them at once.</param>
+    public Task[] StartPair(
+        Func<char, string> name, TestCaller caller, int seed, SemaphoreSlim turns, bool staysHome, CancellationToken stop,
+        CancellationToken abort)
+    {
+        var (strong, replicated) = (new Pace(new Random(seed), time, busyFor), new Pace(new Random(~seed), time, busyFor));
+        return
+        [
+            new StrongClient(
+                name('s'), caller, Strong, () => _registers.Next(strong.Random, strong.Elapsed),
+                () => Interlocked.Increment(ref _lastValue), strong).RunAsync(stop, abort),
+            new ReplicatedClient(name('r'), caller, Replicated, turns, Sets, Counters, replicated, staysHome).RunAsync(stop, abort),
+        ];
+    }
+
+    /// <summary>Starts pairs in every site. Every second pair writes replicated state in its own site only.</summary>
+    /// <param name="sites">The sites, each with the turns of its clients.</param>
+    /// <param name="pairs">How many in each site.</param>
+    /// <param name="callerAt">Gives a pair in a site its caller.</param>
+    /// <param name="seed">Of the run.</param>
+    /// <param name="stop">Ends them; calls under way are finished.</param>
+    /// <param name="abort">Ends them at once.</param>
+    public Task[] StartInSites(
+        IEnumerable<(string Site, SemaphoreSlim Turns)> sites, int pairs, Func<string, TestCaller> callerAt, int seed,
+        CancellationToken stop, CancellationToken abort)
+    {
+        var clients = new List<Task>();
+        foreach (var (index, (site, turns)) in sites.Index())
+            foreach (var n in Enumerable.Range(0, pairs))
+                clients.AddRange(StartPair(
+                    kind => $"{site}-{kind}{n}", callerAt(site), unchecked((seed * 1000) + (index * 100) + n), turns,
+                    staysHome: n % 2 == 0, stop, abort));
+        return [.. clients];
+    }
+
+    /// <summary>The history so far, as a run that can be judged.</summary>
+    public RecordedRun ToRun(RunHeader header, IReadOnlyList<SiteState> states, IReadOnlyList<RecordedFault> faults) =>
+        new(header, Strong.Operations, Replicated.Operations, states, faults);
+}
+
+/// <summary>
+/// Which keys clients use when. New ones every <see cref="Period"/>, so that the history of each stays short enough to be judged whatever
+/// the length of the run; now and then an old one, which may have been at rest through several changes of its owner.
+/// </summary>
+/// <param name="prefix">What their names begin with.</param>
+/// <param name="width">How many are new at a time.</param>
+internal sealed class KeyWindow(string prefix, int width)
+{
+    /// <summary>How long keys are new.</summary>
+    public static readonly TimeSpan Period = TimeSpan.FromSeconds(20);
+
+    private const int OneInOld = 10;
+
+    /// <summary>A key to use.</summary>
+    public string Next(Random random, TimeSpan elapsed)
+    {
+        var generation = (int)(elapsed / Period);
+        if (random.Next(OneInOld) == 0) generation = random.Next(generation + 1);
+        return string.Create(CultureInfo.InvariantCulture, $"{prefix}{generation}-{random.Next(width)}");
+    }
+}
+
+/// <summary>How fast a client works, and its chance. One per client.</summary>
+/// <param name="random">Its chance.</param>
+/// <param name="time">The clock.</param>
+/// <param name="busyFor">How long it works at full speed: afterwards the processes that faults have ended are to have the machine.</param>
+internal sealed class Pace(Random random, TimeProvider time, TimeSpan busyFor)
+{
+    private const int Least = 20;
+    private const int Most = 90;
+    private const int AfterTrouble = 200;
+    private const int TimesSlower = 8;
+    private readonly long _began = time.GetTimestamp();
+
+    /// <summary>The client's chance.</summary>
+    public Random Random => random;
+
+    /// <summary>Since the client began.</summary>
+    public TimeSpan Elapsed => time.GetElapsedTime(_began);
+
+    /// <summary>Waits before the next call; not at all once stopped.</summary>
+    /// <param name="went">Whether the last call succeeded: after one that did not a client takes a breath.</param>
+    /// <param name="stop">Ends the waiting.</param>
+    public async Task WaitAsync(bool went, CancellationToken stop) =>
+        await Task.Delay(
+            TimeSpan.FromMilliseconds((random.Next(Least, Most) * (Elapsed > busyFor ? TimesSlower : 1)) + (went ? 0 : AfterTrouble)), time,
+            stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

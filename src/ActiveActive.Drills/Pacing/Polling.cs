@@ -1,0 +1,41 @@
+namespace ActiveActive.Drills.Pacing;
+
+/// <summary>Asks again and again until the answer is right or a deadline has passed. Every question is asked at least once.</summary>
+/// <param name="time">The clock.</param>
+/// <param name="within">The deadline, counted from now. All questions share it.</param>
+/// <param name="pause">Between two attempts.</param>
+/// <remarks>Safe for concurrent use.</remarks>
+internal sealed class Polling(TimeProvider time, TimeSpan within, TimeSpan pause)
+{
+    private readonly long _began = time.GetTimestamp();
+
+    /// <summary>Time since it was created.</summary>
+    public TimeSpan Elapsed => time.GetElapsedTime(_began);
+
+    /// <summary>Returns the first answer that is right; after the deadline, the last one.</summary>
+    public async Task<T> UntilAsync<T>(Func<Task<T>> ask, Func<T, bool> isRight, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var answer = await ask();
+            if (isRight(answer) || Elapsed > within) return answer;
+            await Task.Delay(pause, time, cancellationToken);
+        }
+    }
+
+    /// <summary>Waits until <paramref name="missing"/> returns null.</summary>
+    /// <returns>What was still missing at the deadline; null when nothing was.</returns>
+    public Task<string?> WhileAsync(Func<Task<string?>> missing, CancellationToken cancellationToken) =>
+        UntilAsync(missing, what => what is null, cancellationToken);
+}
+
+/// <summary>Work on many items with a bound on concurrency.</summary>
+internal static class Batches
+{
+    /// <summary>Acts on every item, on at most <paramref name="atOnce"/> at a time. The first failure cancels the rest.</summary>
+    public static Task ForAllAsync<T>(
+        this IEnumerable<T> items, int atOnce, Func<T, CancellationToken, Task> act, CancellationToken cancellationToken) =>
+        Parallel.ForEachAsync(
+            items, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellationToken },
+            async (item, cancel) => await act(item, cancel).ConfigureAwait(false));
+}
