@@ -8,13 +8,11 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace ActiveActive.Tests.AppHosts;
 
 /// <summary>What an app host knows of its two sites. The plan is the launcher's own, made in this process; nothing is started.</summary>
-public sealed class AppHostModelTests : IDisposable
+public sealed class AppHostModelTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("app-host-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly IDistributedApplicationBuilder _builder =
         DistributedApplication.CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true });
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public void TwoSites_WithSilosAndGateways_AreBelowTheirName()

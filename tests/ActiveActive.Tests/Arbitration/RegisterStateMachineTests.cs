@@ -10,7 +10,7 @@ namespace ActiveActive.Tests.Arbitration;
 /// <summary>The register of a member of the small Raft arbiter, on the library's log.</summary>
 public sealed class RegisterStateMachineTests : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("register-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private RegisterStateMachine _register = null!;
     private WriteAheadLog _log = null!;
 
@@ -19,7 +19,6 @@ public sealed class RegisterStateMachineTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await CloseAsync();
-        Directory.Delete(_folder, recursive: true);
     }
 
     /// <summary>

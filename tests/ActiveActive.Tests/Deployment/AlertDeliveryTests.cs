@@ -18,7 +18,7 @@ public sealed class AlertDeliveryTests : IAsyncLifetime
 
     private static readonly string Deploy = Path.Combine(Repository.Root, "deploy");
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("alerts-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly List<Process> _processes = [];
     private readonly ConcurrentDictionary<(string Receiver, string Alert), TaskCompletionSource<JsonNode>> _received = new();
     private readonly string _address = $"127.0.0.1:{FreePorts.Take()}";
@@ -53,7 +53,6 @@ public sealed class AlertDeliveryTests : IAsyncLifetime
         }
 
         if (_app is not null) await _app.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]

@@ -7,12 +7,10 @@ using ActiveActive.Tests.SiteLink;
 namespace ActiveActive.Tests.Deployment;
 
 /// <summary>What <c>deploy/make-secrets</c> writes is what the hosts read: two ends of a link come up on its certificates.</summary>
-public sealed class DeploymentSecretsTests : IDisposable
+public sealed class DeploymentSecretsTests
 {
     private const string AdminKey = "an-admin-key-of-enough-length";
-    private readonly string _folder = Directory.CreateTempSubdirectory("secrets-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public async Task MakeSecrets_BothSites_ConnectOverItsCertificates()
@@ -44,7 +42,7 @@ public sealed class DeploymentSecretsTests : IDisposable
     [Fact]
     public async Task MakeSecrets_WithANewNameOfTheGateways_IssuesTheirCertificatesAlone()
     {
-        using var made = new MadeSecrets();
+        var made = new MadeSecrets();
         var file = Path.Combine(made.FolderOf("gateway-a"), "service.pem");
 
         var told = (await made.RunAsync("GATEWAY_NAMES=shop.example, 192.0.2.1")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -61,7 +59,7 @@ public sealed class DeploymentSecretsTests : IDisposable
     [Fact]
     public async Task MakeSecrets_AfterAKeyWasEmptied_KeepsItRevokedUntilItsOriginalIsDeleted()
     {
-        using var made = new MadeSecrets();
+        var made = new MadeSecrets();
         string[] copies = [$"{made.FolderOf("gateway-a")}/staff.key", $"{made.FolderOf("gateway-b")}/staff.key"];
         var leaked = await File.ReadAllTextAsync(copies[1]);
 
@@ -80,7 +78,7 @@ public sealed class DeploymentSecretsTests : IDisposable
     [InlineData("SECURITY=yes")]
     public async Task MakeSecrets_WithAWrongSetting_WritesNothing(string setting)
     {
-        using var made = new MadeSecrets();
+        var made = new MadeSecrets();
 
         Assert.Equal(2, (await made.RunAsync(setting)).Code);
         Assert.Empty(Directory.GetFileSystemEntries(made.Folder));

@@ -4,11 +4,11 @@ using ActiveActive.Tests.Architecture;
 namespace ActiveActive.Tests.Deployment;
 
 /// <summary>What <c>deploy/make-secrets</c> writes with <c>SECURITY=tls</c>; made when it is first asked for.</summary>
-public sealed class MadeSecrets : IDisposable
+public sealed class MadeSecrets
 {
     private bool _isMade;
 
-    public string Folder { get; } = Directory.CreateTempSubdirectory("secrets-").FullName;
+    public string Folder { get; } = TestFolder.Create();
 
     /// <summary>The folder of a service, e.g. <c>silo-a-1</c>.</summary>
     public string FolderOf(string service)
@@ -25,6 +25,4 @@ public sealed class MadeSecrets : IDisposable
             "env", ["SECURITY=tls", .. environment, "sh", $"{Repository.Root}/deploy/make-secrets", "authority", "a=a", "b=b", "w=w"])
         { WorkingDirectory = Folder });
     }
-
-    public void Dispose() => Directory.Delete(Folder, recursive: true);
 }

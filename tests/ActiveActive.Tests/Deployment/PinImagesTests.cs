@@ -7,14 +7,14 @@ using ActiveActive.Tests.Architecture;
 namespace ActiveActive.Tests.Deployment;
 
 /// <summary><c>deploy/pin-images</c> on a copy of the supplied files, with a script in the place of <c>docker</c>.</summary>
-public sealed partial class PinImagesTests : IDisposable
+public sealed partial class PinImagesTests
 {
     private const string Docker = """
         case $2 in "$MISSING"*) echo 'manifest unknown' >&2; exit 1 ;; esac
         printf 'Pulling\nDigest: sha256:%s\nStatus: Downloaded\n' "$(printf %s "$DAY$2" | sha256sum | cut -c 1-64)"
         """;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-pin-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly string[] _files =
     [
         "Dockerfile", "docker-compose.yml",
@@ -27,8 +27,6 @@ public sealed partial class PinImagesTests : IDisposable
         foreach (var file in _files.Append("deploy/pin-images"))
             File.WriteAllText($"{_folder}/{file}", Digest().Replace(File.ReadAllText($"{Repository.Root}/{file}"), ""));
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public async Task Images_ArePinnedAndLaterAgain_EachHasTheDigestOfItsTagAndNothingElseChanges()

@@ -6,7 +6,7 @@ namespace ActiveActive.Tests.Dns;
 /// <summary>A real PowerDNS asks a gateway, and <c>dig</c> asks PowerDNS.</summary>
 public sealed class PowerDnsTests(ShopGateway shop) : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-pdns-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private Process? _server;
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -19,8 +19,6 @@ public sealed class PowerDnsTests(ShopGateway shop) : IAsyncLifetime
             await _server.WaitForExitAsync();
             _server.Dispose();
         }
-
-        Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]

@@ -14,11 +14,9 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActiveActive.Tests.Formats;
 
 /// <summary>What the programs keep or hand out: tokens, policies, histories, the local broker's log, <c>world.json</c>.</summary>
-public sealed class HostFormatTests : IDisposable
+public sealed class HostFormatTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("formats-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     /// <summary>Callers keep it, and bring it to gateways of any version.</summary>
     [Fact]

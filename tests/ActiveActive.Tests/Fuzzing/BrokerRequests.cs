@@ -31,7 +31,7 @@ internal sealed class BrokerRequests : IDisposable
 
     private readonly BrokerOptions _options = new()
     {
-        DataFolder = Directory.CreateTempSubdirectory("fuzz-").FullName, Listener = new(IPAddress.Loopback, 0), MaxPartitions = 4,
+        DataFolder = TestFolder.Create(), Listener = new(IPAddress.Loopback, 0), MaxPartitions = 4,
         MaxFetchBytes = 4096, Fsync = FsyncPolicy.Never, Users = new Dictionary<string, string> { ["u"] = "p" },
     };
 

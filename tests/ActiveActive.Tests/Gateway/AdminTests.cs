@@ -294,7 +294,7 @@ public sealed class AdminTests(ShopGateway shop)
     [Fact]
     public void Audit_SurvivesRestartAndACutLine_AndIsBounded()
     {
-        var path = Path.Combine(RunningGateway.NewFolder(), "audit.jsonl");
+        var path = Path.Combine(TestFolder.Create(), "audit.jsonl");
         static AuditEntry Entry(int n) =>
             new() { At = DateTimeOffset.UnixEpoch, Gateway = "g", Actor = "a", Action = "site.drain", Target = $"{n}" };
         using (var log = new AuditLog(path))
@@ -307,8 +307,6 @@ public sealed class AdminTests(ShopGateway shop)
         var entries = reopened.Last(AuditLog.Remembered);
         Assert.Equal(AuditLog.Remembered, entries.Count);
         Assert.Equal(["-1", $"{AuditLog.Remembered + 4}"], entries.Take(2).Select(e => e.Target));
-        reopened.Dispose();
-        Directory.Delete(Path.GetDirectoryName(path)!, recursive: true);
     }
 
     private static Task<Answer> Send(RunningGateway gateway, string method, string path, string? json = null) =>

@@ -60,7 +60,7 @@ public sealed class ApplicationClientTests
     {
         await using var a = new TestCluster("a", "shop");
         await a.StartAsync();
-        var folder = RunningGateway.NewFolder();
+        var folder = TestFolder.Create();
         var builder = WebApplication.CreateBuilder(
         [
             "--Gateway:Site=a", "--Gateway:Name=gateway-a", "--Clusters:a=", "--Gateway:PublicUrl=http://127.0.0.1:0", "--Gateway:AdminUrl=http://127.0.0.1:0",
@@ -76,8 +76,6 @@ public sealed class ApplicationClientTests
 
             Assert.Equal("a", await app.Services.GetRequiredService<IGrainFactory>().GetGrain<IEchoGrain>("x").Where());
         }
-
-        Directory.Delete(folder, recursive: true);
     }
 
     [Fact]

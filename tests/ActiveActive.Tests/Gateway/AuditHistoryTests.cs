@@ -3,9 +3,9 @@ using ActiveActive.Gateway.Admin.Audit;
 namespace ActiveActive.Tests.Gateway;
 
 /// <summary>X4: every change can be found again, however old it is.</summary>
-public sealed class AuditHistoryTests(ShopGateway shop) : IDisposable
+public sealed class AuditHistoryTests(ShopGateway shop)
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-audit-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public void Pages_OfALogThatGrowsAndIsPutAsideMeanwhile_HaveEveryChangeOnceAsItEnded()
@@ -52,8 +52,6 @@ public sealed class AuditHistoryTests(ShopGateway shop) : IDisposable
         Assert.Equal(400, answer.Status);
         Assert.Contains($"{query.Split('=')[0]} is", answer.Text("detail"), StringComparison.Ordinal);
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static AuditEntry Change(int n) =>
         new() { Id = $"{n}", At = DateTimeOffset.UnixEpoch.AddDays(n), Gateway = "g", Actor = "key:otto@::1", Action = "site.drain" };

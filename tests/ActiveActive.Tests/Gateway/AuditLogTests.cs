@@ -2,9 +2,9 @@ using ActiveActive.Gateway.Admin.Audit;
 
 namespace ActiveActive.Tests.Gateway;
 
-public sealed class AuditLogTests : IDisposable
+public sealed class AuditLogTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-audit-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     private string File => Path.Combine(_folder, "audit.jsonl");
 
@@ -57,8 +57,6 @@ public sealed class AuditLogTests : IDisposable
         Assert.Equal([("late", AuditOutcome.Done), ("a", AuditOutcome.Done)], log.Last(10).Select(e => (e.Target, e.Outcome)));
         Assert.Equal(3, System.IO.File.ReadAllLines(File).Length);
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static AuditEntry Entry(string target) =>
         new() { At = DateTimeOffset.UnixEpoch, Gateway = "g", Actor = "a", Action = "site.drain", Target = target };

@@ -8,7 +8,7 @@ namespace ActiveActive.Tests.Gateway;
 /// <summary>Faults are passed to the local world as they are, its answers to the operator as they are, and changes are audited.</summary>
 public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
 {
-    private readonly string _folder = RunningGateway.NewFolder();
+    private readonly string _folder = TestFolder.Create();
     private readonly List<FaultRequest> _asked = [];
     private Action _onFault = () => { };
     private WebApplication _control = null!;
@@ -54,7 +54,6 @@ public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
     {
         await _gateway.DisposeAsync();
         await _control.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]

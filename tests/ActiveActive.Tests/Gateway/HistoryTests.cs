@@ -8,13 +8,13 @@ using ActiveActive.World;
 namespace ActiveActive.Tests.Gateway;
 
 /// <summary>What the console's charts show: nothing short is hidden, and what is not known is not drawn as zero.</summary>
-public sealed class HistoryTests(ShopGateway shop) : IDisposable
+public sealed class HistoryTests(ShopGateway shop)
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly SiteId A = SiteId.Parse("a");
     private static readonly SiteId B = SiteId.Parse("b");
 
-    private readonly string _folder = RunningGateway.NewFolder();
+    private readonly string _folder = TestFolder.Create();
 
     private string File => Path.Combine(_folder, "history.jsonl");
 
@@ -167,8 +167,6 @@ public sealed class HistoryTests(ShopGateway shop) : IDisposable
         Assert.Equal(400, answer.Status);
         Assert.Contains("from 1m to 24h", answer.Text("detail"), StringComparison.Ordinal);
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static Sample Calm(int seconds) => new(Noon.AddSeconds(seconds), [new("a", 100, 0, 2, 10, 0)], []);
 

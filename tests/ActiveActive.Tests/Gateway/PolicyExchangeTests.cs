@@ -4,11 +4,9 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Tests.Gateway;
 
 /// <summary>All gateways route alike: a policy changed at one is in force at the others, and stays so across restarts.</summary>
-public sealed class PolicyExchangeTests(ShopGateway shop) : IDisposable
+public sealed class PolicyExchangeTests(ShopGateway shop)
 {
-    private readonly string _folder = RunningGateway.NewFolder();
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public async Task Change_AtOne_IsInForceAtTheOther_BothWays()

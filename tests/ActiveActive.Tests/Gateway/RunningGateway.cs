@@ -12,13 +12,10 @@ internal sealed class RunningGateway : IAsyncDisposable
     private static readonly SocketsHttpHandler Handler =
         new() { UseCookies = false, AllowAutoRedirect = false, Expect100ContinueTimeout = LastResort.Limit };
 
-    private readonly bool _ownsFolder;
-
-    private RunningGateway(GatewayHost host, string folder, bool ownsFolder)
+    private RunningGateway(GatewayHost host, string folder)
     {
         Host = host;
         Folder = folder;
-        _ownsFolder = ownsFolder;
         Key = OperationsKeyFile.Read(Path.Combine(folder, "admin.key"));
         Public = new HttpClient(Handler, disposeHandler: false) { BaseAddress = new Uri(host.Public.Urls.Single()) };
         Admin = new HttpClient(Handler, disposeHandler: false)
@@ -46,12 +43,11 @@ internal sealed class RunningGateway : IAsyncDisposable
     /// Starts a gateway at home in the first site. Calls can be made once the sites are up: see <see cref="WaitForSitesAsync"/>.
     /// </summary>
     /// <param name="sites">The sites; the first is the gateway's own.</param>
-    /// <param name="folder">Folder of an earlier run; null makes one, which is deleted in the end.</param>
+    /// <param name="folder">Folder of an earlier run; null makes a new one.</param>
     /// <param name="settings">Further settings, e.g. <c>Gateway:MaxQueuedRequests=0</c>.</param>
     public static async Task<RunningGateway> StartAsync(IReadOnlyList<ShopSite> sites, string? folder = null, params string[] settings)
     {
-        var own = folder is null;
-        folder ??= NewFolder();
+        folder ??= TestFolder.Create();
         var home = sites[0];
         string[] args =
         [
@@ -78,11 +74,10 @@ internal sealed class RunningGateway : IAsyncDisposable
         catch
         {
             await host.DisposeAsync();
-            if (own) Directory.Delete(folder, recursive: true);
             throw;
         }
 
-        return new RunningGateway(host, folder, own);
+        return new RunningGateway(host, folder);
     }
 
     /// <summary>Waits until a snapshot of the traffic is as wanted.</summary>
@@ -115,13 +110,10 @@ internal sealed class RunningGateway : IAsyncDisposable
     public Task WaitForSitesAsync() =>
         WaitForTrafficAsync("waiting for all sites to be up", s => s.Sites.All(x => x.Health == SiteHealth.Up));
 
-    public static string NewFolder() => Directory.CreateTempSubdirectory("aa-gateway-").FullName;
-
     public async ValueTask DisposeAsync()
     {
         Public.Dispose();
         Admin.Dispose();
         await Host.DisposeAsync();
-        if (_ownsFolder) Directory.Delete(Folder, recursive: true);
     }
 }

@@ -7,11 +7,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.Tests.Gateway;
 
 /// <summary>Operators force a take-over at the arbiter, where no gateway is asked; every gateway's audit log has it all the same.</summary>
-public sealed class TakeOverAuditTests : IDisposable
+public sealed class TakeOverAuditTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-audit-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly OwnedGroups _groups = new(4, A);
 
     [Fact]
@@ -31,8 +31,6 @@ public sealed class TakeOverAuditTests : IDisposable
         _groups.Force(2, told with { Epoch = 2010, ExpectedEpoch = 1010 });
         await LookTwiceAsync(expected: 2);
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private async Task<IReadOnlyList<AuditEntry>> LookTwiceAsync(int expected)
     {

@@ -5,11 +5,9 @@ namespace ActiveActive.Tests.LocalBroker;
 /// <summary>
 /// Options that cannot work end the broker with exit code 2, before it touches its log, and without a word of a password.
 /// </summary>
-public sealed class BrokerCommandTests : IDisposable
+public sealed class BrokerCommandTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-broker-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Theory]
     [InlineData("9092", "127.0.0.1:9092", null)]

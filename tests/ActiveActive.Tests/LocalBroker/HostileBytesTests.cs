@@ -15,7 +15,7 @@ public sealed class HostileBytesTests
     [Fact]
     public async Task EveryApi_FedArbitraryBytes_AnswersOrRefusesAsMalformed()
     {
-        var folder = Directory.CreateTempSubdirectory("broker-").FullName;
+        var folder = TestFolder.Create();
         var options = new ActiveActive.LocalBroker.BrokerOptions
         {
             DataFolder = folder, Listener = new(IPAddress.Loopback, 0),
@@ -52,8 +52,6 @@ public sealed class HostileBytesTests
 
             Assert.InRange(refused, 1, Rounds - 1);
         }
-
-        Directory.Delete(folder, recursive: true);
     }
 
     [Fact]

@@ -5,12 +5,10 @@ using ErrorCode = ActiveActive.LocalBroker.Protocol.ErrorCode;
 
 namespace ActiveActive.Tests.LocalBroker;
 
-public sealed class PartitionLogTests : IDisposable
+public sealed class PartitionLogTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("log-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(50));
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public void Open_TailTornAtAnyByte_KeepsExactlyTheWholeBatches()

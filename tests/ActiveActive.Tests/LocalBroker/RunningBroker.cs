@@ -17,7 +17,7 @@ internal sealed class RunningBroker : IAsyncDisposable
 
     private RunningBroker(Func<BrokerOptions, BrokerOptions> configure)
     {
-        _folder = Directory.CreateTempSubdirectory("broker-").FullName;
+        _folder = TestFolder.Create();
         _configure = configure;
         // It is to find the port free again after a restart.
         _server = Start(FreePorts.Take());

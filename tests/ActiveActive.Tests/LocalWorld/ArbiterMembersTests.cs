@@ -5,11 +5,9 @@ using ActiveActive.LocalWorld.Ports;
 
 namespace ActiveActive.Tests.LocalWorld;
 
-public sealed class ArbiterMembersTests : IDisposable
+public sealed class ArbiterMembersTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-members-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public async Task Members_SecondStart_KnowEachOtherByTheSameAddresses()

@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.LocalWorld;
 
-public sealed class ProcessLedgerTests : IDisposable
+public sealed class ProcessLedgerTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-ledger-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public void Ledger_CannotBeWritten_GoesOnAndTellsEverythingWithTheNextWrite()
@@ -26,8 +26,6 @@ public sealed class ProcessLedgerTests : IDisposable
 
         Assert.Equal([12, 13], Written(path).Order());
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static IEnumerable<int> Written(string path)
     {

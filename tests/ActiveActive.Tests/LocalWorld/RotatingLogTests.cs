@@ -2,9 +2,9 @@ using ActiveActive.LocalWorld.Processes;
 
 namespace ActiveActive.Tests.LocalWorld;
 
-public sealed class RotatingLogTests : IDisposable
+public sealed class RotatingLogTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-log-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public void Log_ManyLines_KeepsTwoBoundedFilesAndTheNewestLines()
@@ -27,6 +27,4 @@ public sealed class RotatingLogTests : IDisposable
 
         Assert.Equal(["first", "second"], File.ReadLines(path));
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 }

@@ -9,7 +9,7 @@ namespace ActiveActive.Tests.LocalWorld;
 /// <summary>A process that ends at once until a file is there: it is given up, tells why, and is started again on command.</summary>
 public sealed class SupervisedProcessTests : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-supervised-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly SupervisedProcess _process;
     private readonly Supervisor _supervisor;
 
@@ -62,7 +62,6 @@ public sealed class SupervisedProcessTests : IAsyncDisposable
     {
         await _process.StopAsync(CancellationToken.None);
         _process.Dispose();
-        Directory.Delete(_folder, recursive: true);
     }
 
     private Task<ProcessState> UntilAsync(Func<ProcessState, bool> wanted) =>

@@ -8,7 +8,7 @@ namespace ActiveActive.Tests.LocalWorld;
 /// <summary>Holds and releases of a site, of processes that are not started: what is waited for does not come by itself.</summary>
 public sealed class SupervisorTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-supervisor-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly Supervisor _supervisor;
 
     public SupervisorTests() => _supervisor = new Supervisor([.. new[] { ("a", ProcessRole.Store), ("a", ProcessRole.Silo), ("b", ProcessRole.Store) }.Select(p =>
@@ -61,7 +61,6 @@ public sealed class SupervisorTests : IDisposable
     public void Dispose()
     {
         foreach (var process in _supervisor.Processes) process.Dispose();
-        Directory.Delete(_folder, recursive: true);
     }
 
     private sealed class Never : IReadinessProbe

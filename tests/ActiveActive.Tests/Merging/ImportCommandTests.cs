@@ -21,7 +21,7 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
 
     private static int _storages;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-import-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 

@@ -4,12 +4,10 @@ using ActiveActive.Operations;
 namespace ActiveActive.Tests.Operations;
 
 /// <summary>What a person meets before a host is there: its words on the command line, its files, its signals and exit codes.</summary>
-public sealed class HostProgramTests : IDisposable
+public sealed class HostProgramTests
 {
     private static readonly string[] Sections = ["Silo", "Store"];
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-host-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Theory]
     [InlineData("--Store:ConnectionString=x", "/Store:ConnectionString=x", "Store:ConnectionString=x")]

@@ -2,11 +2,9 @@ using ActiveActive.Operations;
 
 namespace ActiveActive.Tests.Operations;
 
-public sealed class OperationsKeyTests : IDisposable
+public sealed class OperationsKeyTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-key-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public void Key_Presented_MatchesOnlyItself()

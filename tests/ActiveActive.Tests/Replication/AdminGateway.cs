@@ -27,7 +27,7 @@ internal sealed class AdminGateway : IAsyncDisposable
 
     public static async Task<AdminGateway> StartAsync(ReplicatedSites sites)
     {
-        var folder = Directory.CreateTempSubdirectory("replicated-gateway-").FullName;
+        var folder = TestFolder.Create();
         var host = ShopHost.Build(
         [
             "--Gateway:Site=a", "--Gateway:Name=gateway-a", "--Gateway:PublicUrl=http://127.0.0.1:0",
@@ -73,6 +73,5 @@ internal sealed class AdminGateway : IAsyncDisposable
     {
         Http.Dispose();
         await _host.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
     }
 }

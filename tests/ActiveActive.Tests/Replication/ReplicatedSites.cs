@@ -16,7 +16,7 @@ namespace ActiveActive.Tests.Replication;
 /// <summary>Two sites in this process for tests that look beneath grains: each part of them can be ended, emptied and read on its own.</summary>
 internal sealed class ReplicatedSites : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("replicated-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly InMemoryWorld _world;
 
     private ReplicatedSites(TwoSitesOptions options, int hubPartitions, bool hasGateways)

@@ -4,13 +4,11 @@ using ActiveActive.Tests.Gateway;
 namespace ActiveActive.Tests.Security;
 
 /// <summary>X4: the audit log cannot be flushed, and an edit shows.</summary>
-public sealed class AuditChainTests(ShopGateway shop) : IDisposable
+public sealed class AuditChainTests(ShopGateway shop)
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-audit-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     private string Log => Path.Combine(_folder, "audit.jsonl");
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public void Drain_FollowedByManyChangesAndARestart_IsStillThere()

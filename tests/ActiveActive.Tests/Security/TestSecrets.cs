@@ -22,7 +22,7 @@ internal sealed class TestSecrets : IDisposable
         Authority = Write("authority.pem", _root.ExportCertificatePem() + "\n");
     }
 
-    public string Folder { get; } = Directory.CreateTempSubdirectory("aa-secrets-").FullName;
+    public string Folder { get; } = TestFolder.Create();
 
     public string Authority { get; }
 

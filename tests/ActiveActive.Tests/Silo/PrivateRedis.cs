@@ -14,7 +14,7 @@ public sealed class PrivateRedis : IAsyncLifetime
         var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(d => Path.Combine(d, "redis-server"))
             .FirstOrDefault(File.Exists);
         if (path is null) return;
-        _folder = Directory.CreateTempSubdirectory("aa-redis-").FullName;
+        _folder = TestFolder.Create();
         _port = FreePorts.Take();
         _server = Process.Start(
             new ProcessStartInfo(

@@ -5,7 +5,7 @@ namespace ActiveActive.Tests.Silo;
 
 public sealed class SqliteMembershipTests : MembershipConformance, IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-membership-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     protected override (string Invariant, string ConnectionString) Database =>
         (MembershipDialect.Sqlite, $"Data Source={Path.Combine(_folder, "site", "membership.db")};Default Timeout=180");

@@ -7,7 +7,7 @@ namespace ActiveActive.Tests.Silo;
 /// <summary>Arguments and addresses of a whole silo in this process, with a membership file of its own.</summary>
 internal sealed class TestSilo : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("aa-silo-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly Dictionary<string, string> _settings;
 
     public TestSilo(string site = "a", string store = "127.0.0.1:1")

@@ -7,7 +7,7 @@ namespace ActiveActive.Tests.SiteLink;
 /// <summary>Two sites with one silo each; <c>a</c> dials <c>b</c>. Time stands still unless the test moves it.</summary>
 internal sealed class LinkPair : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("site-link-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     private LinkPair()
     {

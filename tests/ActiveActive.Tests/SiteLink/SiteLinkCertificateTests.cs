@@ -5,14 +5,12 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActiveActive.Tests.SiteLink;
 
 /// <summary>X1: a certificate says which site its holder speaks for, and only the authority says so.</summary>
-public sealed class SiteLinkCertificateTests : IDisposable
+public sealed class SiteLinkCertificateTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
     private static readonly SiteId B = SiteId.Parse("b");
-    private readonly string _folder = Directory.CreateTempSubdirectory("site-link-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public void Ensure_EmptyFolder_MakesCertificatesThatNameTheirSite()

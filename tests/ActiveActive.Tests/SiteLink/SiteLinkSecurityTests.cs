@@ -7,11 +7,9 @@ using static ActiveActive.Tests.SiteLink.LinkHost;
 namespace ActiveActive.Tests.SiteLink;
 
 /// <summary>X1 under F29: who is not the peer it claims to be is refused and logged, and nothing it sent reaches a handler.</summary>
-public sealed class SiteLinkSecurityTests : IDisposable
+public sealed class SiteLinkSecurityTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("site-link-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public async Task Dial_CertificateOfAnotherAuthority_IsRefusedByBothEnds()

@@ -56,7 +56,7 @@ internal sealed class StrongWorld : IAsyncDisposable
     /// <summary>Of so many groups each of two silos is the first for some.</summary>
     private const int SpreadGroups = 4;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("strong-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly Dictionary<string, StrongSilo> _silos = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _ending = new();
     private readonly LeaseTimings _timings;

@@ -65,7 +65,7 @@ public sealed class CreditRouteTests(CreditRouteTests.Shop shop) : IClassFixture
     [Fact]
     public async Task Transfer_OfCustomers_ShowsEachTheirOwnCreditAlone()
     {
-        var folder = RunningGateway.NewFolder();
+        var folder = TestFolder.Create();
         string[] names = ["eve", "max", "kim"];
         foreach (var name in names)
             await File.WriteAllTextAsync($"{folder}/{name}", new string(name[0], 32), TestContext.Current.CancellationToken);

@@ -17,7 +17,7 @@ internal sealed class WatchedWorld : IAsyncDisposable
         "Replication:ComparePeriod=00:00:05",
     ];
 
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private AlertInbox? _inbox;
     private LauncherProcess? _launcher;
     private WorldAccess? _access;

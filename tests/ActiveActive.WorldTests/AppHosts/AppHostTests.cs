@@ -12,7 +12,7 @@ namespace ActiveActive.WorldTests.AppHosts;
 /// <summary>The app host of docs/aspire.md: Aspire starts every process, and no container.</summary>
 public sealed class AppHostTests : IDisposable
 {
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

@@ -14,7 +14,7 @@ public abstract class ArbiterCluster : IAsyncLifetime
     /// <summary>Why there is no cluster; null when there is one.</summary>
     public string? Missing { get; protected set; }
 
-    protected string Folder { get; } = Directory.CreateTempSubdirectory("arbiter-").FullName;
+    protected string Folder { get; } = TestFolder.Create();
 
     /// <summary>What a client waits for an answer: where nobody is cut off a late one is still one.</summary>
     protected virtual TimeSpan Patience => TimeSpan.FromSeconds(10);

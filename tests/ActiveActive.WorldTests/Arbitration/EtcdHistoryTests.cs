@@ -10,7 +10,7 @@ public sealed class EtcdHistoryTests : IAsyncLifetime
     private const int Quota = 8 << 20;
     private const int Keys = 20;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("etcd-history-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly TestLog _log = new();
     private readonly string? _program = ChildProcess.Find("etcd");
     private ChildProcess? _etcd;

@@ -8,7 +8,7 @@ namespace ActiveActive.WorldTests.Arbitration;
 /// <summary>X1 towards etcd: mutual TLS with a private authority, and etcd's own users.</summary>
 public sealed class EtcdSecurityTests : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("etcd-tls-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly string? _program = ChildProcess.Find("etcd");
     private ChildProcess? _etcd;
     private Uri _address = null!;

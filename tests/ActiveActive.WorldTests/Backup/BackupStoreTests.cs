@@ -22,7 +22,7 @@ public sealed class BackupStoreTests : IAsyncLifetime
     private static readonly SiteId A = SiteId.Parse("a");
     private readonly StoreProcess _redis = new RedisProcess();
     private readonly StoreProcess _garnet = new GarnetProcess();
-    private readonly string _folder = Directory.CreateTempSubdirectory("backup-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private int _minted;
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

@@ -13,7 +13,7 @@ namespace ActiveActive.WorldTests.Faults;
 /// <summary>The fault injector on trivial processes: what it tells silos, and what it does to processes.</summary>
 public sealed class FaultInjectorTests : IAsyncLifetime
 {
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private readonly RecordedSilos _silos = new();
     private Supervisor _supervisor = null!;
     private FaultInjector _injector = null!;

@@ -8,7 +8,7 @@ namespace ActiveActive.WorldTests.Harness;
 /// </summary>
 public class SmallWorld : IAsyncLifetime
 {
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private readonly string _program;
     private readonly string[] _settings;
 

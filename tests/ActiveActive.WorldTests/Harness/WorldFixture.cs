@@ -22,7 +22,7 @@ public abstract class WorldFixture(string profile) : IAsyncLifetime
         "--gateway-setting", "Gateway:CallTimeout=00:00:20",
     ];
 
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private LauncherProcess? _launcher;
     private WorldAccess? _access;
 

@@ -1,10 +1,8 @@
 namespace ActiveActive.WorldTests.LocalBroker;
 
-public sealed class CommandLineTests : IDisposable
+public sealed class CommandLineTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("broker-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Theory]
     [InlineData("exists with 2 partitions", "--topics", "t:3")]

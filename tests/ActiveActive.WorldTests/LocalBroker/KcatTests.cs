@@ -3,13 +3,11 @@ using System.Diagnostics;
 namespace ActiveActive.WorldTests.LocalBroker;
 
 /// <summary>Conformance with Debian's kcat, whose librdkafka is years older than the one the product uses.</summary>
-public sealed class KcatTests : IDisposable
+public sealed class KcatTests
 {
     private static readonly bool Installed = Environment.GetEnvironmentVariable("PATH")!.Split(':')
         .Any(folder => File.Exists(Path.Combine(folder, "kcat")));
-    private readonly string _folder = Directory.CreateTempSubdirectory("broker-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public async Task Kcat_ListsProducesAndConsumes()

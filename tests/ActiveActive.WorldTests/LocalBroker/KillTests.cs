@@ -8,7 +8,7 @@ public sealed class KillTests : IDisposable
 {
     private const int Partitions = 4;
     private const string Topic = "t";
-    private readonly string _folder = Directory.CreateTempSubdirectory("broker-").FullName;
+    private readonly string _folder = TestFolder.Create();
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

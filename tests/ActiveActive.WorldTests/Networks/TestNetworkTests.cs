@@ -73,7 +73,7 @@ public sealed class TestNetworkTests
     [Fact]
     public async Task Start_AProgram_StandsAtThePlaceAndEndsWithTheNetwork()
     {
-        var folder = Directory.CreateTempSubdirectory("aat-").FullName;
+        var folder = TestFolder.Create();
         ChildProcess program;
         await using (var network = await TestNetwork.CreateAsync("a"))
         {

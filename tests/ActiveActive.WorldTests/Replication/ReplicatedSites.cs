@@ -18,7 +18,7 @@ namespace ActiveActive.WorldTests.Replication;
 internal sealed class ReplicatedSites : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = LastResort.Limit;
-    private readonly string _folder = Directory.CreateTempSubdirectory("replicated-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private readonly Dictionary<string, string> _extra;
     private readonly int _hubPartitions;
 

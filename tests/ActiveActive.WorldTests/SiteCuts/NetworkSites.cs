@@ -29,7 +29,7 @@ internal sealed class NetworkSites : IAsyncDisposable
     private const int SilosOfASite = 2;
     private const string Service = "shop";
 
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private readonly Dictionary<string, StoreProcess> _stores = [];
     private readonly List<PlacedHost> _hosts = [];
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) });

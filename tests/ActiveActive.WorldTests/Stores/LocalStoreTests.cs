@@ -13,7 +13,7 @@ namespace ActiveActive.WorldTests.Stores;
 public sealed class LocalStoreTests : IDisposable
 {
     private const string Script = "redis.call('HSET', KEYS[1], 'version', ARGV[1], 'data', ARGV[2]); return 1";
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private readonly PortBlock _ports = PortBlock.Reserve(null, nameof(LocalStoreTests));
 
     [Fact]

@@ -69,7 +69,7 @@ public sealed class StoreAdvisedTests
     /// <summary>Garnet as anybody starts it, in this process.</summary>
     private sealed class PlainGarnet : IDisposable
     {
-        private readonly string _folder = TestFolder.Create();
+        private readonly string _folder = TestFolder.CreateForWorld();
         private readonly GarnetServer _server;
 
         public PlainGarnet(params string[] settings)

@@ -10,7 +10,7 @@ namespace ActiveActive.WorldTests.Stores;
 /// <summary>A real store server on a folder of its own; can be killed and started again on the same data.</summary>
 internal abstract class StoreProcess : TestStore
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("store-").FullName;
+    private readonly string _folder = TestFolder.Create();
     private ChildProcess? _process;
 
     public override string ConnectionString => $"{Host}:{Port},connectTimeout=2000,connectRetry=10";

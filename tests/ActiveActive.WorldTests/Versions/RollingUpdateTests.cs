@@ -19,7 +19,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     /// <summary>Calls that each site's callers make while it has silos of both versions.</summary>
     private const int Enough = 50;
 
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private readonly ChosenPrograms _programs;
 
     public RollingUpdateTests() => _programs = new ChosenPrograms(Path.Combine(_folder, "programs"));

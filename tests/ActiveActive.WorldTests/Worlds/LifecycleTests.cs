@@ -13,7 +13,7 @@ namespace ActiveActive.WorldTests.Worlds;
 public sealed class LifecycleTests : IDisposable
 {
     private static readonly TimeSpan EndsWithin = LastResort.Limit;
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

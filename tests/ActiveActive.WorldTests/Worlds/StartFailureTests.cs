@@ -8,7 +8,7 @@ namespace ActiveActive.WorldTests.Worlds;
 [Collection(AloneTests.Name)]
 public sealed class StartFailureTests : IDisposable
 {
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
 
     [Fact]
     public async Task Port_IsTaken_IsNamed()
