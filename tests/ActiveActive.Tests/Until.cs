@@ -4,7 +4,7 @@ using ActiveActive.LocalWorld.Demo;
 
 namespace ActiveActive.Tests;
 
-/// <summary>Waits for something that another process does.</summary>
+/// <summary>Waits for something that another process or thread does.</summary>
 internal static class Until
 {
     private static readonly TimeSpan Within = LastResort.Limit;
@@ -31,6 +31,22 @@ internal static class Until
             if (Stopwatch.GetElapsedTime(began) > Within)
                 Assert.Fail($"waited {Within.TotalSeconds:0} s for {what}; at the end: {instead}{troubles?.Invoke()}");
             await Task.Delay(pause, TestContext.Current.CancellationToken);
+        }
+    }
+
+    /// <summary>Waits until a condition is true that is cheap to check.</summary>
+    public static Task TrueAsync(string what, Func<bool> holds) => AnswerAsync(what, () => Task.FromResult(holds()), isSo => isSo);
+
+    /// <summary>Asks at short intervals until the answer is the wanted one, and returns it. Any exception fails the test.</summary>
+    public static async Task<T> AnswerAsync<T>(string what, Func<Task<T>> ask, Func<T, bool> isWanted)
+    {
+        var began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var answer = await ask();
+            if (isWanted(answer)) return answer;
+            if (Stopwatch.GetElapsedTime(began) > Within) Assert.Fail($"waited {Within.TotalSeconds:0} s for {what}; at the end: {answer}");
+            await Task.Delay(Shortest, TestContext.Current.CancellationToken);
         }
     }
 

@@ -48,16 +48,9 @@ public sealed class AdminTests(ShopGateway shop)
     }
 
     /// <summary>A cluster that does not name its silos within a second is shown without them: it is asked until it does.</summary>
-    internal static async Task<JsonElement> WholeWorldAsync(Func<Task<Answer>> ask)
-    {
-        using var deadline = new CancellationTokenSource(LastResort.Limit);
-        while (true)
-        {
-            var world = (await ask()).Body;
-            if (world.GetProperty("silos").EnumerateArray().Count(s => s.GetProperty("status").GetString() != "unknown") == 2) return world;
-            await Task.Delay(20, deadline.Token);
-        }
-    }
+    internal static Task<JsonElement> WholeWorldAsync(Func<Task<Answer>> ask) => Until.AnswerAsync(
+        "both silos to be named", async () => (await ask()).Body,
+        world => world.GetProperty("silos").EnumerateArray().Count(s => s.GetProperty("status").GetString() != "unknown") == 2);
 
     [Fact]
     public async Task World_ShowsSitesSilosAndGateways()

@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Shop;
 using ActiveActive.Operations;
+using ActiveActive.Tests.Traffic;
 using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Gateway;
@@ -81,30 +82,7 @@ internal sealed class RunningGateway : IAsyncDisposable
     }
 
     /// <summary>Waits until a snapshot of the traffic is as wanted.</summary>
-    public async Task WaitForTrafficAsync(string phase, Func<TrafficSnapshot, bool> wanted)
-    {
-        var seen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        void Look(TrafficSnapshot snapshot)
-        {
-            if (wanted(snapshot)) seen.TrySetResult();
-        }
-
-        Traffic.Changed += Look;
-        Look(Traffic.Snapshot);
-        try
-        {
-            await seen.Task.WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken);
-        }
-        catch (TimeoutException)
-        {
-            throw new TimeoutException(
-                $"{phase}: the sites are {string.Join(", ", Traffic.Snapshot.Sites)}, the policy is {Traffic.Policy}");
-        }
-        finally
-        {
-            Traffic.Changed -= Look;
-        }
-    }
+    public Task WaitForTrafficAsync(string phase, Func<TrafficSnapshot, bool> wanted) => Traffic.WaitForAsync(phase, wanted);
 
     /// <summary>Waits until all sites are up.</summary>
     public Task WaitForSitesAsync() =>

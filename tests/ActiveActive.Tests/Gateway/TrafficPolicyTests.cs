@@ -124,11 +124,9 @@ public sealed class TrafficPolicyTests(ShopGateway shop)
     }
 
     /// <summary>Waits until a gateway says of the arbiter what is wanted: a silo that was slow once is what it tells of until it asks again.</summary>
-    private static async Task TroubleAsync(RunningGateway gateway, Func<string, bool> wanted)
-    {
-        using var deadline = new CancellationTokenSource(LastResort.Limit);
-        while (!wanted((await Answer.SendAsync(gateway.Admin, "GET", "/admin/traffic")).Text("arbiterTrouble") ?? "")) await Task.Delay(50, deadline.Token);
-    }
+    private static async Task TroubleAsync(RunningGateway gateway, Func<string, bool> wanted) => await Until.AnswerAsync(
+        "the gateway's view of the arbiter",
+        async () => (await Answer.SendAsync(gateway.Admin, "GET", "/admin/traffic")).Text("arbiterTrouble") ?? "", wanted);
 
     private async Task<RunningGateway> StartAsync()
     {

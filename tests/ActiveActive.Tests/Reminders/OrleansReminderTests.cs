@@ -22,11 +22,11 @@ public sealed class OrleansReminderTests
         await grain.SetAsync("other", TimeSpan.FromDays(700), TimeSpan.FromDays(700));
         Assert.Equal("other tick; tick", await grain.NamesAsync("tick"));
         Assert.Equal("other tick; ", await grain.NamesAsync("third"));
-        await UntilAsync("three ticks", () => TicksOf(key).Count >= 3);
+        await Until.TrueAsync("three ticks", () => TicksOf(key).Count >= 3);
         Assert.All(TicksOf(key), t => Assert.Equal(StrongWorld.B, t.Site));
 
         await world.KillAsync("b-1");
-        await UntilAsync("a tick at site a", () => TicksOf(key).Any(t => t.Site == StrongWorld.A));
+        await Until.TrueAsync("a tick at site a", () => TicksOf(key).Any(t => t.Site == StrongWorld.A));
         await Retry.UntilOwnedAsync(async () =>
         {
             await world["a-1"].Grains.GetGrain<IPortedGrain>(key, typeof(PortedGrain).FullName).ClearAsync("tick");
@@ -43,7 +43,7 @@ public sealed class OrleansReminderTests
         var before = TimeProvider.System.GetUtcNow().UtcDateTime;
         await world["b-1"].Grains.GetGrain<IPortedGrain>(key, typeof(PortedStrongGrain).FullName).SetAsync("tick", Second, 2 * Second);
         var after = TimeProvider.System.GetUtcNow().UtcDateTime;
-        await UntilAsync("two ticks", () => TicksOf(key).Count >= 2);
+        await Until.TrueAsync("two ticks", () => TicksOf(key).Count >= 2);
 
         var (first, second) = (TicksOf(key)[0], TicksOf(key)[1]);
         Assert.Equal(StrongWorld.A, first.Site);
@@ -96,16 +96,4 @@ public sealed class OrleansReminderTests
     }
 
     private static List<PortedTick> TicksOf(string key) => [.. PortedGrain.Ticks.Where(t => t.Key == key)];
-
-    /// <summary>Ticks come with the clock, once a second at most.</summary>
-    private static async Task UntilAsync(string what, Func<bool> holds)
-    {
-        var began = TimeProvider.System.GetTimestamp();
-        while (!holds())
-        {
-            if (TimeProvider.System.GetElapsedTime(began) > StrongWorld.Limit)
-                Assert.Fail($"waiting for {what}: did not come within {StrongWorld.Limit}");
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-    }
 }

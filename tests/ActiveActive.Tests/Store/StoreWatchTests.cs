@@ -76,16 +76,8 @@ public sealed class StoreWatchTests : IAsyncLifetime
         Assert.Null(_standings.Worst);
     }
 
-    private async Task UntilAsync(string? trouble)
-    {
-        using var limit = new CancellationTokenSource(LastResort.Limit);
-        while (_standings.Worst!.Trouble != trouble)
-        {
-            if (limit.IsCancellationRequested)
-                Assert.Fail($"waiting for the store to be '{trouble ?? "well"}': it is '{_standings.Worst.Trouble ?? "well"}'");
-            await Task.Delay(20, CancellationToken.None);
-        }
-    }
+    private async Task UntilAsync(string? trouble) => await Until.AnswerAsync(
+        $"the store to be '{trouble ?? "well"}'", () => Task.FromResult(_standings.Worst!), worst => worst.Trouble == trouble);
 
     private static async Task SignalAsync(string signal, int process)
     {

@@ -9,10 +9,10 @@ public sealed class StrongReminderTests
         await using var world = await StrongWorld.StartAsync(silosAtA: 1, silosAtB: 1, timings: StrongWorld.ShortGrace);
         var key = $"alarm-{Guid.NewGuid():N}";
         await world["a-1"].Grains.GetGrain<IAlarmGrain>(key).SetAsync(TimeSpan.Zero, TimeSpan.FromSeconds(1));
-        await UntilAsync("two ticks at site a", () => TicksOf(key).Count(t => t.Site == StrongWorld.A) >= 2);
+        await Until.TrueAsync("two ticks at site a", () => TicksOf(key).Count(t => t.Site == StrongWorld.A) >= 2);
 
         await world.KillAsync("a-1");
-        await UntilAsync("a tick at site b", () => TicksOf(key).Any(t => t.Site == StrongWorld.B));
+        await Until.TrueAsync("a tick at site b", () => TicksOf(key).Any(t => t.Site == StrongWorld.B));
         await Retry.UntilOwnedAsync(async () =>
         {
             await world["b-1"].Grains.GetGrain<IAlarmGrain>(key).ClearAsync();
@@ -25,7 +25,7 @@ public sealed class StrongReminderTests
         var after = TicksOf(key).Count;
         var other = Enumerable.Range(0, 10_000).Select(i => $"{key}-{i}").First(k => world.GroupOf<IAlarmGrain>(k) == group);
         await world["b-1"].Grains.GetGrain<IAlarmGrain>(other).SetAsync(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
-        await UntilAsync("two ticks of the other", () => TicksOf(other).Count >= 2);
+        await Until.TrueAsync("two ticks of the other", () => TicksOf(other).Count >= 2);
         Assert.InRange(TicksOf(key).Count, after, after + 1); // one may have been under way
     }
 
@@ -36,14 +36,14 @@ public sealed class StrongReminderTests
         await using var world = await StrongWorld.StartAsync(silosAtA: 1, silosAtB: 1, configure: o => o.Groups = 1);
         var (hourly, other) = ($"hourly-{Guid.NewGuid():N}", $"other-{Guid.NewGuid():N}");
         await world["a-1"].Grains.GetGrain<IAlarmGrain>(hourly).SetAsync(TimeSpan.Zero, TimeSpan.FromHours(1));
-        await UntilAsync("the first tick", () => TicksOf(hourly).Count == 1);
+        await Until.TrueAsync("the first tick", () => TicksOf(hourly).Count == 1);
         await world["a-1"].Grains.GetGrain<IAlarmGrain>(other).SetAsync(TimeSpan.Zero, TimeSpan.FromSeconds(1));
 
         foreach (var site in (SiteId[])[StrongWorld.B, StrongWorld.A, StrongWorld.B])
         {
             var before = TicksOf(other).Count;
             await world.ServerOf(new(0))!.Grains.GetGrain<IStrongGroupGrain>(0).HandOverAsync(site).WaitAsync(StrongWorld.Limit);
-            await UntilAsync(
+            await Until.TrueAsync(
                 $"two ticks of the other at site {site}", () => TicksOf(other).Skip(before).Count(t => t.Site == site) >= 2);
         }
 
@@ -59,7 +59,7 @@ public sealed class StrongReminderTests
         await world["a-1"].Grains.GetGrain<IAlarmGrain>(bad).SetAsync(TimeSpan.Zero, TimeSpan.FromSeconds(1));
         await world["a-1"].Grains.GetGrain<IAlarmGrain>(good).SetAsync(TimeSpan.Zero, TimeSpan.FromSeconds(1));
 
-        await UntilAsync("both come twice", () => TicksOf(bad).Count >= 2 && TicksOf(good).Count >= 2);
+        await Until.TrueAsync("both come twice", () => TicksOf(bad).Count >= 2 && TicksOf(good).Count >= 2);
     }
 
     [Fact]
@@ -78,21 +78,9 @@ public sealed class StrongReminderTests
         await world["a-1"].Grains.GetGrain<IAlarmGrain>(keys[0]).ClearAsync();
         await world["a-1"].Grains.GetGrain<IAlarmGrain>(keys[2]).SetAsync(TimeSpan.Zero, TimeSpan.FromSeconds(1));
 
-        await UntilAsync("the third comes", () => TicksOf(keys[2]).Count >= 1);
+        await Until.TrueAsync("the third comes", () => TicksOf(keys[2]).Count >= 1);
         Assert.Empty(TicksOf(keys[1]));
     }
 
     private static List<(string Key, SiteId Site, long Epoch)> TicksOf(string key) => [.. AlarmGrain.Ticks.Where(t => t.Key == key)];
-
-    /// <summary>Ticks come with the clock, once a second at most.</summary>
-    private static async Task UntilAsync(string what, Func<bool> holds)
-    {
-        var began = TimeProvider.System.GetTimestamp();
-        while (!holds())
-        {
-            if (TimeProvider.System.GetElapsedTime(began) > StrongWorld.Limit)
-                Assert.Fail($"waiting for {what}: did not come within {StrongWorld.Limit}");
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-    }
 }

@@ -12,17 +12,17 @@ public sealed class StrongTimerTests
         var key = $"ticking-{Guid.NewGuid():N}";
         var group = world.GroupOf<ITickingGrain>(key);
         await world["a-1"].Grains.GetGrain<ITickingGrain>(key).StartAsync().WaitAsync(Limit);
-        await UntilAsync("ticks at site a", () => At(key, A).Count(c => c > 0) >= 3);
+        await Until.TrueAsync("ticks at site a", () => At(key, A).Count(c => c > 0) >= 3);
 
         await world["a-1"].Grains.GetGrain<IStrongGroupGrain>(group.Value).HandOverAsync(B).WaitAsync(Limit);
-        await UntilAsync("the end of the activation at site a", () => At(key, A).Contains(-1));
+        await Until.TrueAsync("the end of the activation at site a", () => At(key, A).Contains(-1));
         var atA = At(key, A);
         await Retry.UntilOwnedAsync(async () =>
         {
             await world["b-1"].Grains.GetGrain<ITickingGrain>(key).StartAsync();
             return true;
         });
-        await UntilAsync("ticks at site b", () => At(key, B).Count(c => c > 0) >= 10);
+        await Until.TrueAsync("ticks at site b", () => At(key, B).Count(c => c > 0) >= 10);
 
         Assert.Equal(atA, At(key, A));
         long[] counts = [.. atA.Concat(At(key, B)).Where(c => c > 0)];
@@ -31,15 +31,4 @@ public sealed class StrongTimerTests
 
     private static List<long> At(string key, SiteId site) =>
         [.. TickingGrain.Log.Where(t => t.Key == key && t.Site == site).Select(t => t.Count)];
-
-    /// <summary>Ticks come with the clock.</summary>
-    private static async Task UntilAsync(string what, Func<bool> holds)
-    {
-        var began = TimeProvider.System.GetTimestamp();
-        while (!holds())
-        {
-            if (TimeProvider.System.GetElapsedTime(began) > Limit) Assert.Fail($"waiting for {what}: did not come within {Limit}");
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-    }
 }

@@ -51,29 +51,7 @@ internal sealed class TestClient : IAsyncDisposable
     }
 
     /// <summary>Waits until a snapshot is as wanted.</summary>
-    public async Task<TrafficSnapshot> WaitForAsync(string phase, Func<TrafficSnapshot, bool> wanted)
-    {
-        var seen = new TaskCompletionSource<TrafficSnapshot>(TaskCreationOptions.RunContinuationsAsynchronously);
-        void Look(TrafficSnapshot snapshot)
-        {
-            if (wanted(snapshot)) seen.TrySetResult(snapshot);
-        }
-
-        Control.Changed += Look;
-        Look(Control.Snapshot);
-        try
-        {
-            return await seen.Task.WaitAsync(LastResort.Limit);
-        }
-        catch (TimeoutException)
-        {
-            throw new TimeoutException($"{phase}: the sites are {string.Join(", ", Control.Snapshot.Sites)}");
-        }
-        finally
-        {
-            Control.Changed -= Look;
-        }
-    }
+    public Task<TrafficSnapshot> WaitForAsync(string phase, Func<TrafficSnapshot, bool> wanted) => Control.WaitForAsync(phase, wanted);
 
     public Task<TrafficSnapshot> WaitForHealthAsync(SiteHealth a, SiteHealth b) =>
         WaitForAsync($"waiting for a {a}, b {b}", s => s.Sites[0].Health == a && s.Sites[1].Health == b);
