@@ -12,13 +12,12 @@ namespace ActiveActive.Tests.Arbitration;
 /// From release 3.5.28 on etcd lets only the role root compact. Whoever lacks it works as before, keeps its token, and says what will come
 /// of it.
 /// </summary>
-public sealed class EtcdUserTests : IAsyncLifetime, ILogger<EtcdArbiter>
+public sealed class EtcdUserTests : IAsyncLifetime
 {
     private static readonly TimeSpan KeepHistory = TimeSpan.FromMinutes(10);
 
     private readonly ConcurrentQueue<string> _asked = new();
-    private readonly SemaphoreSlim _told = new(0);
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly TestLog _log = new();
     private readonly FakeTimeProvider _clock = new();
     private WebApplication _etcd = null!;
 
@@ -45,7 +44,7 @@ public sealed class EtcdUserTests : IAsyncLifetime, ILogger<EtcdArbiter>
     public async ValueTask DisposeAsync()
     {
         await _etcd.DisposeAsync();
-        _told.Dispose();
+        _log.Dispose();
     }
 
     [Fact]
@@ -56,27 +55,16 @@ public sealed class EtcdUserTests : IAsyncLifetime, ILogger<EtcdArbiter>
             {
                 Endpoints = [new Uri(_etcd.Urls.Single())], UserName = "silo", Password = "x", KeepHistory = KeepHistory,
             },
-            _clock, this);
+            _clock, _log.For<EtcdArbiter>());
 
         for (var due = 0; due < 3; due++)
         {
             for (var i = 0; i < 5; i++) Assert.True((await arbiter.ListAsync("a", TestContext.Current.CancellationToken)).IsAvailable);
-            if (due > 0) Assert.True(await _told.WaitAsync(LastResort.Limit), $"{due}: nothing was told");
+            await Until.TrueAsync($"{due} refusals to be logged", () => _log.Lines.Count >= due);
             _clock.Advance(KeepHistory);
         }
 
         Assert.Equal((1, 2), (_asked.Count(a => a == "auth/authenticate"), _asked.Count(a => a == "kv/compaction")));
-        Assert.All(_log, line => Assert.Contains("'silo' may not compact", line, StringComparison.Ordinal));
-    }
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-    {
-        _log.Enqueue(formatter(state, exception));
-        _told.Release();
+        Assert.All(_log.Lines, line => Assert.Contains("'silo' may not compact", line, StringComparison.Ordinal));
     }
 }

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using ActiveActive.Silo;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Silo;
@@ -8,12 +6,11 @@ namespace ActiveActive.Tests.Silo;
 /// <summary>
 /// A hub for events of the application that has more partitions than are set: what lies in the others nobody would ever hear of.
 /// </summary>
-public sealed class HubPartitionsTests : ILogger
+public sealed class HubPartitionsTests
 {
     private static readonly StreamsSection Section = new() { Hub = "events", Partitions = 4 };
 
     private readonly FakeTimeProvider _clock = new();
-    private readonly BlockingCollection<string> _log = [];
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
@@ -33,34 +30,27 @@ public sealed class HubPartitionsTests : ILogger
     [Fact]
     public async Task Hub_AwayAtTheStart_IsLookedAtWhenItIsBack()
     {
+        using var log = new TestLog();
         var asked = new SemaphoreSlim(0);
         var hub = Task.FromException<int>(new TimeoutException());
         var counted = await Partitions(_ =>
         {
             asked.Release();
             return hub;
-        }).CountAsync(Cancelled);
+        }, log).CountAsync(Cancelled);
         await asked.WaitAsync(Cancelled);
 
         hub = Task.FromResult(8);
-        var told = Task.Run(() => _log.Take(Cancelled), Cancelled);
-        while (!told.IsCompleted)
+        await Until.TrueAsync("the other number to be logged", () =>
         {
             _clock.Advance(TimeSpan.FromMinutes(1)); // whenever it begins to wait
-            await Task.Yield();
-        }
+            return log.Lines.Count > 0;
+        });
 
         Assert.Equal(4, counted);
-        Assert.Contains("next start of this silo will be refused: Streams:Partitions = '4'", await told, StringComparison.Ordinal);
+        Assert.Contains("next start of this silo will be refused: Streams:Partitions = '4'", log.Lines.First(), StringComparison.Ordinal);
     }
 
-    private HubPartitions Partitions(Func<CancellationToken, Task<int>> ask) => new("b", Section, ask, _clock, this);
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        _log.Add(formatter(state, exception), CancellationToken.None);
+    private HubPartitions Partitions(Func<CancellationToken, Task<int>> ask, TestLog? log = null) =>
+        new("b", Section, ask, _clock, log ?? new TestLog());
 }
