@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using ActiveActive.Arbitration;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Arbitration;
@@ -23,10 +21,7 @@ public sealed class EtcdUserTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        _etcd = builder.Build();
+        _etcd = StubServer.Create();
         _etcd.MapPost("/v3/{*call}", (string call, HttpRequest request) =>
         {
             _asked.Enqueue(call);

@@ -17,10 +17,7 @@ public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var key = OperationsKeyFile.ReadOrCreate(Path.Combine(_folder, "control.key"));
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        _control = builder.Build();
+        _control = StubServer.Create();
         _control.UseRouting();
         _control.UseOperationsKey(key);
         _control.MapGet(

@@ -55,10 +55,7 @@ public sealed class PasswordFileTests : IDisposable
     public async Task ArbiterPassword_IsReplacedAndTheTokenEnds_TheNewOneIsShown()
     {
         var (password, file) = ("old", _secrets.Write("etcd", "old\n"));
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        await using var etcd = builder.Build();
+        await using var etcd = StubServer.Create();
         etcd.MapPost("/v3/auth/authenticate", (Dictionary<string, string> user) =>
             user["password"] == password ? Results.Json(new { token = password }) : Results.BadRequest());
         etcd.MapPost("/v3/kv/range", (HttpRequest request) =>

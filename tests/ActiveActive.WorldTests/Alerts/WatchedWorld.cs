@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using ActiveActive.LocalWorld.Launch;
+using ActiveActive.Tests.Deployment;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
 
