@@ -2,6 +2,7 @@ using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
@@ -90,6 +91,4 @@ public sealed class AntiEntropyTests
         Assert.Equal(GrainCommitStatus.Committed, (await store.WriteAsync(partition, write)).Status);
         return partition;
     }
-
-    private static IWordsGrain Words(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
 }

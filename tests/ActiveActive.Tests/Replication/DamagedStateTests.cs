@@ -1,6 +1,7 @@
 using ActiveActive.Replication;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
@@ -128,8 +129,6 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
         var parked = await Sites.B.Operations.ListParkedAsync("", ParkedPage.MaxEvents);
         Assert.DoesNotContain(parked.Items, p => p.Grain == $"test.words/{key}");
     }
-
-    private static IWordsGrain Words(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
 
     private async Task WriteAsync(string key, bool rests = true)
     {

@@ -3,6 +3,7 @@ using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
@@ -280,8 +281,4 @@ public sealed class ReplicatedStateTests
         Assert.Equal(GrainCommitStatus.Committed, commit.Status);
         runtime.Relay.MarkOwn(partition, name);
     }
-
-    private static IWordsGrain Words(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
-
-    private static ITallyGrain Tally(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<ITallyGrain>(key);
 }

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using ActiveActive.Replication;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
@@ -128,6 +129,4 @@ public sealed class ReplicationAdminTests
             .Select(m => m.Value).Distinct();
         Assert.All(named.Except(later), series => Assert.Contains($"\n{series}{{", text, StringComparison.Ordinal));
     }
-
-    private static IWordsGrain Words(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
 }

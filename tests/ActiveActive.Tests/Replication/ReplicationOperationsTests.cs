@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
@@ -297,8 +298,4 @@ public sealed class ReplicationOperationsTests
 
         return digests;
     }
-
-    private static IWordsGrain Words(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
-
-    private static ITallyGrain Tally(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<ITallyGrain>(key);
 }

@@ -1,5 +1,6 @@
 using ActiveActive.Replication;
 using ActiveActive.Tests.Replication;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.WorldTests.Replication;
 
@@ -42,6 +43,4 @@ public sealed class HubChangeTests
             }
         }
     }
-
-    private static IWordsGrain Words(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
 }

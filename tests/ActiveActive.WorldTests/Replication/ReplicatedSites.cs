@@ -3,6 +3,7 @@ using ActiveActive.Replication;
 using ActiveActive.Silo;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
+using ActiveActive.Tests.Replication;
 using ActiveActive.WorldTests.Arbitration;
 using ActiveActive.WorldTests.LocalBroker;
 using ActiveActive.WorldTests.Stores;
@@ -15,9 +16,8 @@ namespace ActiveActive.WorldTests.Replication;
 /// <summary>
 /// Two sites: their silos in this process, their stores (redis-server) and hubs (local broker) as processes that a test may kill.
 /// </summary>
-internal sealed class ReplicatedSites : IAsyncDisposable
+internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = LastResort.Limit;
     private readonly string _folder = TestFolder.Create();
     private readonly Dictionary<string, string> _extra;
     private readonly int _hubPartitions;
@@ -30,9 +30,9 @@ internal sealed class ReplicatedSites : IAsyncDisposable
         Certificates = SiteLinkCertificateFiles.Ensure(Path.Combine(_folder, "certs"), [A.Id, B.Id], ["127.0.0.1"], TimeProvider.System);
     }
 
-    public Site A { get; }
+    public override Site A { get; }
 
-    public Site B { get; }
+    public override Site B { get; }
 
     private IReadOnlyDictionary<SiteId, SiteLinkCertificateFiles> Certificates { get; }
 
@@ -59,80 +59,6 @@ internal sealed class ReplicatedSites : IAsyncDisposable
         return sites;
     }
 
-    /// <summary>Asks until there is an answer.</summary>
-    public static async Task<T> AnswerAsync<T>(Func<Task<T>> ask)
-    {
-        T? answer = default;
-        await UntilAsync("it is answered", async () =>
-        {
-            answer = await ask();
-            return true;
-        });
-        return answer!;
-    }
-
-    /// <summary>Waits until something holds, and says what it was when it never did.</summary>
-    public static async Task UntilAsync(string what, Func<Task<bool>> holds)
-    {
-        var deadline = DateTime.UtcNow + Deadline;
-        while (true)
-        {
-            try
-            {
-                if (await holds()) return;
-            }
-            catch (Exception error)
-                when (error is ActiveActiveException or OrleansException or TimeoutException && DateTime.UtcNow < deadline)
-            {
-                // Something is away just now.
-            }
-
-            if (DateTime.UtcNow > deadline) throw new TimeoutException($"within {Deadline} it never came to pass that {what}.");
-            await Task.Delay(20);
-        }
-    }
-
-    /// <summary>Waits until both stores hold the same grains with the same bytes, and nothing waits to be shipped (G2).</summary>
-    public async Task UntilIdenticalAsync()
-    {
-        IReadOnlyDictionary<string, string> a = new Dictionary<string, string>(), b = a;
-        try
-        {
-            await UntilAsync("both stores hold the same bytes", async () =>
-            {
-                (a, b) = (await A.SnapshotAsync(), await B.SnapshotAsync());
-                return a.Count == b.Count && a.All(entry => b.TryGetValue(entry.Key, out var other) && other == entry.Value)
-                    && await A.DirtyAsync() == 0 && await B.DirtyAsync() == 0;
-            });
-        }
-        catch (TimeoutException error)
-        {
-            var differing = a.Keys.Union(b.Keys).Where(k => a.GetValueOrDefault(k) != b.GetValueOrDefault(k)).Order(StringComparer.Ordinal);
-            throw new TimeoutException(
-                $"{error.Message} Differing: {string.Join(", ", differing.Take(10))}; dirty {await A.DirtyAsync()} "
-                + $"and {await B.DirtyAsync()}", error);
-        }
-    }
-
-    /// <summary>
-    /// Waits until each site has received what a store that is new may lack: from then on only what differs without a cause is left to be
-    /// found.
-    /// </summary>
-    public Task UntilNothingIsMissingAsync() => UntilAsync("both sites have compared every partition", async () =>
-    {
-        foreach (var (site, peer) in new[] { (A, B), (B, A) })
-        {
-            var store = await site.ReaderAsync();
-            // It only reads, and nothing else tells it that the store lost everything meanwhile.
-            await store.ExpectAsync(site.Incarnation);
-            var inboxes = await Task.WhenAll(
-                Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => store.ReadInboxAsync(partition, peer.Id)));
-            if (inboxes.Any(inbox => inbox.NeedsState)) return false;
-        }
-
-        return true;
-    });
-
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(A.StopAsync(), B.StopAsync());
@@ -141,7 +67,7 @@ internal sealed class ReplicatedSites : IAsyncDisposable
     }
 
     /// <summary>One site.</summary>
-    internal sealed class Site(ReplicatedSites sites, string name)
+    internal sealed class Site(ReplicatedSites sites, string name) : ReplicatedSite
     {
         private readonly List<SiloHost?> _silos = [];
         private readonly List<Dictionary<string, string>> _settings = [];
@@ -152,26 +78,15 @@ internal sealed class ReplicatedSites : IAsyncDisposable
         private BrokerProcess? _hub;
         private ReplicatedStore? _reader;
 
-        public SiteId Id { get; } = SiteId.Parse(name);
+        public override SiteId Id { get; } = SiteId.Parse(name);
 
         public StoreProcess Store { get; } = new RedisProcess();
 
         /// <summary>Settings of this site alone, for silos started from now on.</summary>
         public Dictionary<string, string> Settings { get; } = [];
 
-        /// <summary>The wall clock of the site's silos.</summary>
-        public ShiftedClock Clock { get; } = new();
-
-        public string ClusterId => _cluster;
-
-        /// <summary>Where the first silo shows health and metrics.</summary>
-        public string OperationsUrl => _settings[0]["Silo:OperationsUrl"];
-
         /// <summary>The site's membership database.</summary>
         public string Membership => $"Data Source={Path.Combine(sites._folder, $"{name}.db")}";
-
-        /// <summary>How operators see the site.</summary>
-        public IReplicationGrain Operations => Grains.GetGrain<IReplicationGrain>(0);
 
         public string HubServers => $"127.0.0.1:{_hubPort}";
 
@@ -179,14 +94,7 @@ internal sealed class ReplicatedSites : IAsyncDisposable
         public string HubConnectionString =>
             $"Endpoint=sb://127.0.0.1:{_hubAmqpPort};SharedAccessKeyName=any;SharedAccessKey=any;UseDevelopmentEmulator=true";
 
-        public IServiceProvider Services => _silos.First(s => s is not null)!.App.Services;
-
-        public IServiceProvider ServicesOf(int silo) => _silos[silo]!.App.Services;
-
-        /// <summary>Incarnation of the store as the first silo knows it.</summary>
-        public string Incarnation => Services.GetRequiredService<ReplicationRuntime>().Store.Incarnation.Value;
-
-        public IGrainFactory Grains => Services.GetRequiredService<IGrainFactory>();
+        public override IServiceProvider Services => _silos.First(s => s is not null)!.App.Services;
 
         private Site Peer => sites.A == this ? sites.B : sites.A;
 
@@ -219,11 +127,6 @@ internal sealed class ReplicatedSites : IAsyncDisposable
             Path.Combine(sites._folder, $"hub-{name}"), _hubPort, "--topics", $"replication:{sites._hubPartitions}",
             "--amqp-port", $"{_hubAmqpPort}");
 
-        public async Task KillHubAsync() => await _hub!.KillAsync();
-
-        /// <summary>Forgets everything the hub had. Only while it does not run.</summary>
-        public void LoseHub() => Directory.Delete(Path.Combine(sites._folder, $"hub-{name}"), recursive: true);
-
         public async Task StartSilosAsync()
         {
             for (var i = 0; i < _silos.Count; i++) await StartSiloAsync(i);
@@ -251,7 +154,7 @@ internal sealed class ReplicatedSites : IAsyncDisposable
             };
             foreach (var (at, link) in Peer._links.Index()) settings[$"SiteLink:Peers:{Peer.Id}:{at}"] = link;
             foreach (var (key, value) in sites._extra.Concat(Settings)) settings[key] = value;
-            var host = SiloHost.Build([.. settings.Select(s => $"--{s.Key}={s.Value}")], Clock);
+            var host = SiloHost.Build([.. settings.Select(s => $"--{s.Key}={s.Value}")]);
             await host.StartAsync(CancellationToken.None);
             _silos[silo] = host;
         }
@@ -274,29 +177,6 @@ internal sealed class ReplicatedSites : IAsyncDisposable
             }
         }
 
-        public void HealLink()
-        {
-            foreach (var host in _silos.OfType<SiloHost>()) host.App.Services.GetRequiredService<ISiteLinkFaults>().HealAll();
-        }
-
-        /// <summary>Every grain in the store with its bytes.</summary>
-        public async Task<IReadOnlyDictionary<string, string>> SnapshotAsync()
-        {
-            var store = await ReaderAsync();
-            var states = new Dictionary<string, string>(StringComparer.Ordinal);
-            for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
-                for (var page = await store.ListGrainsAsync(partition, "", 500); page.Count > 0; page = await store.ListGrainsAsync(
-                    partition, page[^1], 500))
-                    foreach (var key in page) states[key] = Convert.ToHexString((await store.ReadStateAsync(key)).State.Span);
-            return states;
-        }
-
-        public async Task<long> DirtyAsync() =>
-            (await (await ReaderAsync()).CountAsync(Enumerable.Range(0, ReplicatedKeys.Partitions))).Sum(c => c.Dirty);
-
-        public async Task<long> ParkedAsync() =>
-            (await (await ReaderAsync()).CountAsync(Enumerable.Range(0, ReplicatedKeys.Partitions))).Sum(c => c.Parked);
-
         public async Task StopAsync()
         {
             for (var i = 0; i < _silos.Count; i++) await StopSiloAsync(i);
@@ -305,7 +185,7 @@ internal sealed class ReplicatedSites : IAsyncDisposable
             await Store.DisposeAsync();
         }
 
-        public async Task<ReplicatedStore> ReaderAsync() => _reader ??= await ReplicatedStore.ConnectAsync(
+        public override async Task<ReplicatedStore> ReaderAsync() => _reader ??= await ReplicatedStore.ConnectAsync(
             new ReplicatedStoreOptions
             {
                 ServiceId = "shop",

@@ -1,7 +1,8 @@
-using ActiveActive.Tests.Replication;
 using ActiveActive.Replication;
+using ActiveActive.Tests.Replication;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.WorldTests.Replication;
 
@@ -18,7 +19,7 @@ public sealed class StoreFaultTests
         var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
         var state = await ReplicatedSites.AnswerAsync(
             () => runtime.Store.ReadStateAsync(runtime.Keys.Grain("test.words/stalled", "words").ToString()));
-        await RestAsync(sites.A, "test.words/stalled");
+        await sites.A.RestAsync("test.words/stalled");
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"{sites.A.Store.ConnectionString},allowAdmin=true");
 
         await redis.GetServers()[0].ExecuteAsync("CLIENT", "PAUSE", 7000, "ALL");
@@ -67,7 +68,7 @@ public sealed class StoreFaultTests
         await using var sites = await ReplicatedSites.StartAsync(hubPartitions: 1);
         await Words(sites.A, "damaged").Add("word", default, Ack.Local);
         await sites.UntilIdenticalAsync();
-        await RestAsync(sites.A, "test.words/damaged");
+        await sites.A.RestAsync("test.words/damaged");
         var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
         await using (var redis = await ConnectionMultiplexer.ConnectAsync(sites.A.Store.ConnectionString))
             await redis.GetDatabase().HashSetAsync(runtime.Keys.Grain("test.words/damaged", "words").ToString(), "s", "\u0007no state");
@@ -82,19 +83,4 @@ public sealed class StoreFaultTests
         Assert.Equal(CallOutcome.NotApplied,
             (await Assert.ThrowsAnyAsync<ActiveActiveException>(() => Words(sites.A, "damaged").Read())).Outcome);
     }
-
-    /// <summary>Ends a grain's activation.</summary>
-    internal static Task RestAsync(ReplicatedSites.Site site, string grain) =>
-        RestAsync(site, grain, replicas => replicas.Find(grain, "words") is null);
-
-    /// <summary>Ends activations until those that are meant have gone.</summary>
-    internal static Task RestAsync(
-        ReplicatedSites.Site site, string what, Func<ReplicaDirectory, bool> haveGone) => ReplicatedSites.UntilAsync($"{what} is at rest", async () =>
-    {
-        // One that has just been called is not idle yet.
-        await site.Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
-        return haveGone(site.Services.GetRequiredService<ReplicationRuntime>().Directory);
-    });
-
-    private static IWordsGrain Words(ReplicatedSites.Site site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
 }

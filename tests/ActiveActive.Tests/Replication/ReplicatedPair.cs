@@ -1,0 +1,138 @@
+using ActiveActive.Replication;
+using ActiveActive.Store;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActiveActive.Tests.Replication;
+
+/// <summary>What tests wait for in two sites that replicate, whether their stores and hubs are in memory or real servers.</summary>
+internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
+{
+    public abstract TSite A { get; }
+
+    public abstract TSite B { get; }
+
+    /// <summary>Asks until there is an answer.</summary>
+    public static async Task<T> AnswerAsync<T>(Func<Task<T>> ask)
+    {
+        T? answer = default;
+        await UntilAsync("it is answered", async () =>
+        {
+            answer = await ask();
+            return true;
+        });
+        return answer!;
+    }
+
+    /// <summary>Waits until something holds, and says what it was when it never did.</summary>
+    public static async Task UntilAsync(string what, Func<Task<bool>> holds)
+    {
+        var deadline = DateTime.UtcNow + LastResort.Limit;
+        while (true)
+        {
+            try
+            {
+                if (await holds()) return;
+            }
+            catch (Exception error)
+                when (error is ActiveActiveException or OrleansException or TimeoutException && DateTime.UtcNow < deadline)
+            {
+                // Something is away just now.
+            }
+
+            if (DateTime.UtcNow > deadline) throw new TimeoutException($"within {LastResort.Limit} it never came to pass that {what}.");
+            await Task.Delay(10);
+        }
+    }
+
+    /// <summary>Waits until both stores hold the same grains with the same bytes, and nothing waits to be shipped (G2).</summary>
+    public async Task UntilIdenticalAsync()
+    {
+        IReadOnlyDictionary<string, string> a = new Dictionary<string, string>(), b = a;
+        try
+        {
+            await UntilAsync("both stores hold the same bytes", async () =>
+            {
+                (a, b) = (await A.SnapshotAsync(), await B.SnapshotAsync());
+                return a.Count == b.Count && a.All(entry => b.TryGetValue(entry.Key, out var other) && other == entry.Value)
+                    && await A.DirtyAsync() == 0 && await B.DirtyAsync() == 0;
+            });
+        }
+        catch (TimeoutException error)
+        {
+            var differing = a.Keys.Union(b.Keys).Where(k => a.GetValueOrDefault(k) != b.GetValueOrDefault(k)).Order(StringComparer.Ordinal);
+            throw new TimeoutException(
+                $"{error.Message} Differing: {string.Join(", ", differing.Take(10))}; dirty {await A.DirtyAsync()} "
+                + $"and {await B.DirtyAsync()}", error);
+        }
+    }
+
+    /// <summary>
+    /// Waits until each site has received what a store that is new may lack: from then on only what differs without a cause is left to be
+    /// found.
+    /// </summary>
+    public Task UntilNothingIsMissingAsync() => UntilAsync("both sites have compared every partition", async () =>
+    {
+        foreach (var (site, peer) in new[] { (A, B), (B, A) })
+        {
+            var store = await site.ReaderAsync();
+            // It only reads, and nothing else tells it that the store lost everything meanwhile.
+            await store.ExpectAsync(site.Incarnation);
+            var inboxes = await Task.WhenAll(
+                Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => store.ReadInboxAsync(partition, peer.Id)));
+            if (inboxes.Any(inbox => inbox.NeedsState)) return false;
+        }
+
+        return true;
+    });
+}
+
+/// <summary>One site of a pair: its grains, and what its store holds.</summary>
+internal abstract class ReplicatedSite
+{
+    public abstract SiteId Id { get; }
+
+    /// <summary>Those of the first silo that runs.</summary>
+    public abstract IServiceProvider Services { get; }
+
+    /// <summary>Incarnation of the store as the first silo knows it.</summary>
+    public string Incarnation => Services.GetRequiredService<ReplicationRuntime>().Store.Incarnation.Value;
+
+    public IGrainFactory Grains => Services.GetRequiredService<IGrainFactory>();
+
+    public static IWordsGrain Words(ReplicatedSite site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
+
+    public static ITallyGrain Tally(ReplicatedSite site, string key) => site.Grains.GetGrain<ITallyGrain>(key);
+
+    /// <summary>The test's own connection to the store.</summary>
+    public abstract Task<ReplicatedStore> ReaderAsync();
+
+    /// <summary>Every grain in the store with its bytes.</summary>
+    public async Task<IReadOnlyDictionary<string, string>> SnapshotAsync()
+    {
+        var store = await ReaderAsync();
+        var states = new Dictionary<string, string>(StringComparer.Ordinal);
+        for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
+            for (var page = await store.ListGrainsAsync(partition, "", 500); page.Count > 0; page = await store.ListGrainsAsync(
+                partition, page[^1], 500))
+                foreach (var key in page) states[key] = Convert.ToHexString((await store.ReadStateAsync(key)).State.Span);
+        return states;
+    }
+
+    public async Task<long> DirtyAsync() =>
+        (await (await ReaderAsync()).CountAsync(Enumerable.Range(0, ReplicatedKeys.Partitions))).Sum(c => c.Dirty);
+
+    public async Task<long> ParkedAsync() =>
+        (await (await ReaderAsync()).CountAsync(Enumerable.Range(0, ReplicatedKeys.Partitions))).Sum(c => c.Parked);
+
+    /// <summary>Ends a grain's activation.</summary>
+    public Task RestAsync(string grain) => RestAsync(grain, replicas => replicas.Find(grain, "words") is null);
+
+    /// <summary>Ends activations until those that are meant have gone.</summary>
+    public Task RestAsync(string what, Func<ReplicaDirectory, bool> haveGone) => ReplicatedPair<ReplicatedSite>.UntilAsync(
+        $"{what} is at rest", async () =>
+        {
+            // One that has just been called is not idle yet.
+            await Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+            return haveGone(Services.GetRequiredService<ReplicationRuntime>().Directory);
+        });
+}
