@@ -18,7 +18,7 @@ public sealed class OwnershipChangeTests
         var key = world.KeyAt("a-2");
         var group = world.GroupOf(key);
         var before = world.Record(group);
-        var writer = new Writer(world, "a-1", key);
+        var writer = new TallyWriter(world, key, "a-1");
         await writer.WriteAsync(10);
 
         await world.KillAsync("a-2");
@@ -38,14 +38,14 @@ public sealed class OwnershipChangeTests
         await using var world = await StrongWorld.StartAsync(timings: ShortGrace);
         var key = world.KeyAt("a-2");
         var group = world.GroupOf(key);
-        var writer = new Writer(world, "a-1", key);
+        var writer = new TallyWriter(world, key, "a-1");
         await writer.WriteAsync(10);
 
         await world.KillAsync("a-2");
         await world.KillAsync("a-1");
         await world.UntilAsync("site b serves the group", () => world.ServerOf(group)?.Site == B);
         writer.MoveTo("b-1");
-        await writer.RetryAsync(); // each of the ten again, under its id
+        await writer.RetryAllAsync(); // each of the ten again, under its id
         await writer.WriteAsync(10);
 
         Assert.Equal(20, await GrainOf(world["b-1"], key).GetAsync().WaitAsync(Limit));
@@ -157,7 +157,7 @@ public sealed class OwnershipChangeTests
         await using var world = await StrongWorld.StartAsync();
         var key = world.KeyAt("a-2");
         var group = world.GroupOf(key);
-        var writer = new Writer(world, "a-2", key);
+        var writer = new TallyWriter(world, key, "a-2");
         await writer.WriteAsync(5);
         var epoch = world.Record(group).Epoch;
 
@@ -200,7 +200,7 @@ public sealed class OwnershipChangeTests
         await using var world = await StrongWorld.StartAsync(silosAtA: 1, timings: ShortSilence);
         var key = world.KeyAt("a-1");
         var group = world.GroupOf(key);
-        var writer = new Writer(world, "a-1", key);
+        var writer = new TallyWriter(world, key, "a-1");
         await writer.WriteAsync(20);
         await world.UntilAsync("the log is trimmed", () => world.StoreA.Log(group).Base > 5);
         var epoch = world.Record(group).Epoch;
@@ -222,7 +222,7 @@ public sealed class OwnershipChangeTests
             return world.ServerOf(group)?.Name == "b-1";
         });
         writer.MoveTo("b-1");
-        await writer.RetryAsync();
+        await writer.RetryAllAsync();
         Assert.Equal(30, await GrainOf(world["b-1"], key).GetAsync().WaitAsync(Limit));
     }
 
@@ -236,7 +236,7 @@ public sealed class OwnershipChangeTests
         await using var world = await StrongWorld.StartAsync(silosAtA: 1, timings: ShortGrace);
         var key = world.KeyAt("a-1");
         var group = world.GroupOf(key);
-        var writer = new Writer(world, "a-1", key);
+        var writer = new TallyWriter(world, key, "a-1");
         await writer.WriteAsync(20);
 
         world.StoreB.LoseData();
@@ -245,31 +245,8 @@ public sealed class OwnershipChangeTests
         await world.KillAsync("a-1");
         await world.UntilAsync("site b serves the group", () => world.ServerOf(group)?.Name == "b-1");
         writer.MoveTo("b-1");
-        await writer.RetryAsync();
+        await writer.RetryAllAsync();
 
         Assert.Equal(20, await Retry.UntilOwnedAsync(() => GrainOf(world["b-1"], key).GetAsync()));
-    }
-
-    /// <summary>Writes one after the other, each under its own id, and repeats what is not answered with a result.</summary>
-    private sealed class Writer(StrongWorld world, string silo, string key)
-    {
-        private string _silo = silo;
-        private int _next;
-
-        public void MoveTo(string name) => _silo = name;
-
-        public async Task WriteAsync(int count)
-        {
-            for (var i = 0; i < count; i++) await AddAsync(++_next);
-        }
-
-        /// <summary>Every operation so far once more.</summary>
-        public async Task RetryAsync()
-        {
-            for (var i = 1; i <= _next; i++) Assert.Equal(i, await AddAsync(i));
-        }
-
-        private Task<long> AddAsync(int number) =>
-            Retry.UntilOwnedAsync(() => GrainOf(world[_silo], key).AddAsync(1, OperationId.Parse($"{key}-{number}")));
     }
 }

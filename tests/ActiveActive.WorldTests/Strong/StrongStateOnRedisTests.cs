@@ -34,7 +34,7 @@ public sealed class StrongStateOnRedisTests : IAsyncLifetime
     public async Task OwnersStore_IsKilledUnderWrites_NothingAcknowledgedIsLostOrDoubled()
     {
         await using var world = await StartWorldAsync();
-        var writer = new Writer(world, "tally");
+        var writer = new TallyWriter(world, "tally");
         await writer.WriteAsync(30);
 
         await _storeA.KillAsync();
@@ -56,7 +56,7 @@ public sealed class StrongStateOnRedisTests : IAsyncLifetime
     public async Task OtherStore_ComesBackEmpty_IsCopiedAndCanTakeOver()
     {
         await using var world = await StartWorldAsync();
-        var writer = new Writer(world, "tally");
+        var writer = new TallyWriter(world, "tally");
         await writer.WriteAsync(60);
         InSyncMember? before = null;
         await world.UntilAsync(
@@ -99,28 +99,4 @@ public sealed class StrongStateOnRedisTests : IAsyncLifetime
         arbiter,
         () => $"{site}-{Interlocked.Increment(ref _lives)}",
         NullLogger<RedisStrongStore>.Instance));
-
-    /// <summary>Writes one after the other, each under its own id, wherever the owner is.</summary>
-    private sealed class Writer(StrongWorld world, string key)
-    {
-        private int _next;
-
-        public GroupId Group => world.GroupOf(key);
-
-        public async Task WriteAsync(int count)
-        {
-            for (var i = 0; i < count; i++) await AddAsync(++_next);
-        }
-
-        public async Task RetryAllAsync()
-        {
-            for (var i = 1; i <= _next; i++) Assert.Equal(i, await AddAsync(i));
-        }
-
-        public Task<long> ReadAsync() => Retry.UntilOwnedAsync(() => Grain().GetAsync());
-
-        private Task<long> AddAsync(int number) => Retry.UntilOwnedAsync(() => Grain().AddAsync(1, OperationId.Parse($"{key}-{number}")));
-
-        private ITallyGrain Grain() => GrainOf(world.ServerOf(Group) ?? world.Silos.First(), key);
-    }
 }
