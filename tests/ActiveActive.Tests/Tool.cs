@@ -18,8 +18,14 @@ internal static class Tool
     /// <summary>Skips the test where a program is not installed.</summary>
     public static void Require(string program, string package)
     {
-        if (OperatingSystem.IsWindows()
-            || !Environment.GetEnvironmentVariable("PATH")!.Split(':').Any(folder => File.Exists(Path.Combine(folder, program))))
-            Assert.Skip($"there is no {program} here: apt-get install {package}.");
+        if (OperatingSystem.IsWindows() || Find(program) is null) Assert.Skip($"there is no {program} here: apt-get install {package}.");
     }
+
+    /// <summary>The path of a program on <c>PATH</c>, or null.</summary>
+    public static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
+
+    /// <summary>As <see cref="Find"/>, but also in <c>/usr/sbin</c>, which is often not on <c>PATH</c>.</summary>
+    public static string? FindServer(string program) =>
+        Find(program) ?? (File.Exists($"/usr/sbin/{program}") ? $"/usr/sbin/{program}" : null);
 }

@@ -51,7 +51,7 @@ public sealed class PowerDnsTests(ShopGateway shop) : IAsyncLifetime
 
     private async Task StartServerAsync(int gateway, int port)
     {
-        if (Find("pdns_server") is not { } program || Find("dig") is null)
+        if (Tool.FindServer("pdns_server") is not { } program || Tool.Find("dig") is null)
         {
             Assert.Skip("needs a real name server: apt-get install pdns-server pdns-backend-remote dnsutils.");
             return;
@@ -95,16 +95,9 @@ public sealed class PowerDnsTests(ShopGateway shop) : IAsyncLifetime
 
     private static async Task<string> DigAsync(int port, string name, string type, params string[] more)
     {
-        using var dig = Process.Start(new ProcessStartInfo(
-            "dig", ["@127.0.0.1", "-p", $"{port}", "+short", "+tries=5", .. more, name, type])
-        { RedirectStandardOutput = true })!;
-        var answer = await dig.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await dig.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return answer.Trim();
+        var dig = new ProcessStartInfo("dig", ["@127.0.0.1", "-p", $"{port}", "+short", "+tries=5", .. more, name, type]);
+        return (await Tool.RunAsync(dig)).Output.Trim();
     }
-
-    private static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Append("/usr/sbin").Select(d => Path.Combine(d, program)).FirstOrDefault(File.Exists);
 }
 
 /// <summary>Reads answers as they are.</summary>

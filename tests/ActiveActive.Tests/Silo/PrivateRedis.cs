@@ -11,9 +11,7 @@ public sealed class PrivateRedis : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(d => Path.Combine(d, "redis-server"))
-            .FirstOrDefault(File.Exists);
-        if (path is null) return;
+        if (Tool.Find("redis-server") is not { } path) return;
         _folder = TestFolder.Create();
         _port = FreePorts.Take();
         _server = Process.Start(

@@ -55,8 +55,8 @@ public sealed class AlertTests
     public async Task Troubles_OfAWorld_AreToldToWhomTheRoutesName()
     {
         if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
-        Tests.Tool.Require("prometheus", "prometheus");
-        Tests.Tool.Require("prometheus-alertmanager", "prometheus-alertmanager");
+        Tool.Require("prometheus", "prometheus");
+        Tool.Require("prometheus-alertmanager", "prometheus-alertmanager");
         await using var world = await WatchedWorld.StartAsync();
         await RequireCountersAsync(world);
         foreach (var trouble in Troubles) await world.SufferAsync(trouble);

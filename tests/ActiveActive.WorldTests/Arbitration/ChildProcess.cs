@@ -31,11 +31,6 @@ internal sealed class ChildProcess : IAsyncDisposable
         return new ChildProcess(Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start"), logFile);
     }
 
-    /// <summary>The path of a program on this machine, or null.</summary>
-    public static string? Find(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? string.Empty).Split(Path.PathSeparator).Append("/usr/sbin")
-            .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
-
     /// <summary>Ends it at once, as a power switch would, and waits until it is gone.</summary>
     public async Task KillAsync()
     {

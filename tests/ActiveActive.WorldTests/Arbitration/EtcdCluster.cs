@@ -12,7 +12,7 @@ public class EtcdCluster : ArbiterCluster
 
     protected override Task<string?> PrepareAsync()
     {
-        if (ChildProcess.Find("etcd") is not { } program)
+        if (Tool.FindServer("etcd") is not { } program)
             return Task.FromResult<string?>("etcd is not installed (apt-get install etcd-server)");
         _program = program;
         _ports = FreePorts.Take(6);

@@ -12,7 +12,7 @@ public sealed class EtcdHistoryTests : IAsyncLifetime
 
     private readonly string _folder = TestFolder.Create();
     private readonly TestLog _log = new();
-    private readonly string? _program = ChildProcess.Find("etcd");
+    private readonly string? _program = Tool.FindServer("etcd");
     private ChildProcess? _etcd;
     private Uri _address = null!;
 

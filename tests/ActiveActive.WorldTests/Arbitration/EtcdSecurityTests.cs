@@ -9,7 +9,7 @@ namespace ActiveActive.WorldTests.Arbitration;
 public sealed class EtcdSecurityTests : IAsyncLifetime
 {
     private readonly string _folder = TestFolder.Create();
-    private readonly string? _program = ChildProcess.Find("etcd");
+    private readonly string? _program = Tool.FindServer("etcd");
     private ChildProcess? _etcd;
     private Uri _address = null!;
     private TestAuthority _authority = null!;

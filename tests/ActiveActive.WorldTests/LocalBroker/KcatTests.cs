@@ -5,14 +5,12 @@ namespace ActiveActive.WorldTests.LocalBroker;
 /// <summary>Conformance with Debian's kcat, whose librdkafka is years older than the one the product uses.</summary>
 public sealed class KcatTests
 {
-    private static readonly bool Installed = Environment.GetEnvironmentVariable("PATH")!.Split(':')
-        .Any(folder => File.Exists(Path.Combine(folder, "kcat")));
     private readonly string _folder = TestFolder.Create();
 
     [Fact]
     public async Task Kcat_ListsProducesAndConsumes()
     {
-        Assert.SkipUnless(Installed, "kcat is not installed: apt-get install kcat");
+        Tool.Require("kcat", "kcat");
         await using var broker = await BrokerProcess.StartAsync(_folder, 0, "--topics", "t:2");
         var lines = string.Concat(Enumerable.Range(0, 1_000).Select(i => $"k{i}:value {i}\n"));
 
@@ -29,7 +27,7 @@ public sealed class KcatTests
     [Fact]
     public async Task Kcat_LogsIn()
     {
-        Assert.SkipUnless(Installed, "kcat is not installed: apt-get install kcat");
+        Tool.Require("kcat", "kcat");
         var passwordFile = Path.Combine(_folder, "password");
         await File.WriteAllTextAsync(passwordFile, "right\n", TestContext.Current.CancellationToken);
         await using var broker = await BrokerProcess.StartAsync(_folder, 0, "--topics", "t:1", "--sasl", $"alice:{passwordFile}");

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ActiveActive.WorldTests.Arbitration;
 
 namespace ActiveActive.WorldTests.Networks;
 
@@ -8,9 +7,9 @@ namespace ActiveActive.WorldTests.Networks;
 /// </summary>
 internal static class Tools
 {
-    public static string Ip { get; } = ChildProcess.Find("ip") ?? "";
+    public static string Ip { get; } = Tool.FindServer("ip") ?? "";
 
-    public static string Nft { get; } = ChildProcess.Find("nft") ?? "";
+    public static string Nft { get; } = Tool.FindServer("nft") ?? "";
 
     public static Task IpAsync(params string[] arguments) => RunAsync(Ip, arguments);
 

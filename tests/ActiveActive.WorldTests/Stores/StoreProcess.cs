@@ -95,7 +95,7 @@ internal class RedisProcess : StoreProcess
     public string Flush { get; set; } = "always";
 
     public override string? Missing =>
-        ChildProcess.Find("redis-server") is null ? "redis-server is not installed (apt-get install redis-server)" : null;
+        Tool.FindServer("redis-server") is null ? "redis-server is not installed (apt-get install redis-server)" : null;
 
     /// <summary>Makes it a replica that has everything the other one has now.</summary>
     public async Task FollowAsync(RedisProcess master)
@@ -115,7 +115,7 @@ internal class RedisProcess : StoreProcess
         await connection.GetServers()[0].ExecuteAsync("REPLICAOF", "NO", "ONE");
     }
 
-    protected override (string, IEnumerable<string>) Command(string port, string folder) => (ChildProcess.Find("redis-server")!,
+    protected override (string, IEnumerable<string>) Command(string port, string folder) => (Tool.FindServer("redis-server")!,
         ["--port", port, "--bind", Host, "--dir", folder, "--appendonly", "yes", "--appendfsync", Flush, "--save", "",
             "--repl-diskless-sync-delay", "0", "--maxmemory-policy", "noeviction"]);
 }
@@ -143,7 +143,7 @@ internal sealed class SentinelProcess(string service, RedisProcess master) : Red
             sentinel down-after-milliseconds {service} 500
             sentinel failover-timeout {service} 3000
             """);
-        return (ChildProcess.Find("redis-server")!, [file, "--sentinel"]);
+        return (Tool.FindServer("redis-server")!, [file, "--sentinel"]);
     }
 }
 
