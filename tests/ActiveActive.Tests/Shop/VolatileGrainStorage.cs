@@ -38,13 +38,6 @@ public sealed class VolatileGrainStorage : IGrainStorage
         write();
     }
 
-    /// <summary>Somebody else writes: the stored ETag changes and the bytes stay.</summary>
-    public void Overtake(string stateName, string key)
-    {
-        var record = _records.Single(r => r.Key.EndsWith($"/{key}/{stateName}", StringComparison.Ordinal));
-        _records[record.Key] = (NextETag(), record.Value.Bytes);
-    }
-
     /// <summary>The next read of that state of that grain key fails.</summary>
     public void ArmRead(string stateName, string key) => _unreadable[$"{stateName}/{key}"] = 0;
 

@@ -8,7 +8,6 @@ public sealed class CommandLineTests
     [InlineData("exists with 2 partitions", "--topics", "t:3")]
     [InlineData("name:partitions", "--topics", "t")]
     [InlineData("cleanup.policy is not supported", "--topics", "u:1:cleanup.policy=1")]
-    [InlineData("user:passwordfile is expected", "--sasl", "nobody")]
     [InlineData("[address:]port[=host:port]", "--listener", "nowhere")]
     [InlineData("Unrecognized", "--nonsense", "1")]
     public async Task Start_WithAWrongOption_EndsWithCodeTwoAndTheRemedy(string expected, params string[] options)

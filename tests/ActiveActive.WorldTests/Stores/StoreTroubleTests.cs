@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
 using StackExchange.Redis;
+using static ActiveActive.WorldTests.Harness.ResponseHeaders;
 
 namespace ActiveActive.WorldTests.Stores;
 
@@ -101,7 +102,4 @@ public sealed class StoreTroubleTests(ServicesWorld world) : Worlds.WorldTests(w
         else Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
         return (Header(answer, "Site"), Header(answer, "Site-Reason"));
     }
-
-    private static string Header(HttpResponseMessage answer, string name) =>
-        answer.Headers.TryGetValues(name, out var values) ? values.Single() : "";
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
+using static ActiveActive.WorldTests.Harness.ResponseHeaders;
 
 namespace ActiveActive.WorldTests.Worlds;
 
@@ -161,7 +162,4 @@ public sealed class SessionTests(ServicesWorld world) : WorldTests(world)
         });
         return result;
     }
-
-    private static string Header(HttpResponseMessage answer, string name) =>
-        answer.Headers.TryGetValues(name, out var values) ? values.Single() : "";
 }

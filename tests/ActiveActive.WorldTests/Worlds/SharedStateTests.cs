@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ActiveActive.LocalWorld.Demo.Steps;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
+using static ActiveActive.WorldTests.Harness.ResponseHeaders;
 
 namespace ActiveActive.WorldTests.Worlds;
 
@@ -169,9 +170,6 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
         if (staysThere) request.Headers.Add("Allow-Duplicate", "false");
         return await World.Access.Http.SendAsync(request, TestContext.Current.CancellationToken);
     }
-
-    private static string Header(HttpResponseMessage answer, string name) =>
-        answer.Headers.TryGetValues(name, out var values) ? values.Single() : "";
 }
 
 [Collection(EmbeddedWorldTests.Name)]

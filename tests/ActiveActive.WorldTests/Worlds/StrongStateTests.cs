@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ActiveActive.Client.Admin;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
+using static ActiveActive.WorldTests.Harness.ResponseHeaders;
 
 namespace ActiveActive.WorldTests.Worlds;
 
@@ -191,9 +192,6 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
         return (answer.StatusCode, JsonNode.Parse(await answer.Content.ReadAsStringAsync())!, Header(answer, "Site"),
             Header(answer, "Site-Reason"));
     }
-
-    private static string Header(HttpResponseMessage answer, string name) =>
-        answer.Headers.TryGetValues(name, out var values) ? values.Single() : "";
 }
 
 [Collection(EmbeddedWorldTests.Name)]
