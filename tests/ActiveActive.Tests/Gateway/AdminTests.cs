@@ -48,16 +48,9 @@ public sealed class AdminTests(ShopGateway shop)
     }
 
     /// <summary>A cluster that does not name its silos within a second is shown without them: it is asked until it does.</summary>
-    internal static async Task<JsonElement> WholeWorldAsync(Func<Task<Answer>> ask)
-    {
-        using var deadline = new CancellationTokenSource(LastResort.Limit);
-        while (true)
-        {
-            var world = (await ask()).Body;
-            if (world.GetProperty("silos").EnumerateArray().Count(s => s.GetProperty("status").GetString() != "unknown") == 2) return world;
-            await Task.Delay(20, deadline.Token);
-        }
-    }
+    internal static Task<JsonElement> WholeWorldAsync(Func<Task<Answer>> ask) => Until.AnswerAsync(
+        "both silos to be named", async () => (await ask()).Body,
+        world => world.GetProperty("silos").EnumerateArray().Count(s => s.GetProperty("status").GetString() != "unknown") == 2);
 
     [Fact]
     public async Task World_ShowsSitesSilosAndGateways()
@@ -294,7 +287,7 @@ public sealed class AdminTests(ShopGateway shop)
     [Fact]
     public void Audit_SurvivesRestartAndACutLine_AndIsBounded()
     {
-        var path = Path.Combine(RunningGateway.NewFolder(), "audit.jsonl");
+        var path = Path.Combine(TestFolder.Create(), "audit.jsonl");
         static AuditEntry Entry(int n) =>
             new() { At = DateTimeOffset.UnixEpoch, Gateway = "g", Actor = "a", Action = "site.drain", Target = $"{n}" };
         using (var log = new AuditLog(path))
@@ -307,8 +300,6 @@ public sealed class AdminTests(ShopGateway shop)
         var entries = reopened.Last(AuditLog.Remembered);
         Assert.Equal(AuditLog.Remembered, entries.Count);
         Assert.Equal(["-1", $"{AuditLog.Remembered + 4}"], entries.Take(2).Select(e => e.Target));
-        reopened.Dispose();
-        Directory.Delete(Path.GetDirectoryName(path)!, recursive: true);
     }
 
     private static Task<Answer> Send(RunningGateway gateway, string method, string path, string? json = null) =>

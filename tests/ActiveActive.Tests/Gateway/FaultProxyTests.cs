@@ -8,7 +8,7 @@ namespace ActiveActive.Tests.Gateway;
 /// <summary>Faults are passed to the local world as they are, its answers to the operator as they are, and changes are audited.</summary>
 public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
 {
-    private readonly string _folder = RunningGateway.NewFolder();
+    private readonly string _folder = TestFolder.Create();
     private readonly List<FaultRequest> _asked = [];
     private Action _onFault = () => { };
     private WebApplication _control = null!;
@@ -17,10 +17,7 @@ public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var key = OperationsKeyFile.ReadOrCreate(Path.Combine(_folder, "control.key"));
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        _control = builder.Build();
+        _control = StubServer.Create();
         _control.UseRouting();
         _control.UseOperationsKey(key);
         _control.MapGet(
@@ -54,7 +51,6 @@ public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
     {
         await _gateway.DisposeAsync();
         await _control.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
     }
 
     [Fact]

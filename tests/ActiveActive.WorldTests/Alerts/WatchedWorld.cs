@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using ActiveActive.LocalWorld.Launch;
+using ActiveActive.Tests.Deployment;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
 
@@ -17,7 +18,7 @@ internal sealed class WatchedWorld : IAsyncDisposable
         "Replication:ComparePeriod=00:00:05",
     ];
 
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private AlertInbox? _inbox;
     private LauncherProcess? _launcher;
     private WorldAccess? _access;

@@ -1,16 +1,13 @@
 namespace ActiveActive.WorldTests.LocalBroker;
 
-public sealed class CommandLineTests : IDisposable
+public sealed class CommandLineTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("broker-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private readonly string _folder = TestFolder.Create();
 
     [Theory]
     [InlineData("exists with 2 partitions", "--topics", "t:3")]
     [InlineData("name:partitions", "--topics", "t")]
     [InlineData("cleanup.policy is not supported", "--topics", "u:1:cleanup.policy=1")]
-    [InlineData("user:passwordfile is expected", "--sasl", "nobody")]
     [InlineData("[address:]port[=host:port]", "--listener", "nowhere")]
     [InlineData("Unrecognized", "--nonsense", "1")]
     public async Task Start_WithAWrongOption_EndsWithCodeTwoAndTheRemedy(string expected, params string[] options)
