@@ -2,9 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using ActiveActive.Arbitration;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Arbitration;
@@ -24,10 +22,7 @@ public sealed class EtcdListingTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        _etcd = builder.Build();
+        _etcd = StubServer.Create();
         _etcd.MapPost("/v3/kv/range", async (HttpRequest request) => Answer((await JsonNode.ParseAsync(request.Body))!));
         await _etcd.StartAsync();
         _arbiter = new(new EtcdArbiterOptions { Endpoints = [new Uri(_etcd.Urls.Single())], KeyPrefix = "p/" }, _clock);
