@@ -4,10 +4,10 @@ using StackExchange.Redis;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Runs scripts on a site's store. Nothing reaches a server over a connection on which nobody has looked who answers.
+/// Runs scripts on a site's store. Nothing is sent over a connection before the server behind it has been checked.
 /// </summary>
 /// <remarks>
-/// <para>A connection that ends is not made anew behind the back of this class (<see cref="StoreLink"/>). The next call looks for the
+/// <para>A connection that ends is never reopened silently (<see cref="StoreLink"/>). The next call looks for the
 /// server that takes writes now, and asks <see cref="IStoreAdmission"/> unless it is the one from before with all it had. So no write can
 /// slip into a server that restarted, or lost its place for a while, behind the check.</para>
 /// <para>Scripts are called by digest and never loaded on the way: a server that does not know them has not been looked at since its start,
@@ -15,44 +15,29 @@ namespace ActiveActive.Store;
 /// <para>Safe for concurrent use. A call is sent once, unless it is known that nothing of it was carried out: whether to repeat it is for
 /// the caller, who knows whether it is idempotent.</para>
 /// </remarks>
-public sealed partial class ScriptedStore : IAsyncDisposable
+public sealed class ScriptedStore : IAsyncDisposable
 {
     /// <summary>A call may meet a connection that has ended, and then a server whose scripts somebody flushed.</summary>
     private const int MostLooks = 2;
 
-    /// <summary>The plainest write there is, as every other one a script: it is refused when they are.</summary>
+    /// <summary>The simplest write. It is a script like all others, so it is refused whenever they are.</summary>
     private static readonly StoreScript Trial = new("trial", "return redis.call('HSET', KEYS[1], 't', 1)");
 
-    private readonly ConfigurationOptions _configuration;
-    private readonly StoreFinder _finder;
+    private readonly ServerLookout _lookout;
     private readonly ScriptedStoreOptions _options;
-    private readonly IStoreAdmission _admission;
-    private readonly IReadOnlyList<StoreScript> _scripts;
-    private readonly ILogger _logger;
-    private readonly Lock _gate = new();
-    private Task _looking = Task.CompletedTask;
-    private long _lookEnded;
-    private volatile FoundStore? _current;
-    private volatile bool _isSuspect;
-    private volatile bool _isDisposed;
     private StoreWatch? _watch;
 
-    private ScriptedStore(
-        ConfigurationOptions configuration, ScriptedStoreOptions options, IStoreAdmission admission, IReadOnlyList<StoreScript> scripts,
-        ILogger logger)
+    private ScriptedStore(ScriptedStoreOptions options, IStoreAdmission admission, IReadOnlyList<StoreScript> scripts, ILogger logger)
     {
-        (_configuration, _finder) = (configuration, new StoreFinder(configuration));
         _options = options;
-        _admission = admission;
-        _scripts = options.Standings is null ? scripts : [.. scripts, Trial];
-        _logger = logger;
+        _lookout = new ServerLookout(options, admission, options.Standings is null ? scripts : [.. scripts, Trial], logger);
     }
 
     /// <summary>The server that was admitted last; null before the first call.</summary>
-    public StoreServerFacts? Server => _current?.Facts;
+    public StoreServerFacts? Server => _lookout.Current?.Facts;
 
     /// <summary>Whether the server is one of a cluster, where the keys of one script have to carry the same hash tag.</summary>
-    public bool IsClustered => _current is { Link.IsClustered: true };
+    public bool IsClustered => _lookout.Current is { Link.IsClustered: true };
 
     /// <summary>Connects. Admission happens here too, so that a server that must not be used is refused at start-up.</summary>
     /// <param name="options">How to reach the server.</param>
@@ -66,10 +51,10 @@ public sealed partial class ScriptedStore : IAsyncDisposable
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var store = new ScriptedStore(Configure(options), options, admission, scripts, logger);
+        var store = new ScriptedStore(options, admission, scripts, logger);
         try
         {
-            await store.LookAsync(null, isAnother: false, cancellationToken).ConfigureAwait(false);
+            await store._lookout.LookAsync(null, isAnother: false, cancellationToken).ConfigureAwait(false);
             store._watch = options.Standings?.Watch(() => store.RunAsync(Trial, [options.TrialKey], []), logger);
             return store;
         }
@@ -113,23 +98,23 @@ public sealed partial class ScriptedStore : IAsyncDisposable
     }
 
     /// <summary>
-    /// Looks again at who answers and asks for admission anew. For a caller that a script told that the store's identity is another one
-    /// now.
+    /// Checks and admits the server again. For a caller whose script found that the store's identity has changed.
     /// </summary>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StoreException">The server cannot be reached or was refused; not applied.</exception>
-    public Task ReadmitAsync(CancellationToken cancellationToken = default) => LookAsync(_current, isAnother: true, cancellationToken);
+    public Task ReadmitAsync(CancellationToken cancellationToken = default) =>
+        _lookout.LookAsync(_lookout.Current, isAnother: true, cancellationToken);
 
     /// <summary>
     /// Makes sure that <see cref="Server"/> is the process that answers, with the data it had, and asks for admission where it is not. For
-    /// a caller whom no connection and no script would tell: reads need none, a server may lose its place and get it back while connections
-    /// stay open, and a proxy may keep them open for another one.
+    /// changes that nothing else reveals: reads need no script, a server may be demoted and promoted again while connections stay open,
+    /// and a proxy may switch them to another server.
     /// </summary>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StoreException">The server cannot be reached or was refused; not applied.</exception>
     public async Task RecognizeAsync(CancellationToken cancellationToken = default)
     {
-        var current = await CurrentAsync(cancellationToken).ConfigureAwait(false);
+        var current = await _lookout.CurrentAsync(cancellationToken).ConfigureAwait(false);
         StoreServerFacts now;
         try
         {
@@ -140,7 +125,7 @@ public sealed partial class ScriptedStore : IAsyncDisposable
             throw new StoreException(CallOutcome.NotApplied, $"the store did not say who it is: {error.Message}", error);
         }
 
-        if (!now.Continues(current.Facts)) await LookAsync(current, isAnother: true, cancellationToken).ConfigureAwait(false);
+        if (!now.Continues(current.Facts)) await _lookout.LookAsync(current, isAnother: true, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Reads fields of a hash, outside any script.</summary>
@@ -207,9 +192,9 @@ public sealed partial class ScriptedStore : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        _isDisposed = true;
+        _lookout.Stop();
         if (_watch is { } watch) await _options.Standings!.EndAsync(watch).ConfigureAwait(false);
-        if (_current is { } current) await current.Link.DisposeAsync().ConfigureAwait(false);
+        if (_lookout.Current is { } current) await current.Link.DisposeAsync().ConfigureAwait(false);
     }
 
     private async Task<RedisResult> RunAsync(
@@ -221,8 +206,7 @@ public sealed partial class ScriptedStore : IAsyncDisposable
         watch?.Sent();
         try
         {
-            // By digest alone: of a script that it knows by its text the client library would send the text to a server that has forgotten
-            // it.
+            // By digest only: given the text, the client library would load the script into a server that has forgotten it.
             var answer = await SendAsync(
                 (Hash: script.Hash, keys, arguments), static (
                     link, call) => link.Database.ScriptEvaluateAsync(call.Hash, call.keys, call.arguments, link.Flags), cancellationToken)
@@ -256,22 +240,21 @@ public sealed partial class ScriptedStore : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends something to the server that takes writes, and once more when it is known that the one it was sent to is not, or did nothing
-    /// of it.
+    /// Sends a call to the server that takes writes. Sends it again only if it is known that the server did not carry it out.
     /// </summary>
     private async Task<TAnswer> SendAsync<TCall, TAnswer>(
         TCall call, Func<StoreLink, TCall, Task<TAnswer>> send, CancellationToken cancellationToken)
     {
         for (var looks = 0; ; looks++)
         {
-            var current = await CurrentAsync(cancellationToken).ConfigureAwait(false);
+            var current = await _lookout.CurrentAsync(cancellationToken).ConfigureAwait(false);
             try
             {
                 return await send(current.Link, call).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (RedisException error) when (looks < MostLooks && StoreFailures.IsElsewhere(error))
             {
-                await LookAsync(current, isAnother: false, cancellationToken).ConfigureAwait(false);
+                await _lookout.LookAsync(current, isAnother: false, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception error) when (error is not (RedisException or TimeoutException) && !cancellationToken.IsCancellationRequested)
             {
