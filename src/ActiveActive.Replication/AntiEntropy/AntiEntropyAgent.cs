@@ -156,8 +156,8 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         await RunAsync(repair, partition, peer, "missing", cancellationToken);
         // What cannot be merged now (newer schema, a clock far ahead) keeps the asking open.
         if (!repair.Comparison.IsWhole) return;
-        await repair.ReceiveTombstonesAsync(cancellationToken);
-        care.Expect(!await runtime.Store.ReceivedStateAsync(partition, peer, asked, repair.Incarnation, shipped, cancellationToken));
+        await new TombstoneTransfer(runtime, _pace, partition, repair).RunAsync(cancellationToken);
+        care.Expect(!await runtime.Store.Inbox.ReceivedStateAsync(partition, peer, asked, repair.Incarnation, shipped, cancellationToken));
         care.Looked(runtime.Time, runtime.Options.AntiEntropy.Period);
     }
 

@@ -51,9 +51,9 @@ internal sealed class CompareHandler(ReplicationRuntime runtime) : ISiteLinkHand
         if (marks.Length is not (1 or ReplicatedKeys.Buckets))
             throw new InvalidRequestException("marks", $"{marks.Length} marks stand for no groups of buckets.");
         // Before anything is read: what is applied here later is owed to the asker.
-        if (incarnation.Length > 0) await runtime.Store.NotePeerAsync(partition, request.From, incarnation, cancellationToken);
+        if (incarnation.Length > 0) await runtime.Store.Inbox.NotePeerAsync(partition, request.From, incarnation, cancellationToken);
         var differing = ComparisonReply.Differing(marks, await runtime.Digests.ReadAsync(partition, cancellationToken), salt);
-        var grains = (await runtime.Store.CountAsync([partition], cancellationToken))[0].Grains;
+        var grains = (await runtime.Store.Counts.ReadAsync([partition], cancellationToken))[0].Grains;
         response.Write(WriteAnswer(differing, grains));
     }
 }

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Has states mended that were damaged in the store since they were written. The grain does it whenever it reads its state: from what its
-/// activation holds, and from what the other sites have. Here it is told to read. Safe for concurrent use.
+/// Triggers the repair of states that were damaged in the store. A grain repairs its state whenever it reads it, from its own memory and
+/// from the other sites; this class only tells it to read. Safe for concurrent use.
 /// </summary>
 internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger logger)
 {
@@ -32,7 +32,7 @@ internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger 
             RequestContext.Set(ReadAgainRequest, key);
             if (theirs.Schema > 0) MissingStates.SendWithCall(key, theirs);
             await replica.Merge(state, theirs.Schema > 0 ? [theirs] : [], runtime.Store.Incarnation.Value);
-            return (await runtime.Store.ReadCheckedAsync(key, runtime.Stopping)).IsSound;
+            return (await runtime.Store.Digests.ReadCheckedAsync(key, runtime.Stopping)).IsSound;
         }
         catch (Exception error) when (error is ActiveActiveException or OrleansException or TimeoutException or OperationCanceledException)
         {

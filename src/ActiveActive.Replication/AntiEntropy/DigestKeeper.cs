@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Reads the digests of partitions, and has them counted anew where they cannot be relied on: after every restart of the store's server,
-/// and where there are none. Safe for concurrent use.
+/// Reads the digests of partitions. Recounts them first if there are none, or if the store's server has restarted since. Safe for
+/// concurrent use.
 /// </summary>
 internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger logger)
 {
@@ -17,8 +17,8 @@ internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger l
     {
         while (true)
         {
-            if (await runtime.Store.ReadDigestsAsync(partition, cancellationToken) is { } digests) return digests;
-            // Goes on when whoever asked has given up: the next one will need it.
+            if (await runtime.Store.Digests.ReadDigestsAsync(partition, cancellationToken) is { } digests) return digests;
+            // Goes on if the caller gives up: the next caller will need the result.
             await CountedAsync(partition).WaitAsync(cancellationToken);
         }
     }
@@ -32,7 +32,7 @@ internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger l
     private async Task CountAsync(int partition)
     {
         var started = runtime.Time.GetTimestamp();
-        await runtime.Store.CountDigestsAsync(partition, runtime.Stopping);
+        await runtime.Store.Digests.CountDigestsAsync(partition, runtime.Stopping);
         LogCounted(logger, partition, (long)runtime.Time.GetElapsedTime(started).TotalMilliseconds);
     }
 

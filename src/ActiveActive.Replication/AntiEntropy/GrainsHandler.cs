@@ -59,13 +59,13 @@ internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandl
         foreach (var bucket in asked)
         {
             if (listed >= MostGrains) break;
-            var own = await runtime.Store.ListBucketAsync(partition, bucket.Bucket, readsStates, cancellationToken);
+            var own = await runtime.Store.Digests.ListBucketAsync(partition, bucket.Bucket, readsStates, cancellationToken);
             listed += own.Count;
             var answer = ComparisonReply.Answer(bucket, own, salt);
             answers.Add(answer);
             // It was asked about because digests differ, or whatever they say.
             if (answer.IsEqual && (!readsStates || GrainDigest.Sum(own) != digests[bucket.Bucket]))
-                await runtime.Store.CountDigestAsync(partition, bucket.Bucket, cancellationToken);
+                await runtime.Store.Digests.CountDigestAsync(partition, bucket.Bucket, cancellationToken);
         }
 
         response.Write(WriteAnswer(answers));

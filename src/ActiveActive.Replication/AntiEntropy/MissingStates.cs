@@ -68,7 +68,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         foreach (var peer in runtime.Peers)
         {
             if (isThere && _received.TryGetValue((partition, peer), out var under) && under == incarnation) continue;
-            if ((await runtime.Store.ReadInboxAsync(partition, peer)).IsWhole) _received[(partition, peer)] = incarnation;
+            if ((await runtime.Store.Inbox.ReadAsync(partition, peer)).IsWhole) _received[(partition, peer)] = incarnation;
             else if (await AskAsync(peer, partition, state) is { Schema: > 0 } theirs) (found ??= []).Add(theirs);
         }
 
@@ -126,7 +126,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
             }
             catch (ActiveActiveException) when (attempt < MostAttempts)
             {
-                // A connection that has just broken is made anew, most likely to another silo.
+                // A connection that has just broken is reopened, most likely to another silo.
             }
             catch (ActiveActiveException error)
             {

@@ -10,7 +10,7 @@ namespace ActiveActive.Replication;
 /// Carries out one <see cref="PartitionComparison"/>: reads the own store, asks the other site over the site link, and merges through the
 /// grains, as what the log brings.
 /// </summary>
-internal sealed partial class PartitionRepair(
+internal sealed class PartitionRepair(
     ReplicationRuntime runtime, RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected = null)
 {
     /// <summary>Reading a state costs as much as comparing so many.</summary>
@@ -89,7 +89,7 @@ internal sealed partial class PartitionRepair(
                 await PullAsync(step.Grains, cancellationToken);
                 break;
             case ComparisonStepKind.Recount:
-                foreach (var bucket in step.Buckets) await runtime.Store.CountDigestAsync(partition, bucket, cancellationToken);
+                foreach (var bucket in step.Buckets) await runtime.Store.Digests.CountDigestAsync(partition, bucket, cancellationToken);
                 _comparison.OnRecounted();
                 break;
             default:
@@ -106,7 +106,7 @@ internal sealed partial class PartitionRepair(
         foreach (var bucket in buckets)
         {
             if (grains >= GrainsHandler.MostGrains) break;
-            listed.Add(await runtime.Store.ListBucketAsync(partition, bucket, readsStates, cancellationToken));
+            listed.Add(await runtime.Store.Digests.ListBucketAsync(partition, bucket, readsStates, cancellationToken));
             grains += listed[^1].Count;
         }
 
@@ -114,12 +114,10 @@ internal sealed partial class PartitionRepair(
         await pace.SpendAsync(readsStates ? ComparedPerRead * grains : grains, 0, 0, cancellationToken);
     }
 
-    /// <summary>
-    /// What this site has of a grain. What is damaged stays here, and is mended when the grain's turn to be fetched comes.
-    /// </summary>
+    /// <summary>Reads a grain. A damaged one is not sent; it is repaired when its turn to be fetched comes.</summary>
     private async Task<GrainRecord> ReadAsync(string grain, CancellationToken cancellationToken)
     {
-        var (record, isSound) = await runtime.Store.ReadCheckedAsync(grain, cancellationToken);
+        var (record, isSound) = await runtime.Store.Digests.ReadCheckedAsync(grain, cancellationToken);
         if (!isSound) _damaged[grain] = true;
         return isSound ? record : GrainRecord.None;
     }
@@ -154,7 +152,7 @@ internal sealed partial class PartitionRepair(
         _comparison.OnPulled(await FetchAsync(grains, cancellationToken));
 
     /// <summary>Fetches and merges the states of the first of some grains, at least one.</summary>
-    private async Task<PullOutcome[]> FetchAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
+    public async Task<PullOutcome[]> FetchAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
     {
         var bytes = await CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [.. grains]), cancellationToken);
         var states = PullHandler.ReadAnswer(bytes);
@@ -190,14 +188,15 @@ internal sealed partial class PartitionRepair(
         }
         finally
         {
-            // Given back by whoever runs this, also when it is broken off.
+            // RunAsync always leaves, also when cancelled, so the place has to be taken again.
             await pace.EnterAsync(CancellationToken.None);
         }
 
         _comparison.OnWaited();
     }
 
-    private async Task<ReadOnlyMemory<byte>> CallAsync(string handler, byte[] request, CancellationToken cancellationToken)
+    /// <summary>Calls the other site, and charges the bytes to the budget.</summary>
+    public async Task<ReadOnlyMemory<byte>> CallAsync(string handler, byte[] request, CancellationToken cancellationToken)
     {
         var answer = new ArrayBufferWriter<byte>();
         await runtime.Link.GetPeer(peer).CallAsync(handler, request, answer, CallTimeout, cancellationToken);

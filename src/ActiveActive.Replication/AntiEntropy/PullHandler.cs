@@ -56,5 +56,5 @@ internal sealed class PullHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 
     /// <summary>One that is damaged is as if it were not here: merged elsewhere it would spread.</summary>
     private async Task<GrainRecord> ReadAsync(string key, CancellationToken cancellationToken) =>
-        await runtime.Store.ReadCheckedAsync(key, cancellationToken) is (var record, true) ? record : GrainRecord.None;
+        await runtime.Store.Digests.ReadCheckedAsync(key, cancellationToken) is (var record, true) ? record : GrainRecord.None;
 }

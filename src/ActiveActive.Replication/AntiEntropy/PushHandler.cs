@@ -4,9 +4,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-/// <summary>
-/// Merges states that another site has and this one lacks; answers per state what became of it, and what the grain's state counts now.
-/// </summary>
+/// <summary>Merges states that another site has and this one lacks. Answers with the outcome and the new digest of each.</summary>
 internal sealed class PushHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.push";
@@ -44,8 +42,8 @@ internal sealed class PushHandler(ReplicationRuntime runtime) : ISiteLinkHandler
         var (partition, incarnation, states) = ReadRequest(request.Payload);
         var merged = await Task.WhenAll(
             states.Select(state => MergeAsync(runtime.Keys.FromShortName(partition, state.Name), state.State, cancellationToken)));
-        // The other site may have lost since what it says, and have compared without it: then it is to ask again.
-        await runtime.Store.NoteLateAsync(partition, request.From, incarnation, cancellationToken);
+        // The other site may have lost these states since, and compared without them: then it has to ask again.
+        await runtime.Store.Inbox.NoteLateAsync(partition, request.From, incarnation, cancellationToken);
         response.Write(WriteAnswer(merged));
     }
 
@@ -54,10 +52,10 @@ internal sealed class PushHandler(ReplicationRuntime runtime) : ISiteLinkHandler
         if (!runtime.Keys.TryParse(key, out var grain, out var state)) return (MergeAnswer.NoSuchState, 0);
         var answer = (await runtime.Merging.MergeAsync(grain, state, [delta], isWhole: true))[0];
         if (answer > MergeAnswer.AlreadyApplied) return (answer, 0);
-        var (record, isSound) = await runtime.Store.ReadCheckedAsync(key, cancellationToken);
-        // Merged into what an activation holds it changed nothing, and what is stored stays damaged.
+        var (record, isSound) = await runtime.Store.Digests.ReadCheckedAsync(key, cancellationToken);
+        // The merge changed nothing in the activation's memory, so the stored state is still damaged.
         if (isSound || !await runtime.AntiEntropy.Damaged.MendAsync(key, delta))
             return (isSound ? answer : MergeAnswer.Undecodable, record.Digest);
-        return (answer, await runtime.Store.ReadDigestAsync(key, cancellationToken));
+        return (answer, await runtime.Store.Digests.ReadDigestAsync(key, cancellationToken));
     }
 }

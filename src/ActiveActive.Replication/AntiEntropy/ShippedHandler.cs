@@ -21,7 +21,7 @@ internal sealed class ShippedHandler(ReplicationRuntime runtime) : ISiteLinkHand
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        var count = (await runtime.Store.CountAsync([PartitionRequest.Read(request.Payload)], cancellationToken))[0];
+        var count = (await runtime.Store.Counts.ReadAsync([PartitionRequest.Read(request.Payload)], cancellationToken))[0];
         BinaryPrimitives.WriteInt64LittleEndian(response.GetSpan(sizeof(long)), count.Confirmed);
         response.Advance(sizeof(long));
         Encoding.UTF8.GetBytes(count.Incarnation, response);

@@ -38,7 +38,7 @@ public static class ReplicatedBackup
         for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
         {
             await SaveGrainsAsync(store, keys, partition, backup, damaged, cancellationToken).ConfigureAwait(false);
-            // Behind the grains: the lives of one that was forgotten before its turn came are among those read now.
+            // After the grains, so that it includes the lives of any grain that was collected before its turn.
             var lives = (await store.ReadAsync(keys.Partition(partition), ["rl"], cancellationToken).ConfigureAwait(false))[0];
             if (!lives.IsNullOrEmpty)
                 await backup.WriteAsync(

@@ -54,16 +54,16 @@ public sealed class ReplicatedRestore : IAsyncDisposable
         {
             case ReplicatedBackup.Lives:
                 // As if a silo had been late in telling its grains: some may remember lives that were retired while they were copied.
-                var lives = LifeSet.Decode(record.Find("rl") ?? default, ReplicatedStore.AllLives);
-                if (await _store.RetireAsync(
+                var lives = LifeSet.Decode(record.Find("rl") ?? default, TombstoneStore.AllLives);
+                if (await _store.Tombstones.RetireAsync(
                         record.Section, _store.Incarnation.Value, RetiredLives.None, lives, areUntold: true, cancellationToken)
                     .ConfigureAwait(false) is null
-                    && (await _store.ReadRetiredAsync(record.Section, cancellationToken).ConfigureAwait(false)).Version == 0)
+                    && (await _store.Tombstones.ReadRetiredAsync(record.Section, cancellationToken).ConfigureAwait(false)).Version == 0)
                     throw Refused("retired lives");
                 break;
             case ReplicatedBackup.Parked:
                 foreach (var parked in record.Fields)
-                    await _store.ParkAsync(record.Section, parked.Name, parked.Value, cancellationToken).ConfigureAwait(false);
+                    await _store.Parking.ParkAsync(record.Section, parked.Name, parked.Value, cancellationToken).ConfigureAwait(false);
                 break;
             default:
                 _waiting.Add((record.Section, record));

@@ -4,7 +4,7 @@ using ActiveActive.Crdts;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Puts together, as JSON, what a state class is to be made from.</summary>
+/// <summary>Builds the JSON from which a state class is deserialized.</summary>
 internal static class MergeReading
 {
     private const string Null = "null";
@@ -59,7 +59,7 @@ internal static class MergeReading
         }
     }
 
-    /// <summary>What a number is: what was assigned, or what a new object has, and all that was added.</summary>
+    /// <summary>The value of a number: the assigned value, or that of a new object, plus all additions.</summary>
     public static decimal Sum(MergeShape shape, MergedValue value)
     {
         var begins = value.Assigned is { IsMark: false } assigned && TryNumber(assigned.Text, out var number) ? number : shape.Initial;

@@ -33,7 +33,7 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         return problems;
     }
 
-    /// <summary>What a new object has in its collections each site would add anew, and so bring back what the other removed.</summary>
+    /// <summary>Each site would add a new object's initial entries again, and so bring back what the other removed.</summary>
     private static void LookAtBeginning(MergeShape shape, JsonElement initial, string at, List<string> problems)
     {
         if (shape.Kind == MergeKind.Members && initial.ValueKind == JsonValueKind.Object)
@@ -67,7 +67,7 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         if (StateTypeCheck.IsLeaf(type) || type.IsDefined(typeof(OneValueAttribute), inherit: true)) return MergeShape.Value;
         var info = json.GetTypeInfo(type);
         if (info.Kind == JsonTypeInfoKind.None) return info.Converter is IRebuilt rebuilt ? Collection(type, json.GetTypeInfo(rebuilt.Stored)) : MergeShape.Value;
-        // What may be one of several classes is looked at by nobody who does not know them all; a struct is one value, like a number.
+        // A polymorphic member or a struct merges as one value, like a number.
         if (info.PolymorphismOptions is not null || (info.Kind == JsonTypeInfoKind.Object && type.IsValueType)) return MergeShape.Value;
         return info.Kind == JsonTypeInfoKind.Object
             ? new MergeShape(new Lazy<IReadOnlyList<KeyValuePair<string, MergeShape>>>(() => MembersOf(info)))
@@ -98,7 +98,7 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         {
             if (member.IsExtensionData && member.AttributeProvider is not null)
                 members.Add(new(StateTypeCheck.NameOf(member), Refused("what is in [JsonExtensionData] has no members of its own to merge by. Make it a dictionary without the attribute.")));
-            // What is only computed is not read either.
+            // Computed members are not read either.
             if (member.IsExtensionData || member.Get is null || (member.Set is null && member.AssociatedParameter is null)) continue;
             members.Add(new(member.Name, OfMember(member, initial)));
         }

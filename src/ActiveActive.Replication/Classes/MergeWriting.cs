@@ -1,16 +1,17 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Finds out what a change did to an object, and makes of it a delta that leaves everything else to the other site.</summary>
+/// <summary>Turns the changes to an object into a delta that touches nothing else, so that the other site's changes survive.</summary>
 /// <remarks>For one mutation.</remarks>
 internal sealed class MergeWriting(MutationContext mutation)
 {
     /// <summary>
-    /// What is written again beside a change: what the other site removes at the same time is there whole afterwards, and not with that one
-    /// member alone.
+    /// Values that are rewritten along with a change. If the other site removes the entry concurrently, it survives whole, and not with
+    /// the changed member alone.
     /// </summary>
     private enum Again
     {
@@ -191,7 +192,7 @@ internal sealed class MergeWriting(MutationContext mutation)
         foreach (var (key, entry) in before)
         {
             if (all.ContainsKey(key)) continue;
-            // What the other site has written to it since it was read the removal did not see.
+            // The removal does not cover what the other site has written since the read.
             if (!entry.IsWrittenSince) entry.Now.Replace(mutation);
             else if (shape.Entry.Kind == MergeKind.Sum) all[key] = entry.Now.Add(mutation, -Number(entry.Before));
             all.TryAdd(key, MergedValue.Empty);
@@ -252,5 +253,63 @@ internal sealed class MergeWriting(MutationContext mutation)
                 entry.Key, none.Mark(mutation, (at + 1).ToString(CultureInfo.InvariantCulture)).And(New(shape.Entry, entry.Value, was.GetValueOrDefault(entry.Key))))),
         };
         return none.Mark(mutation).And(MergedValue.OfParts([.. parts]));
+    }
+}
+
+/// <summary>A part of a state while a change of it is looked at.</summary>
+/// <param name="Now">What there is of it.</param>
+/// <param name="Shown">The same as the object shows it.</param>
+/// <param name="Before">As it was when the change was begun: the same, unless something has been merged since.</param>
+/// <param name="After">As the change left it.</param>
+internal readonly record struct MergePart(MergedValue Now, JsonElement Shown, JsonElement Before, JsonElement After)
+{
+    /// <summary>Whether the change left it as it was.</summary>
+    public bool IsSame => IsEqual(Before, After);
+
+    /// <summary>Whether an entry was not there before the change.</summary>
+    public bool IsNew => Now.IsEmpty || Before.ValueKind == JsonValueKind.Undefined;
+
+    /// <summary>Whether the other site has removed an entry that the change left as it was.</summary>
+    public bool IsRemoved => Now.IsEmpty && Shown.ValueKind == JsonValueKind.Undefined && Before.ValueKind != JsonValueKind.Undefined && IsSame;
+
+    /// <summary>Whether the other site has written to an entry since the change was begun.</summary>
+    public bool IsWrittenSince => IsThere(Shown) && IsThere(Before) && !IsEqual(Shown, Before);
+
+    /// <summary>Whether there is a value and not null.</summary>
+    public static bool IsThere(JsonElement json) => json.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
+
+    /// <summary>A member or an entry, by the name that it has in the object as well.</summary>
+    public MergePart Member(string name) => new(Part(name), Find(Shown, name), Find(Before, name), Find(After, name));
+
+    /// <summary>What there is of a part.</summary>
+    public MergedValue Part(string name) => Now.Parts.TryGet(name, out var part) ? part : MergedValue.Empty;
+
+    private static bool IsEqual(JsonElement left, JsonElement right) => IsThere(left) && IsThere(right)
+        ? JsonMarshal.GetRawUtf8Value(left).SequenceEqual(JsonMarshal.GetRawUtf8Value(right)) : IsThere(left) == IsThere(right);
+
+    /// <summary>A member of an object; undefined when it has none.</summary>
+    public static JsonElement Find(JsonElement of, string name) =>
+        of.ValueKind == JsonValueKind.Object && of.TryGetProperty(name, out var member) ? member : default;
+}
+
+/// <summary>Gives the entries of a list places that rise, and leaves those alone that do already.</summary>
+internal static class MergePlaces
+{
+    /// <summary>The places of all entries.</summary>
+    /// <param name="known">Where each was before; null for a new one.</param>
+    public static decimal[] Of(IReadOnlyList<decimal?> known)
+    {
+        var places = new decimal[known.Count];
+        var next = new decimal?[known.Count + 1]; // the nearest known one behind each
+        for (var at = known.Count - 1; at >= 0; at--) next[at] = known[at] ?? next[at + 1];
+        var last = 0m;
+        for (var at = 0; at < places.Length; at++)
+        {
+            if (known[at] is { } place && place > last) last = place;
+            else last = next[at + 1] is { } limit && (last + limit) / 2 is var middle && middle > last && middle < limit ? middle : decimal.Floor(last) + 1;
+            places[at] = last;
+        }
+
+        return places;
     }
 }

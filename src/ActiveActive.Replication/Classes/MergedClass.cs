@@ -6,7 +6,7 @@ using ActiveActive.Store;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Makes a class mergeable as it is: what is stored and sent is a <see cref="MergedValue"/>, and a change is what it made different.
+/// Makes an ordinary class mergeable: it is stored and sent as a <see cref="MergedValue"/>, and a change is the difference it made.
 /// </summary>
 /// <remarks>Safe for concurrent use.</remarks>
 internal sealed class MergedClass(StateCodec states)

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
 using ActiveActive.Protocol.Replication;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Concurrency;
 
 namespace ActiveActive.Replication;
 
@@ -30,9 +32,9 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
             ? [ReplicatedKeys.PartitionOf(query.Grain)] : Enumerable.Range(0, ReplicatedKeys.Partitions);
         var portion = query.Grain.Length + query.Type.Length > 0 ? FilteredPortion : Portion;
         var portions = await Task.WhenAll(
-            partitions.Select(p => runtime.Store.ListConflictsAsync(p, after, query.Since, query.Until, portion)));
+            partitions.Select(p => runtime.Store.Conflicts.ListAsync(p, after, query.Since, query.Until, portion)));
         var (chosen, next) = ConflictSelection.Choose(portions, IsWanted, query.Most);
-        var replays = await runtime.Store.ReadReplaysAsync();
+        var replays = await runtime.Store.Conflicts.ReadReplaysAsync();
         var entries = await Task.WhenAll(chosen.Select(mark => ReadAsync(mark, replays)));
         return new ConflictPage(
             [.. entries.OfType<ConflictEntry>()], next?.ToString(), DateTimeOffset.FromUnixTimeMilliseconds(next?.At ?? 0));
@@ -47,13 +49,13 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
     /// <exception cref="ActiveActiveException">The store or the grain did not answer.</exception>
     public async Task<ConflictReplayFate> ReplayAsync(string grain, string state, string id)
     {
-        var record = await runtime.Store.FindConflictAsync(runtime.Keys.Grain(grain, state).ToString(), id);
+        var record = await runtime.Store.Conflicts.FindAsync(runtime.Keys.Grain(grain, state).ToString(), id);
         if (record is null) return ConflictReplayFate.NotFound;
         if (record.Replay is not { } replay) return ConflictReplayFate.NotReplayable;
         if (!await runtime.Merging.RestoreAsync(grain, state, new EncodedDelta(record.Schema, replay)))
             return ConflictReplayFate.AlreadyShown;
-        // It is written, whatever becomes of the note.
-        await runtime.Store.NoteReplayAsync(NameOf(grain, state, id), runtime.Time.GetUtcNow())
+        // The write stands even if the note fails.
+        await runtime.Store.Conflicts.NoteReplayAsync(NameOf(grain, state, id), runtime.Time.GetUtcNow())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return ConflictReplayFate.Replayed;
     }
@@ -64,7 +66,7 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
     private async Task<ConflictEntry?> ReadAsync(ConflictMark mark, IReadOnlyDictionary<string, DateTimeOffset> replays)
     {
         if (!ConflictMarks.TryParse(mark.Name, out var slot, out var key) || !runtime.Keys.TryParse(key, out var grain, out var state)
-            || await runtime.Store.ReadConflictAsync(key, slot) is not { } record)
+            || await runtime.Store.Conflicts.ReadAsync(key, slot) is not { } record)
             return null;
         return new ConflictEntry
         {
@@ -107,7 +109,7 @@ internal readonly record struct ConflictMark(long At, int Partition, string Name
     }
 }
 
-/// <summary>Puts the newest conflicts of several partitions in one order. Pure.</summary>
+/// <summary>Merges the newest conflicts of several partitions into one sorted list. Pure.</summary>
 internal static class ConflictSelection
 {
     /// <summary>Chooses the newest that are wanted.</summary>
@@ -118,7 +120,7 @@ internal static class ConflictSelection
     public static (IReadOnlyList<ConflictMark> Chosen, ConflictMark? Next) Choose(
         IReadOnlyCollection<(IReadOnlyList<ConflictMark> Marks, bool IsAll)> portions, Func<ConflictMark, bool> isWanted, int most)
     {
-        // What a partition holds behind the last mark read of it is not known, so nothing behind the first of these ends can be placed yet.
+        // Nothing is known of a partition beyond the last mark read, so the list must stop at the first such end.
         ConflictMark? end = null;
         foreach (var (marks, isAll) in portions)
             if (!isAll && (end is not { } first || marks[^1].CompareTo(first) < 0)) end = marks[^1];
@@ -133,4 +135,22 @@ internal static class ConflictSelection
 
         return (chosen, end);
     }
+}
+
+/// <inheritdoc cref="IConflictGrain"/>
+[StatelessWorker(1), GrainType("aa.conflicts")]
+internal sealed class ConflictGrain(IServiceProvider services) : Grain, IConflictGrain, IIncomingGrainCallFilter
+{
+    /// <summary>Not a parameter: this class is known to every silo that has the library, also to one that does not use it.</summary>
+    private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
+
+    private ConflictLedger Ledger =>
+        _runtime is { } runtime
+        ? new ConflictLedger(runtime) : throw new SiteUnavailableException("this site runs without replicated state.");
+
+    Task IIncomingGrainCallFilter.Invoke(IIncomingGrainCallContext context) => ToldFailures.TellOperatorAsync(context.Invoke());
+
+    public Task<ConflictPage> ListAsync(ConflictQuery query) => Ledger.ListAsync(query);
+
+    public Task<ConflictReplayFate> ReplayAsync(string grain, string state, string id) => Ledger.ReplayAsync(grain, state, id);
 }

@@ -20,7 +20,7 @@ internal interface IReplica
     /// <summary>Schema of its bytes.</summary>
     int Schema { get; }
 
-    /// <summary>What is to be shipped next; null when nothing is. Any thread.</summary>
+    /// <summary>The next shipment; null when there is none. Any thread.</summary>
     PendingShipment? Pending { get; }
 
     /// <summary>Everything of a life up to a dot is being sent to the hub. Any thread.</summary>

@@ -33,8 +33,8 @@ public interface IReplicatedState<T> where T : class
     ulong Version { get; }
 
     /// <summary>
-    /// Raised after a merge is durable, on the grain's scheduler. An exception thrown by a handler is logged and goes no further. What other
-    /// sites write activates no grain: while it is not active it is not told, and finds all of it in <see cref="Value"/> afterwards.
+    /// Raised after a merge is durable, on the grain's scheduler. An exception thrown by a handler is logged and goes no further. Writes
+    /// of other sites do not activate a grain: an inactive grain gets no event, and finds them in <see cref="Value"/> later.
     /// </summary>
     event Action<StateMerged<T>>? Merged;
 

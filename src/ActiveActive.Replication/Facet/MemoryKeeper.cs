@@ -4,8 +4,8 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Asks the store ahead of the calls whether it still has what the grains in use remember, for many of them at once. So their calls find a
-/// memory that may be shown (G8), and wait for no comparison of their own. What the store does not answer in time is left to the calls.
+/// Confirms the memory of grains in use with the store, in batches and ahead of their calls. So calls find it recent enough (G8) and need
+/// no comparison of their own. If the store does not answer in time, the calls compare by themselves.
 /// </summary>
 /// <remarks><see cref="TryKeep"/> may be called from any thread.</remarks>
 internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable

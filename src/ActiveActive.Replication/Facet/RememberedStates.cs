@@ -53,8 +53,8 @@ internal interface IRememberedState
 }
 
 /// <summary>
-/// Before a call to a grain with replicated state: sees to it that what the grain remembers is not too old (G8). So
-/// <see cref="IReplicatedState{T}.Value"/> need not wait for anything. After it: tells failures so that every caller understands them.
+/// Before a call to a grain with replicated state, makes sure that its memory is not too old (G8), so that
+/// <see cref="IReplicatedState{T}.Value"/> never waits. After the call, turns failures into types that every caller knows.
 /// </summary>
 internal sealed class RememberedStateFilter(RememberedStates states) : IIncomingGrainCallFilter
 {
@@ -89,8 +89,7 @@ internal sealed class RememberedStateFilter(RememberedStates states) : IIncoming
             }
             catch (SiteUnavailableException) when (context.Request.GetTarget() is IGrainExtension || context.Request is not IRequest)
             {
-                // What Orleans itself has to say to a grain would be lost: that a call was cancelled, for instance. And it arms a timer
-                // again only when its tick has run.
+                // Orleans' own messages, such as a cancellation, must not be lost. And it rearms a timer only after its tick has run.
             }
         }
 

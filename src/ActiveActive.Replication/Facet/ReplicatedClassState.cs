@@ -72,7 +72,7 @@ internal sealed class ReplicatedClassState<T>(
     /// <summary>The value that is stored so.</summary>
     public T Decode(byte[] bytes) => classes.Decode<T>(bytes);
 
-    /// <summary>Writes what is different between two stored values, whatever the state is by now.</summary>
+    /// <summary>Writes the difference between two stored values, whatever the state is by now.</summary>
     /// <param name="before">What was read.</param>
     /// <param name="after">What became of it.</param>
     public Task WriteAsync(byte[] before, byte[] after) => ApplyAsync((now, m) => classes.Write<T>(now, before, after, m));

@@ -6,8 +6,9 @@ using System.Runtime.ExceptionServices;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Replicated state in Orleans' own words, so that a grain moves in as it is: an object to change at will, of which
-/// <see cref="WriteStateAsync()"/> writes what is different. What the other site wrote is in it before the next change, and stays in any case.
+/// Replicated state behind Orleans' own interface, so that an existing grain works unchanged. The grain changes the object freely, and
+/// <see cref="WriteStateAsync()"/> writes the difference. The other site's writes appear in the object before the next change, and are
+/// kept in any case.
 /// </summary>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
 internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state) : IPersistentState<T> where T : class
@@ -32,7 +33,7 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
         get
         {
             var now = state.Value;
-            // Whoever has begun to change it goes on with his object.
+            // A caller that has begun to change the object keeps it.
             if (_current is not { } current || (!ReferenceEquals(now, _of) && !IsChanged(current, _copy!))) Take(now);
             return _copy!;
         }
@@ -69,8 +70,8 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
     }
 
     /// <inheritdoc/>
-    /// <remarks>After one has failed, the others of the activation fail as well until the state is read anew: the object has changes that callers
-    /// were told are not made, and that they may have had made in another site.</remarks>
+    /// <remarks>After a write has failed, all further writes of the activation fail until the state is read again: the object holds
+    /// changes that callers were told had failed, and may have retried in another site.</remarks>
     public async Task WriteStateAsync()
     {
         // One after the other: each tells its caller what became of all that was changed until its turn.

@@ -2,15 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
-using ActiveActive.Store;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Replication;
 
 /// <summary>Carries out what <see cref="GrainReplica{T}"/> decides, for one activation.</summary>
-/// <remarks>Everything runs on the grain's scheduler but what <see cref="IReplica"/> says may come from any thread; that only leaves a note
-/// which the next step reads.</remarks>
+/// <remarks>Reads are left to <see cref="StateLoader{T}"/>, comparisons to <see cref="StateMemory{T}"/>. Everything runs on the grain's
+/// scheduler, except the members that <see cref="IReplica"/> allows on any thread: those only leave a note for the next step.</remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
 internal sealed partial class ReplicatedStateFacet<T>
     : IReplicatedState<T>, IReplica, ILifecycleParticipant<IGrainLifecycle>, ILifecycleObserver where T : class, IDotStore<T>
@@ -22,10 +21,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     private readonly int _partition;
     private readonly int _grainAt;
     private readonly int _schema;
-    private Exception? _failure;
     private Task? _pump;
-    private bool _merging;
-    private bool _isStarted;
 
     private volatile bool _isActive;
     private volatile ShipNote? _shipping;
@@ -42,6 +38,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         _partition = ReplicatedKeys.PartitionOf(grain);
         _replica = new GrainReplica<T>(
             Key, schema, runtime.Limits, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), conflicts);
+        (Loader, Memory) = (new(this), new(this));
     }
 
     public event Action<StateMerged<T>>? Merged;
@@ -50,7 +47,7 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     public string Name { get; }
 
-    /// <summary>The end of <see cref="Key"/>: an idle grain keeps one of the two.</summary>
+    /// <summary>The end of <see cref="Key"/>, so that an idle grain keeps only one string.</summary>
     public string Grain => Key[_grainAt..];
 
     public string Key { get; }
@@ -58,6 +55,24 @@ internal sealed partial class ReplicatedStateFacet<T>
     public int Schema => _schema;
 
     public bool IsActive => _isActive;
+
+    public ReplicationRuntime Runtime => _runtime;
+
+    public GrainReplica<T> Replica => _replica;
+
+    public StateLoader<T> Loader { get; }
+
+    public StateMemory<T> Memory { get; }
+
+    public ILogger Logger => _logger;
+
+    public int Partition => _partition;
+
+    /// <summary>Whether the first load is over.</summary>
+    public bool IsStarted { get; private set; }
+
+    /// <summary>Whether the write under way has applied a merge, so that <see cref="Merged"/> is due.</summary>
+    public bool HasMerged { get; set; }
 
     public PendingShipment? Pending => _replica.Pending;
 
@@ -79,7 +94,8 @@ internal sealed partial class ReplicatedStateFacet<T>
         RefuseWithinTransaction();
         cancellationToken.ThrowIfCancellationRequested();
         EnvelopeCodec.RequireName(Key.AsSpan(_grainAt));
-        var change = new Local(mutation, write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint);
+        var change = new AwaitedWrite<T>(
+            mutation, write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint);
         Enqueue(change);
         ChangeOutcome outcome;
         try
@@ -99,75 +115,11 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     public async Task<MergeAnswer[]> MergeAsync(EncodedDelta[] deltas, string? incarnation)
     {
-        if (incarnation is not null) await ExpectAsync(incarnation);
+        if (incarnation is not null) await Loader.ExpectAsync(incarnation);
         // All are queued before the first is awaited, so that they become one write.
         return deltas is [var single]
-            ? [await MergeAsync(single.Schema, single.Bytes)]
-            : await Task.WhenAll(deltas.Select(d => MergeAsync(d.Schema, d.Bytes)));
-    }
-
-    private async Task<MergeAnswer> MergeAsync(int schema, ReadOnlyMemory<byte> delta)
-    {
-        if (!TryDecode(schema, delta, out var decoded, out var refusal)) return refusal;
-        try
-        {
-            await LoadAsync();
-        }
-        catch (SchemaTooNewException)
-        {
-            // Newer code has run here and was taken back: the event waits for its return, and those of other grains do not wait with it.
-            return MergeAnswer.SchemaTooNew;
-        }
-        catch (SiteUnavailableException error) when (error.InnerException is FormatException)
-        {
-            // What is stored here is damaged: it concerns this grain, and no other one is to wait for it.
-            LogUndecodable(_logger, _context.GrainId, Name, error.Message);
-            return MergeAnswer.Undecodable;
-        }
-        catch (SiteUnavailableException error) when (error.InnerException is FarFutureException)
-        {
-            return MergeAnswer.FarFuture;
-        }
-
-        if (!_replica.Accepts(decoded.Value.LatestStamp, _runtime.Time.GetUtcNow())) return MergeAnswer.FarFuture;
-        var change = new Remote(decoded, this);
-        try
-        {
-            Enqueue(change);
-            return await change.Task == ChangeOutcome.Applied ? MergeAnswer.Applied : MergeAnswer.AlreadyApplied;
-        }
-        catch (StateTooLargeException)
-        {
-            return MergeAnswer.TooLarge;
-        }
-        catch (CausalGapException)
-        {
-            return MergeAnswer.TooLarge;
-        }
-        catch (Exception error)
-            when (error is not (StoreException or SiteUnavailableException or OutcomeUnknownException or OverloadedException))
-        {
-            // Of the state's own type, whatever it is called. The store's failures end, and it is tried again.
-            LogMergeFailed(_logger, error, _context.GrainId, Name);
-            return MergeAnswer.MergeFailed;
-        }
-    }
-
-    private bool TryDecode(int schema, ReadOnlyMemory<byte> delta, [NotNullWhen(true)] out Causal<T>? decoded, out MergeAnswer refusal)
-    {
-        (decoded, refusal) = (null, MergeAnswer.SchemaTooNew);
-        if (schema > _schema) return false;
-        try
-        {
-            decoded = Causal<T>.Decode(delta, _runtime.Limits.Decoding, isOlder: schema < _schema);
-            return true;
-        }
-        catch (CrdtFormatException error)
-        {
-            LogUndecodable(_logger, _context.GrainId, Name, error.Message);
-            refusal = MergeAnswer.Undecodable;
-            return false;
-        }
+            ? [await RemoteMerges.MergeAsync(this, single.Schema, single.Bytes)]
+            : await Task.WhenAll(deltas.Select(d => RemoteMerges.MergeAsync(this, d.Schema, d.Bytes)));
     }
 
     public async Task<bool> RestoreAsync(int schema, ReadOnlyMemory<byte> replay)
@@ -191,6 +143,25 @@ internal sealed partial class ReplicatedStateFacet<T>
         return isWritten;
     }
 
+    public async Task<BuriedGrain?> BuryAsync(string incarnation, long retired)
+    {
+        await Loader.ExpectAsync(incarnation);
+        await Loader.LoadAsync();
+        var burial = new AwaitedBurial<T>(await _runtime.Retired.GetAsync(_partition, retired));
+        Enqueue(burial);
+        await burial.Task;
+        return BuriedGrain.Of(new Burial(burial.Found, burial.Lives, _replica.Version));
+    }
+
+    public async Task ForgetAsync(string incarnation, long retired)
+    {
+        await Loader.ExpectAsync(incarnation);
+        await Loader.LoadAsync();
+        var forgetting = new AwaitedForgetting<T>(await _runtime.Retired.GetAsync(_partition, retired));
+        Enqueue(forgetting);
+        await forgetting.Task;
+    }
+
     public Task<MergeAnswer[]>? TryMergeAsync(EncodedDelta[] deltas)
     {
         if (!_isActive) return null;
@@ -199,6 +170,8 @@ internal sealed partial class ReplicatedStateFacet<T>
         return merge.Task;
     }
 
+    public void Doubt() => Memory.Doubt();
+
     public void OnShipping(string life, long to) => _shipping = new ShipNote(life, to);
 
     public void OnShipped(string life, long to)
@@ -206,7 +179,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         _shipped = new ShipNote(life, to);
         if (_shipping is { } shipping && shipping.Life == life && shipping.To <= to)
             Interlocked.CompareExchange(ref _shipping, null, shipping);
-        // Says at once that there is nothing, if there was nothing more; what else it means the replica hears before its next step.
+        // Clears Pending at once if this was all of it. The replica gets the note before its next step.
         _replica.Release(life, to);
     }
 
@@ -217,31 +190,31 @@ internal sealed partial class ReplicatedStateFacet<T>
     private Causal<T> Visible()
     {
         RefuseWithinTransaction();
-        if (_failure is null) return _shown ?? _replica.State;
+        if (Loader.Failure is not { } failure) return Loader.Shown;
         // The next call gets a new activation, which reads again.
         _context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "its replicated state could not be read"));
-        throw Explain(_failure);
+        throw StateLoader<T>.Explain(failure);
     }
 
     async Task ILifecycleObserver.OnStart(CancellationToken cancellationToken)
     {
         _runtime.Directory.Add(this);
-        _runtime.Remembered.Add(_context, this);
-        // What is being merged without the grain is to be read.
+        _runtime.Remembered.Add(_context, Memory);
+        // A stand-in may be merging into this state: wait, so that the read sees it.
         await _runtime.StandIns.EndAsync(Grain, Name).WaitAsync(cancellationToken);
         try
         {
-            await LoadAsync();
-            // Until the store has what it lacked of it.
+            await Loader.LoadAsync();
+            // Waits until what the store lacked is written.
             if (_pump is { } running) await running;
         }
         catch (ActiveActiveException error)
         {
             // Thrown from here it would reach callers as a failed activation, without saying that nothing was applied.
-            _failure = error;
+            Loader.Failure = error;
         }
 
-        _isStarted = true;
+        IsStarted = true;
     }
 
     async Task ILifecycleObserver.OnStop(CancellationToken cancellationToken)
@@ -259,18 +232,19 @@ internal sealed partial class ReplicatedStateFacet<T>
         if (_replica is { IsIdle: true, UnusedLife: { } life }) _runtime.Lives.Return(_partition, life);
     }
 
-    private void Enqueue(ReplicaChange<T> change)
+    public void Enqueue(ReplicaChange<T> change)
     {
         if (!_replica.TryEnqueue(change))
             throw new OverloadedException("too many changes of this grain wait for the store.", TimeSpan.FromSeconds(1));
         _ = RunAsync();
     }
 
-    private Task RunAsync()
+    /// <summary>Carries out the replica's steps until none is left, unless that is under way already.</summary>
+    public Task RunAsync()
     {
         if (_pump is { IsCompleted: false } running) return running;
         var pump = PumpAsync();
-        // One that has ended is not kept: an idle grain is to be small.
+        // A finished task is not kept, so that an idle grain stays small.
         _pump = pump.IsCompleted ? null : pump;
         return pump;
     }
@@ -292,23 +266,17 @@ internal sealed partial class ReplicatedStateFacet<T>
                 }
 
                 await PerformAsync(step);
-                if (_replica.Confirmations > confirmations) OnConfirmed(began);
+                if (_replica.Confirmations > confirmations) Memory.OnConfirmed(began);
             }
             catch (Exception error)
             {
                 var unknown = error is not ActiveActiveException { Outcome: CallOutcome.NotApplied };
-                // Calls ask for as many comparisons as there are, and are told.
+                // Not logged for comparisons: there may be one for every call, and the callers are told.
                 if (!step.IsComparison) LogStoreFailed(_logger, _context.GrainId, Name, step.Kind, error.Message);
                 var took = _runtime.Time.GetElapsedTime(began);
                 var pause = _replica.OnStoreFailed(error, unknown, took) - took;
-                // Callers are told by the replica; only what it cannot know is noted here. What was read before stays good while a write is
-                // looked for.
-                if (step.Kind == ReplicaStepKind.Read && !_replica.IsLoaded) _failure = error;
-                // Without what the other site has of it the grain would be a lie: it is as if it could not be read.
-                if (_isIncomplete && !unknown && step.Kind == ReplicaStepKind.Write && _replica.TryAbandon(error))
-                    (_isIncomplete, _shown, _failure) = (false, null, error);
-                if (step.Kind == ReplicaStepKind.Read) EndReading();
-                OnNotConfirmed(step, began, error);
+                Loader.OnStoreFailed(step, error, unknown);
+                Memory.OnNotConfirmed(step, began, error);
                 if (pause > TimeSpan.Zero) await Task.Delay(pause, _runtime.Time);
             }
         }
@@ -319,17 +287,17 @@ internal sealed partial class ReplicatedStateFacet<T>
         switch (step.Kind)
         {
             case ReplicaStepKind.Read when step.IsComparison:
-                await CompareAsync();
+                await Memory.CompareAsync();
                 break;
             case ReplicaStepKind.Read:
-                await ReadAsync();
+                await Loader.ReadAsync();
                 break;
             case ReplicaStepKind.ReserveLife:
                 _replica.OnLife(await _runtime.Lives.TakeAsync(_partition));
                 break;
             default:
                 var before = _replica.State;
-                _merging = false;
+                HasMerged = false;
                 var commit = await _runtime.Store.WriteAsync(_partition, step.Write!);
                 TakeNotes();
                 if (commit.Status == GrainCommitStatus.LivesRetired) _runtime.Retired.Forget(_partition);
@@ -338,7 +306,7 @@ internal sealed partial class ReplicatedStateFacet<T>
                 {
                     if (step.Write!.Pending is not null) _runtime.Relay.Mark(_partition, Key);
                     if (step.Write.Conflicts is { } conflicts) Count(conflicts);
-                    if (_merging) Tell(before.Value);
+                    if (HasMerged) Tell(before.Value);
                 }
 
                 break;
@@ -356,12 +324,12 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     private void TakeNotes()
     {
-        // In the order in which they were left: what is in the hub was on its way there before.
+        // In this order: a delta is being shipped before it is in the hub.
         if (Interlocked.Exchange(ref _shipping, null) is { } shipping) _replica.OnShipping(shipping.Life, shipping.To);
         if (Interlocked.Exchange(ref _shipped, null) is { } shipped) _replica.OnShipped(shipped.Life, shipped.To);
     }
 
-    private void Tell(T before)
+    public void Tell(T before)
     {
         try
         {
@@ -373,9 +341,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         }
     }
 
-    /// <summary>
-    /// What is merged without a call must not come before the grain is ready for calls, nor after it was told that none will come.
-    /// </summary>
+    /// <summary>Merges bypass the message queue only while the activation is ready for calls.</summary>
     private sealed class Readiness(ReplicatedStateFacet<T> facet) : ILifecycleObserver
     {
         public Task OnStart(CancellationToken cancellationToken) => Set(true);
@@ -391,8 +357,7 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     private sealed record ShipNote(string Life, long To);
 
-    private sealed class ScheduledMerge(
-        ReplicatedStateFacet<T> facet, EncodedDelta[] deltas)
+    private sealed class ScheduledMerge(ReplicatedStateFacet<T> facet, EncodedDelta[] deltas)
         : TaskCompletionSource<MergeAnswer[]>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public async Task RunAsync()
@@ -410,12 +375,6 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     [LoggerMessage(1, LogLevel.Warning, "{Grain}/{State}: the store failed to {Step}: {Reason}")]
     private static partial void LogStoreFailed(ILogger logger, GrainId grain, string state, ReplicaStepKind step, string reason);
-
-    [LoggerMessage(2, LogLevel.Error, "{Grain}/{State}: a delta of another site cannot be decoded: {Reason}")]
-    private static partial void LogUndecodable(ILogger logger, GrainId grain, string state, string reason);
-
-    [LoggerMessage(3, LogLevel.Error, "{Grain}/{State}: merging a delta of another site threw")]
-    private static partial void LogMergeFailed(ILogger logger, Exception error, GrainId grain, string state);
 
     [LoggerMessage(4, LogLevel.Error, "{Grain}/{State}: a handler of merges threw")]
     private static partial void LogHandlerFailed(ILogger logger, Exception error, GrainId grain, string state);

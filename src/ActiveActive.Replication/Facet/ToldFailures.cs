@@ -5,8 +5,8 @@ using StackExchange.Redis;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// What a failure of replicated state is told as: one of the errors that everybody knows, without a cause. Whoever calls a grain has no
-/// store's client whose types it could load. The log of the replicated state has the cause.
+/// Turns a failure of replicated state into a well-known error without an inner exception, since callers cannot load the types of the
+/// store's client. The cause is in the log.
 /// </summary>
 internal static class ToldFailures
 {
@@ -24,8 +24,7 @@ internal static class ToldFailures
     }
 
     /// <summary>
-    /// Waits for a call of a grain. Only what has to do with the store is told anew: a grain's caller may count on the type of every other
-    /// error.
+    /// Waits for a grain call. Only failures of the store are replaced: callers may rely on the type of every other error.
     /// </summary>
     public static async Task TellAsync(Task call)
     {
@@ -59,7 +58,7 @@ internal static class ToldFailures
         }
     }
 
-    /// <summary>What is told instead; null for an error that can be told as it is.</summary>
+    /// <summary>The replacement; null for an error that can be passed on as it is.</summary>
     internal static ActiveActiveException? Told(ActiveActiveException error) => error switch
     {
         StateTooLargeException => new ConflictException($"it would hold more than fits: {error.Message}"),

@@ -29,8 +29,8 @@ public sealed class ReplicationOptions
     public IDictionary<SiteId, Action<EventHubStreamOptions>> Peers { get; } = new Dictionary<SiteId, Action<EventHubStreamOptions>>();
 
     /// <summary>
-    /// Largest encoded state of a grain, in bytes. Default 512 KiB; 1 KiB to 900,000, what one event of a hub carries. After it was
-    /// lowered, what is larger can be read, and may shrink.
+    /// Largest encoded state of a grain, in bytes. Default 512 KiB; 1 KiB to 900,000, the size of one event of a hub. After the limit is
+    /// lowered, larger states can still be read and may shrink.
     /// </summary>
     public int MaxStateBytes { get; set; } = 512 << 10;
 
@@ -47,9 +47,8 @@ public sealed class ReplicationOptions
     public int ShipBatchBytes { get; set; } = 4 << 20;
 
     /// <summary>
-    /// Shortest time between two shipments to one partition of the hub. Default 0: what is written goes out at once, or where all have
-    /// much to do, up to 64 ms later with what else there is. A longer one ships more together, and the other site sees writes later
-    /// by as much. At most 10 s.
+    /// Shortest time between two shipments to one partition of the hub. Default 0: writes go out at once, or under heavy load in batches
+    /// up to 64 ms later. A longer time makes larger batches, and delays writes to the other site by as much. At most 10 s.
     /// </summary>
     public TimeSpan ShipInterval { get; set; }
 

@@ -36,7 +36,7 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
         while (taken < keys.Count && bytes < PageBytes)
         {
             var portion = keys.Skip(taken).Take(ReadAtOnce).ToArray();
-            var records = await Task.WhenAll(portion.Select(key => Runtime.Store.ReadCheckedAsync(key)));
+            var records = await Task.WhenAll(portion.Select(key => Runtime.Store.Digests.ReadCheckedAsync(key)));
             foreach (var (key, (record, isSound)) in portion.Zip(records))
             {
                 bytes += record.State.Length;
@@ -59,14 +59,15 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
             throw new InvalidRequestException("most", $"{most} is out of range: 1 to {ParkedPage.MaxEvents}.");
         var (partition, last) = ReadPlace(after);
         var items = new List<ParkedEntry>();
-        var counts = await Runtime.Store.CountAsync(Enumerable.Range(partition, ReplicatedKeys.Partitions - partition));
+        var counts = await Runtime.Store.Counts.ReadAsync(Enumerable.Range(partition, ReplicatedKeys.Partitions - partition));
         foreach (var count in counts.Where(c => c.Parked > 0))
         {
-            foreach (var id in await Runtime.Store.ListParkedAsync(count.Partition))
+            foreach (var id in await Runtime.Store.Parking.ListAsync(count.Partition))
             {
                 if (count.Partition == partition && string.CompareOrdinal(id, last) <= 0) continue;
                 if (items.Count == most) return new ParkedPage(items, PlaceOf(items[^1].Partition, items[^1].Id));
-                if (await Runtime.Store.ReadParkedAsync(count.Partition, id) is { } content) items.Add(Entry(count.Partition, id, content));
+                if (await Runtime.Store.Parking.ReadAsync(count.Partition, id) is { } content)
+                    items.Add(Entry(count.Partition, id, content));
             }
         }
 

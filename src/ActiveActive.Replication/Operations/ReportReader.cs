@@ -44,8 +44,8 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
         // Before anything is read: the figures are at least as new as the report says.
         var at = runtime.Time.GetUtcNow();
         var active = runtime.ActiveSilos;
-        // Before the silos are asked: what leaves the store meanwhile is with them, and the other way round it would be with neither.
-        var counts = await runtime.Store.CountAsync(Enumerable.Range(0, ReplicatedKeys.Partitions));
+        // Read before the silos are asked: whatever leaves the store meanwhile is counted by them. The other order would miss it.
+        var counts = await runtime.Store.Counts.ReadAsync(Enumerable.Range(0, ReplicatedKeys.Partitions));
         var outbox = await OutboxAsync(counts);
         var asked = active.Select(s => AskAsync(s.Key)).ToArray();
         var answers = await Task.WhenAll(asked);
@@ -94,7 +94,7 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
     private async Task<Dictionary<string, long>> OutboxAsync(IReadOnlyList<PartitionCounts> counts)
     {
         var waiting = counts.Where(c => c.Dirty > 0).ToArray();
-        var samples = await Task.WhenAll(waiting.Select(c => runtime.Store.ReadDirtyAsync(c.Partition, SampledGrains)));
+        var samples = await Task.WhenAll(waiting.Select(c => runtime.Store.Outbox.ReadDirtyAsync(c.Partition, SampledGrains)));
         var types = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach (var (count, sample) in waiting.Zip(samples))
         {

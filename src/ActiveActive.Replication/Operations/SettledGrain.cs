@@ -23,7 +23,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
 
     private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
 
-    /// <summary>One asks for all who ask meanwhile.</summary>
+    /// <summary>Concurrent callers share one request.</summary>
     public async Task<SettledTime?> GetAsync()
     {
         // Nothing is replicated: no state is stale by that, and what was written here is nowhere else.
@@ -37,7 +37,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     {
         try
         {
-            // What is in the hub counts as waiting until the store hears of it, which it does only now and then.
+            // Shipped writes count as waiting until the store is told, which happens only now and then.
             await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
             var at = Runtime.Time.GetUtcNow();
             var counts = await Runtime.Store.CountAsync(Partitions);

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Tries parked events again, by the way every event takes: signature, origin and partition are checked anew, and the grain merges it. An
-/// event leaves the parked ones after it is durable, so a death in between means that it is merged again, which changes nothing.
+/// Retries parked events on the path that every event takes: signature, origin and partition are checked again, and the grain merges it.
+/// An event is unparked only after it is durable. A crash in between merges it twice, which is harmless.
 /// </summary>
 internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger logger)
 {
@@ -15,7 +15,7 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     /// still.</exception>
     public async Task<ParkedResult> ReplayAsync(int partition, string id, CancellationToken cancellationToken = default)
     {
-        if (await runtime.Store.ReadParkedAsync(partition, id, cancellationToken) is not { } content)
+        if (await runtime.Store.Parking.ReadAsync(partition, id, cancellationToken) is not { } content)
             return new ParkedResult(partition, id, ParkedFate.NotFound, "");
         var (answer, reason, target) = await TryAsync(partition, ParkedEvent.Decode(content.Span));
         if (answer is not (MergeAnswer.Applied or MergeAnswer.AlreadyApplied))
@@ -25,7 +25,7 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
             return new ParkedResult(partition, id, ParkedFate.Parked, target.Length == 0 ? reason : $"{target}: {reason}");
         }
 
-        await runtime.Store.UnparkAsync(partition, id, cancellationToken);
+        await runtime.Store.Parking.UnparkAsync(partition, id, cancellationToken);
         runtime.Metrics.Replayed(answer == MergeAnswer.Applied ? "applied" : "duplicate");
         LogReplayed(logger, partition, id, target, answer.Value);
         return new ParkedResult(partition, id, answer == MergeAnswer.Applied ? ParkedFate.Applied : ParkedFate.AlreadyApplied, target);
@@ -35,11 +35,11 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task<ParkedResult> DropAsync(int partition, string id, CancellationToken cancellationToken = default)
     {
-        if (await runtime.Store.ReadParkedAsync(partition, id, cancellationToken) is not { } content)
+        if (await runtime.Store.Parking.ReadAsync(partition, id, cancellationToken) is not { } content)
             return new ParkedResult(partition, id, ParkedFate.NotFound, "");
         var parked = ParkedEvent.Decode(content.Span);
         var target = parked is null ? "" : Target(parked.Grain, parked.State);
-        await runtime.Store.UnparkAsync(partition, id, cancellationToken);
+        await runtime.Store.Parking.UnparkAsync(partition, id, cancellationToken);
         LogDropped(logger, partition, id, target, parked?.Reason ?? "unreadable");
         return new ParkedResult(partition, id, ParkedFate.Dropped, target);
     }
@@ -59,14 +59,14 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     }
 
     /// <summary>
-    /// The origin may have lost since what it says, and received the state of this site without it: then it is to ask again. Before the
-    /// event is forgotten here.
+    /// The origin may have lost this write since, and fetched this site's state without it: then it has to ask again. Noted before the
+    /// event is unparked.
     /// </summary>
     private async Task NoteLateAsync(int partition, ShippedDelta delta)
     {
-        await runtime.Store.NoteLateAsync(partition, delta.Origin, delta.Incarnation);
+        await runtime.Store.Inbox.NoteLateAsync(partition, delta.Origin, delta.Incarnation);
         if (GrainLife.TryParse(delta.Interval.Life, out var life) && life.Incarnation != delta.Incarnation)
-            await runtime.Store.NoteLateAsync(partition, delta.Origin, life.Incarnation);
+            await runtime.Store.Inbox.NoteLateAsync(partition, delta.Origin, life.Incarnation);
     }
 
     private static string Target(string grain, string state) => grain.Length == 0 ? "" : $"{grain}/{state}";

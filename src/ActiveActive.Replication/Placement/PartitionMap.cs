@@ -1,8 +1,8 @@
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Which silo ships which partition, and has the grains of it: every silo comes to the same answer by itself. A silo has whole partitions
-/// of the hub, so that what it ships goes out in few events; all have as many but for one. Immutable.
+/// Which silo ships each partition and hosts its grains. Every silo computes the same answer by itself. A silo gets whole partitions of
+/// the hub, so that it ships few, large events; the silos' shares differ by at most one. Immutable.
 /// </summary>
 /// <remarks>By highest random weight (Thaler, Ravishankar, "Using name-based mappings to increase hit rates", IEEE/ACM ToN 6(1), 1998)
 /// among the silos that may have more: one that comes or goes moves little but its own part. Two silos may disagree for the time it takes

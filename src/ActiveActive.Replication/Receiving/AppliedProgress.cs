@@ -4,9 +4,9 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// How far one partition of another site's hub is applied here: which events of each of our partitions were met, and up to which offset.
-/// Known at once, and written to the store a few times a second: what was applied since is delivered again after a death, which changes
-/// nothing. The offset is written after what was met up to it, so that nothing is taken for missing.
+/// How far one partition of another site's hub is applied here: which events of each of our partitions were seen, and up to which offset.
+/// Kept in memory and stored a few times a second; after a crash the rest is delivered again, which is harmless. The offset is stored
+/// after the events seen up to it, so that none looks missing.
 /// </summary>
 /// <remarks>Used on the applier's scheduler only.</remarks>
 internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
@@ -15,9 +15,8 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
     private readonly Dictionary<int, InboxCheckpoint> _applied = [];
 
     /// <summary>
-    /// The last number missing that state was asked for, by partition and incarnation, until the checkpoint is behind it. An event that
-    /// waits is delivered again and again, and shows the gap before it each time: asked for anew each time, the partition would never be
-    /// whole.
+    /// By partition and incarnation, the last missing number for which state was requested, until the checkpoint has passed it. A waiting
+    /// event is redelivered and shows the same gap each time; with a new request each time, the partition would never be complete.
     /// </summary>
     private readonly Dictionary<(int Partition, string Incarnation), long> _asked = [];
 
@@ -42,7 +41,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
             if (inbox.Meet(incarnation, number) && number.After > _asked.GetValueOrDefault((partition, incarnation)))
                 (missing ??= []).Add((incarnation, number.After));
         if (missing is null) return false;
-        await runtime.Store.AskForStateAsync(partition, origin);
+        await runtime.Store.Inbox.AskForStateAsync(partition, origin);
         foreach (var (incarnation, number) in missing) _asked[(partition, incarnation)] = number;
         return true;
     }
@@ -52,7 +51,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
         var incarnation = runtime.Store.Incarnation.Value;
         if (incarnation != _incarnation)
         {
-            // What was applied the store may have lost: the state of the partition is asked for as a whole, and its events are met anew.
+            // The store may have lost applied events: the partition's whole state is requested, and its events count as unseen.
             _inboxes.Clear();
             _applied.Clear();
             _unrecorded.Clear();
@@ -62,11 +61,11 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 
         if (_inboxes.TryGetValue(partition, out var inbox)) return inbox;
         var checkpoint = _applied.TryGetValue(partition, out var known)
-            ? known : (await runtime.Store.ReadInboxAsync(partition, origin)).Checkpoint;
+            ? known : (await runtime.Store.Inbox.ReadAsync(partition, origin)).Checkpoint;
         return _inboxes[partition] = new PartitionInbox(checkpoint);
     }
 
-    /// <summary>What was met and not applied is to be met again.</summary>
+    /// <summary>Events that were seen but not applied count as unseen.</summary>
     public void Forget() => _inboxes.Clear();
 
     /// <summary>Everything up to an offset is applied or durably parked.</summary>
@@ -99,7 +98,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
             // Refused when this store became another incarnation: then the state of the partitions is asked for as a whole.
             await Task.WhenAll(
                 sending.Where(s => _applied.ContainsKey(s.Key)).Select(
-                    s => runtime.Store.AdvanceInboxAsync(s.Key, origin, _applied[s.Key], incarnation, s.Value)));
+                    s => runtime.Store.Inbox.AdvanceAsync(s.Key, origin, _applied[s.Key], incarnation, s.Value)));
         }
         catch
         {
@@ -107,12 +106,49 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
             throw;
         }
 
-        await runtime.Store.AdvanceHubCheckpointAsync(reached.Partition.Partition, origin, reached.Partition.Hub.Value, reached.Offset);
+        await runtime.Store.Inbox.AdvanceHubCheckpointAsync(
+            reached.Partition.Partition, origin, reached.Partition.Hub.Value, reached.Offset);
         if (_reached == reached) _reached = null;
     }
 
     private static void Add(Dictionary<int, HashSet<string>> to, int partition, HashSet<string> incarnations)
     {
         if (!to.TryAdd(partition, incarnations)) to[partition].UnionWith(incarnations);
+    }
+}
+
+/// <summary>
+/// Says where in a peer's hub to go on: behind what <see cref="AppliedProgress"/> has written to the own store as applied.
+/// </summary>
+internal sealed class InboxCheckpoints(ReplicationRuntime runtime, SiteId origin) : ICheckpointStore
+{
+    public async ValueTask<long?> ReadAsync(HubPartition partition, CancellationToken cancellationToken) =>
+        await runtime.Store.Inbox.ReadHubCheckpointAsync(partition.Partition, origin, partition.Hub.Value, cancellationToken);
+
+    public async ValueTask AdvanceAsync(HubPartition partition, long appliedOffset, CancellationToken cancellationToken) =>
+        await runtime.Store.Inbox.AdvanceHubCheckpointAsync(
+            partition.Partition, origin, partition.Hub.Value, appliedOffset, cancellationToken);
+}
+
+/// <summary>
+/// Requests the state in place of events that a peer's hub no longer has. Retries events that cannot be applied now; the applier itself
+/// parks those that never can be.
+/// </summary>
+internal sealed class HubFailurePolicy(ReplicationRuntime runtime, SiteId origin) : IHubFailurePolicy
+{
+    public ValueTask<UndeliverableDecision> OnUndeliverableAsync(UndeliverableEvent undeliverable, CancellationToken cancellationToken) =>
+        new(UndeliverableDecision.Retry);
+
+    public ValueTask OnGapAsync(HubGap gap, CancellationToken cancellationToken) => AskAsync(gap.Partition.Partition, cancellationToken);
+
+    public ValueTask OnHubMadeAnewAsync(HubPartition before, HubPartition now, CancellationToken cancellationToken) =>
+        AskAsync(now.Partition, cancellationToken);
+
+    private async ValueTask AskAsync(int hubPartition, CancellationToken cancellationToken)
+    {
+        runtime.Metrics.Gap(origin);
+        runtime.Lags.Gap(origin);
+        foreach (var partition in FoldedPartitioner.CarriedBy(hubPartition, runtime.HubPartitions(origin)))
+            await runtime.Store.Inbox.AskForStateAsync(partition, origin, cancellationToken);
     }
 }

@@ -1,11 +1,13 @@
+using System.Collections.Concurrent;
 using ActiveActive.Protocol.Replication;
+using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The replicated states of one grain, wherever it is. An active grain is asked, so that its callers see at once what came of it. One that is
-/// not active stays so, and a <see cref="StandIn"/> does it: how the application activates its grains, and whether it can, concerns no merge
-/// (G7). The stand-in also helps out when an active grain does not answer, because its code blocks or its activation hangs.
+/// The replicated states of one grain, wherever it is. An active grain merges by itself, so that its callers see the result at once. An
+/// inactive grain stays inactive and a <see cref="StandIn"/> merges for it, so merges do not depend on whether the application can
+/// activate it (G7). The stand-in also takes over when an active grain does not answer, because its code blocks or its activation hangs.
 /// </summary>
 /// <remarks>Everything that is asked here may be done twice.</remarks>
 internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string grain) : IReplicaExtension
@@ -46,7 +48,7 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
         }
 
         var answer = await AskStandInAsync(state, kind, askState);
-        // One that was activated meanwhile may have read the store before.
+        // A grain that was activated meanwhile may have read the store before the merge.
         if (runtime.Directory.Find(grain, state) is { } here) here.Doubt();
         else if (!comesHere && !runtime.Silent.Has(grain) && await IsActiveAsync(state))
             await runtime.Silent.IsAnsweredAsync(AskGrainAsync());
@@ -95,4 +97,65 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
     /// <summary>Whether a grain failed for a reason of its own. What its store did not do, a stand-in's would not either.</summary>
     private static bool IsApplicationsFault(Task asked) =>
         asked.Exception?.InnerException is { } error && error is not (ActiveActiveException or OperationCanceledException);
+}
+
+/// <summary>
+/// Active grains that did not take a merge: their code blocks, or their activation fails or hangs. They are passed over for half a minute,
+/// and merges reach them through the store. Safe for concurrent use.
+/// </summary>
+internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics metrics, ILogger logger)
+{
+    /// <summary>Above what ever hangs at once; one more is waited for again and again.</summary>
+    private const int Most = 10_000;
+
+    /// <summary>Most that are named in reports.</summary>
+    public const int MostRead = 16;
+
+    /// <summary>How long a grain has at least. The others of a delivery wait for it meanwhile.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
+
+    private readonly ConcurrentDictionary<string, long> _since = new(StringComparer.Ordinal);
+    private volatile Limit? _limit;
+    private int _count;
+
+    /// <summary>Whether a grain was silent lately.</summary>
+    public bool Has(string grain)
+    {
+        // Each merge asks.
+        if (Volatile.Read(ref _count) == 0 || !_since.TryGetValue(grain, out var since)) return false;
+        if (time.GetElapsedTime(since) < Memory) return true;
+        if (_since.TryRemove(new(grain, since))) Interlocked.Decrement(ref _count);
+        return false;
+    }
+
+    public void Add(string grain)
+    {
+        metrics.Silent(GrainTypes.Of(grain));
+        if (Volatile.Read(ref _count) >= Most || !_since.TryAdd(grain, time.GetTimestamp())) return;
+        Interlocked.Increment(ref _count);
+        LogSilent(logger, grain);
+    }
+
+    /// <summary>Some of them.</summary>
+    public string[] Read() => Volatile.Read(ref _count) == 0 ? [] : [.. _since.Keys.Where(Has).Take(MostRead)];
+
+    /// <summary>Waits for an answer, for one to two seconds; one timer serves all who wait.</summary>
+    /// <returns>Whether there is one, also if it is a failure.</returns>
+    public async ValueTask<bool> IsAnsweredAsync(Task asked)
+    {
+        if (asked.IsCompleted) return true;
+        var now = time.GetTimestamp();
+        if (_limit is not { } limit || time.GetElapsedTime(limit.Begun, now) > Patience)
+            _limit = limit = new Limit(now, Task.Delay(2 * Patience, time));
+        return await Task.WhenAny(asked, limit.Reached) == asked;
+    }
+
+    private sealed record Limit(long Begun, Task Reached);
+
+    [LoggerMessage(1, LogLevel.Warning,
+        "{Grain} is active and does not take what another site wrote, which is stored without it: its code blocks, or its activation fails "
+        + "or hangs")]
+    private static partial void LogSilent(ILogger logger, string grain);
 }

@@ -34,6 +34,6 @@ internal sealed class AskAgainHandler(ReplicationRuntime runtime) : ISiteLinkHan
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var partition = PartitionRequest.Read(request.Payload);
-        await runtime.Store.AskForStateAsync(partition, request.From, cancellationToken);
+        await runtime.Store.Inbox.AskForStateAsync(partition, request.From, cancellationToken);
     }
 }

@@ -13,7 +13,7 @@ internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.progress";
 
-    /// <summary>What waits for the state of the partition may be missing anything, whatever came after it.</summary>
+    /// <summary>A partition that waits for its state may lack anything, whatever events came later.</summary>
     public const long Unknown = -1;
 
     public static byte[] WriteRequest(string incarnation, IReadOnlyList<int> partitions)
@@ -36,7 +36,7 @@ internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
         if (Array.Exists(partitions, p => p >= ReplicatedKeys.Partitions))
             throw new InvalidRequestException("partition", "there is no such partition.");
         var from = request.From;
-        var inboxes = await Task.WhenAll(partitions.Select(p => runtime.Store.ReadInboxAsync(p, from, cancellationToken)));
+        var inboxes = await Task.WhenAll(partitions.Select(p => runtime.Store.Inbox.ReadAsync(p, from, cancellationToken)));
         var hidden = await HiddenAsync([.. partitions.Select(p => (int)p)], cancellationToken);
         foreach (var (inbox, partition) in inboxes.Zip(partitions))
         {
@@ -60,5 +60,5 @@ internal sealed class SettledHandler(ReplicationRuntime runtime) : ProgressHandl
     private readonly ReplicationRuntime _runtime = runtime;
 
     protected override async Task<IReadOnlySet<int>> HiddenAsync(int[] partitions, CancellationToken cancellationToken) =>
-        (await _runtime.Store.CountAsync(partitions, cancellationToken)).Where(c => c.Parked > 0).Select(c => c.Partition).ToHashSet();
+        (await _runtime.Store.Counts.ReadAsync(partitions, cancellationToken)).Where(c => c.Parked > 0).Select(c => c.Partition).ToHashSet();
 }

@@ -77,8 +77,7 @@ internal sealed partial class ReplicationApplierGrain(
     }
 
     /// <summary>
-    /// Applies what is delivered; when an event of it has nowhere to be parked, the messages in front of its own, so that only that one and
-    /// what follows wait.
+    /// Applies a delivery. If one of its events cannot be parked, applies the messages before that event's, so that only the rest waits.
     /// </summary>
     private async Task DeliverAsync(SiteId origin, IList<SequentialItem<byte[]>> items)
     {
@@ -172,7 +171,7 @@ internal sealed partial class ReplicationApplierGrain(
                 _keyMissingSince ??= runtime.Time.GetTimestamp();
                 if (runtime.Time.GetElapsedTime(_keyMissingSince.Value) < KeyPatience)
                     throw new EnvelopeKeyMissingException(origin, _hubPartition, offset);
-                // What is missed so is a gap, and comes with the comparison of the sites.
+                // Events that are missed this way show as a gap, which the comparison of the sites fills.
                 LogRefused(logger, origin, _hubPartition, offset, nameof(EnvelopeStatus.UnknownKey));
                 break;
             default:
@@ -218,7 +217,8 @@ internal sealed partial class ReplicationApplierGrain(
         if (!_parked.TryGetValue(origin, out var known)) _parked[origin] = known = new HashSet<string>(StringComparer.Ordinal);
         var id = ParkedEvent.IdOf(parked.Event);
         if (known.Contains(id)) return;
-        if (!await runtime.Store.ParkAsync(partition, id, parked.Encode())) throw new PartitionFullException(partition, parked.Offset);
+        if (!await runtime.Store.Parking.ParkAsync(partition, id, parked.Encode()))
+            throw new PartitionFullException(partition, parked.Offset);
         known.Add(id);
         runtime.Metrics.Parked(origin, parked.Reason);
         LogParked(logger, origin, partition, parked.Offset, parked.Grain, parked.State, parked.Reason);
@@ -234,7 +234,7 @@ internal sealed partial class ReplicationApplierGrain(
             }
             catch (Exception error)
             {
-                // What was met and not checkpointed is to be met again: gaps are found by what is durable.
+                // Events seen since the checkpoint count as unseen: gaps are judged by what is durable.
                 grain._progress[origin].Forget();
                 LogNotApplied(grain._logger, origin, grain._hubPartition, items.Count, error.Message);
                 throw;

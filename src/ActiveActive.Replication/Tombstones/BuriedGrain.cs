@@ -29,7 +29,7 @@ internal sealed class BuryHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     {
         var asked = TombstoneMessage.Decode(request.Payload);
         var incarnation = runtime.Store.Incarnation.Value;
-        // One that was removed may hold what is long gone here, and would be believed.
+        // A removed site may hold data that is long gone here, and would be believed.
         var others = await runtime.Sites.OthersAsync(cancellationToken);
         if (!others.Contains(request.From))
             throw new ConflictException(

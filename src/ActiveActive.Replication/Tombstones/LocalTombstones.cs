@@ -7,8 +7,7 @@ using ActiveActive.Store;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// What this site has to do so that tombstones can be collected, whoever asks for it: the owner of a partition here, or one of another
-/// site. Safe for concurrent use.
+/// This site's part in collecting tombstones, for the owner of a partition in this or another site. Safe for concurrent use.
 /// </summary>
 internal sealed class LocalTombstones(ReplicationRuntime runtime)
 {
@@ -20,7 +19,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     public async Task<bool> IsWholeAsync(int partition, IReadOnlyList<SiteId> others, CancellationToken cancellationToken)
     {
         foreach (var other in others)
-            if ((await runtime.Store.ReadInboxAsync(partition, other, cancellationToken)).NeedsState) return false;
+            if ((await runtime.Store.Inbox.ReadAsync(partition, other, cancellationToken)).NeedsState) return false;
         return true;
     }
 
@@ -33,7 +32,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     public async Task LearnAsync(int partition, SiteId peer, CancellationToken cancellationToken)
     {
         var (incarnation, answer) = (runtime.Store.Incarnation.Value, new ArrayBufferWriter<byte>());
-        var own = (await runtime.Store.ReadRetiredAsync(partition, cancellationToken)).Lives;
+        var own = (await runtime.Store.Tombstones.ReadRetiredAsync(partition, cancellationToken)).Lives;
         if (!own.IsEmpty)
             await runtime.Link.GetPeer(peer).CallAsync(
                 RetireHandler.Name, new TombstoneMessage(partition, [], own.Encode()).Encode(), new ArrayBufferWriter<byte>(), LearnTimeout,
@@ -41,7 +40,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
         await runtime.Link.GetPeer(peer).CallAsync(
             RetiredHandler.Name, PartitionRequest.Write(partition), answer, LearnTimeout, cancellationToken);
         await RetireAsync(
-            partition, incarnation, LifeSet.Decode(answer.WrittenMemory, ReplicatedStore.AllLives), grains: null, cancellationToken);
+            partition, incarnation, LifeSet.Decode(answer.WrittenMemory, TombstoneStore.AllLives), grains: null, cancellationToken);
     }
 
     /// <summary>Buries grains of a partition.</summary>
@@ -75,7 +74,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
             if (runtime.Store.Incarnation.Value != incarnation) return false;
             retired = before.Lives.Covers(lives)
                 ? before
-                : await runtime.Store.RetireAsync(
+                : await runtime.Store.Tombstones.RetireAsync(
                     partition, incarnation, before, before.Lives.Union(lives), areUntold: grains is null, cancellationToken);
             if (retired is null) runtime.Retired.Forget(partition);
         }
@@ -92,9 +91,9 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     /// <exception cref="Exception">A grain could not be reached, or its store did not answer: to be tried again.</exception>
     public async Task TellAsync(int partition, string incarnation, CancellationToken cancellationToken)
     {
-        var untold = await runtime.Store.ReadUntoldAsync(partition, cancellationToken);
+        var untold = await runtime.Store.Tombstones.ReadUntoldAsync(partition, cancellationToken);
         if (untold.Length == 0) return;
-        var retired = await runtime.Store.ReadRetiredAsync(partition, cancellationToken);
+        var retired = await runtime.Store.Tombstones.ReadRetiredAsync(partition, cancellationToken);
         if (runtime.Store.Incarnation.Value != incarnation) return;
         runtime.Retired.Keep(partition, incarnation, retired);
         for (IReadOnlyList<string> page = await runtime.Store.ListGrainsAsync(partition, "", PageSize, cancellationToken); page.Count > 0;
@@ -105,7 +104,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
             await ForgetAsync(partition, incarnation, retired, [.. page.Where((_, i) => remembered[i])]);
         }
 
-        await runtime.Store.NoteToldAsync(partition, incarnation, untold, cancellationToken);
+        await runtime.Store.Tombstones.NoteToldAsync(partition, incarnation, untold, cancellationToken);
     }
 
     private async Task<Burial> BuryAsync(int partition, string key, string incarnation, long retired)
@@ -153,7 +152,7 @@ internal sealed class RetireHandler(ReplicationRuntime runtime) : ISiteLinkHandl
     {
         try
         {
-            return LifeSet.Decode(lives, ReplicatedStore.AllLives);
+            return LifeSet.Decode(lives, TombstoneStore.AllLives);
         }
         catch (CrdtFormatException error)
         {
@@ -173,6 +172,6 @@ internal sealed class RetiredHandler(ReplicationRuntime runtime) : ISiteLinkHand
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var partition = PartitionRequest.Read(request.Payload);
-        response.Write((await runtime.Store.ReadRetiredAsync(partition, cancellationToken)).Lives.Encode());
+        response.Write((await runtime.Store.Tombstones.ReadRetiredAsync(partition, cancellationToken)).Lives.Encode());
     }
 }

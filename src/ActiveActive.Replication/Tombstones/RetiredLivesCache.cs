@@ -17,11 +17,11 @@ internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
     /// <exception cref="Store.StoreException">The store did not answer.</exception>
     public async ValueTask<RetiredLives> GetAsync(int partition, long least = 0)
     {
-        // Known before it is read: what was read then is not older than that.
+        // Taken before the read, so that the result is at least that new.
         var incarnation = runtime.Store.Incarnation.Value;
         if (_known.TryGetValue(partition, out var known) && known.Incarnation == incarnation && known.Lives.Version >= least)
             return known.Lives;
-        var lives = await runtime.Store.ReadRetiredAsync(partition);
+        var lives = await runtime.Store.Tombstones.ReadRetiredAsync(partition);
         Keep(partition, incarnation, lives);
         return lives;
     }

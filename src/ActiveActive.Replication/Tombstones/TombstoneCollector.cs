@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Collects the tombstones of one partition in the background: carries out what <see cref="CollectionPlan"/> decides, a batch a turn,
-/// oldest first. What it looks at is an index of tombstones, never all grains.
+/// Collects the tombstones of one partition in the background, as <see cref="CollectionPlan"/> decides: one batch a turn, oldest first. It
+/// reads an index of tombstones, never all grains.
 /// </summary>
 internal sealed partial class TombstoneCollector(int partition, ReplicationRuntime runtime, ILogger logger)
 {
@@ -18,7 +18,7 @@ internal sealed partial class TombstoneCollector(int partition, ReplicationRunti
     private TimeSpan _pause = TimeSpan.Zero;
     private long _failed;
 
-    /// <summary>One turn. Nothing is thrown for what is away: it is tried again, less and less often.</summary>
+    /// <summary>One turn. Does not throw when a site or store is away: it retries with backoff.</summary>
     public async Task SweepAsync(CancellationToken cancellationToken)
     {
         if (_pause > TimeSpan.Zero && runtime.Time.GetElapsedTime(_failed) < _pause) return;

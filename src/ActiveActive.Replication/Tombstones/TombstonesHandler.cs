@@ -45,7 +45,7 @@ internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkH
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (partition, until, skip) = ReadRequest(request.Payload);
-        var page = await runtime.Store.ReadTombstonesAsync(partition, until, skip, PageSize, cancellationToken);
+        var page = await runtime.Store.Tombstones.ListAsync(partition, until, skip, PageSize, cancellationToken);
         var states = await Task.WhenAll(page.Select(t => runtime.Store.ReadStateAsync(t.Grain, cancellationToken)));
         response.Write(WriteAnswer(
             [.. page.Zip(states, (tombstone, state) => new ListedTombstone(tombstone.Grain, tombstone.Since, MarkOf(state)))]));

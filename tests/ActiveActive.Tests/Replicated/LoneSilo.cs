@@ -151,7 +151,7 @@ internal sealed class LoneSilo : IAsyncDisposable
         public async Task ComparedAsync()
         {
             var began = TimeProvider.System.GetTimestamp();
-            while (!await InTurn(() => Task.FromResult(_states[0].IsRecent)))
+            while (!await InTurn(() => Task.FromResult(_states[0].Memory.IsRecent)))
                 Assert.True(TimeProvider.System.GetElapsedTime(began) < LastResort.Limit,
                     "what is remembered was never compared with the store.");
         }

@@ -24,7 +24,7 @@ public abstract partial class ReplicatedStoreConformance
         var record = await store.ReadAsync(grain);
         Assert.Equal(("s2", 2L), (Text(record.State), record.ConflictCount));
         Assert.Equal(["0 at 200", "1 at 100"], record.Conflicts.OrderBy(c => c.Slot).Select(c => Text(c.Content)));
-        var (marks, isAll) = await store.ListConflictsAsync(partition, null, null, null, 10);
+        var (marks, isAll) = await store.Conflicts.ListAsync(partition, null, null, null, 10);
         Assert.Equal([(200L, ConflictMarks.NameOf(0, grain)), (100L, ConflictMarks.NameOf(1, grain))], marks.Select(m => (m.At, m.Name)));
         Assert.True(isAll);
         Assert.Empty((await store.ReadAsync(Grain("cart/calm").Key)).Conflicts);
@@ -39,9 +39,9 @@ public abstract partial class ReplicatedStoreConformance
         for (var i = 0; i < grains.Length; i++)
             await store.WriteAsync(11, Write(store, grains[i], 0, "s", 0, null) with { Conflicts = Entries(1, (0, 10 + i)) });
 
-        Assert.Equal([14L, 13L, 12L], (await store.ListConflictsAsync(11, null, null, null, 10)).Marks.Select(m => m.At));
+        Assert.Equal([14L, 13L, 12L], (await store.Conflicts.ListAsync(11, null, null, null, 10)).Marks.Select(m => m.At));
         Assert.Equal([13L],
-            (await store.ListConflictsAsync(
+            (await store.Conflicts.ListAsync(
                 11, null, DateTimeOffset.FromUnixTimeMilliseconds(13), DateTimeOffset.FromUnixTimeMilliseconds(13), 10)).Marks.Select(
                     m => m.At));
     }
@@ -59,7 +59,7 @@ public abstract partial class ReplicatedStoreConformance
         ConflictMark? after = null;
         while (true)
         {
-            var (marks, isAll) = await store.ListConflictsAsync(partition, after, null, null, 4);
+            var (marks, isAll) = await store.Conflicts.ListAsync(partition, after, null, null, 4);
             listed.AddRange(marks.Select(m => m.Name));
             if (isAll) break;
             after = marks[^1];

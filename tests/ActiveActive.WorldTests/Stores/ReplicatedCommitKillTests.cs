@@ -114,7 +114,7 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
         {
             dirty.UnionWith((await store.ReadDirtyAsync(partition, 1_000_000)).Select(d => d.Grain));
             index.UnionWith(await store.ListGrainsAsync(partition, "", 1_000_000));
-            conflicts.UnionWith((await store.ListConflictsAsync(partition, null, null, null, 1_000_000)).Marks.Select(m => m.Name));
+            conflicts.UnionWith((await store.Conflicts.ListAsync(partition, null, null, null, 1_000_000)).Marks.Select(m => m.Name));
             Assert.Null(await store.ReadDigestsAsync(partition));
             await store.CountDigestsAsync(partition);
         }

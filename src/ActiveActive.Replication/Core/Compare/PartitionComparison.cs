@@ -95,7 +95,7 @@ public sealed class PartitionComparison
         : _push.Count + _pull.Count + _asked.Count > 0 ? _listing
         : _buckets.TryPeek(out var next) ? next : _digests.Count;
 
-    /// <summary>What to do next. Every step but the last has its answer; after a failure begin anew.</summary>
+    /// <summary>The next step. Every step but the last needs its answer; after a failure, start over.</summary>
     public ComparisonStep Next() => _phase switch
     {
         Phase.Digests => new ComparisonStep(ComparisonStepKind.ReadDigests),
@@ -241,16 +241,14 @@ public sealed class PartitionComparison
 }
 
 /// <summary>
-/// What one grain's state counts in the digest of its bucket. A bucket's digest is the sum of what its grains count: a write changes it by
-/// the difference, without knowing the other grains, and two sites that hold the same come to the same sum. Pure.
+/// The digest of one grain's state. A bucket's digest is the sum of those of its grains, so a write updates it by the difference alone,
+/// and two sites with the same grains get the same sum. Pure.
 /// </summary>
 /// <remarks>A sum and not an exclusive or, so that a difference that was added twice does not look like none. 40 bits with a sign: sums
 /// stay exact in the doubles of a store's scripts for any number of grains, and one difference in 10^12 would be missed.</remarks>
 public static class GrainDigest
 {
-    /// <summary>
-    /// What a grain counts that does not exist, and one whose value is empty: forgetting what is left of a removed grain changes no digest.
-    /// </summary>
+    /// <summary>The digest of a grain that is missing or empty. So collecting a tombstone changes no digest.</summary>
     public const long Absent = 0;
 
     private const int DroppedBits = 24;

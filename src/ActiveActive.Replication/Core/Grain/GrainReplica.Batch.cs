@@ -7,7 +7,7 @@ public sealed partial class GrainReplica<T>
 {
     private int _singles;
 
-    /// <summary>Makes the next write of what waits, or finishes what needs none.</summary>
+    /// <summary>Builds the next write from the waiting changes, and completes those that need none.</summary>
     private ReplicaStep Begin(DateTimeOffset now)
     {
         while (_queue is { Count: > 0 } queue)
@@ -85,7 +85,7 @@ public sealed partial class GrainReplica<T>
         var batch = new Batch { State = State, Pending = _pending };
         while (batch.Changes.Count < most && queue.TryPeek(out var change))
         {
-            // What ends something is a write of its own.
+            // A change that ends a life or the grain gets a write of its own.
             var isLast = change is BurialChange<T> or ForgettingChange<T>;
             if (isLast && batch.Changes.Count > 0) break;
             queue.Dequeue();
@@ -103,7 +103,7 @@ public sealed partial class GrainReplica<T>
             }
             catch (Exception error)
             {
-                // The change itself cannot be made: whoever asked for it is told why, once it is certain, and the others go on.
+                // The change itself failed. Its caller is told once that is certain, and the others go on.
                 batch.Changes.Add(new Made(change, ChangeOutcome.NotApplied, error));
             }
 
@@ -153,8 +153,8 @@ public sealed partial class GrainReplica<T>
     }
 
     /// <summary>
-    /// Duplicates are told by what they would change and by nothing else (G4). That every dot of a delta was seen is not enough: a dot may
-    /// have been seen because a later delta replaced it, while the removals it stands for itself have not arrived.
+    /// Duplicates are recognized only by changing nothing (G4). Having seen every dot of a delta is not enough: a dot may have been seen
+    /// because a later delta replaced it, while its own removals have not arrived.
     /// </summary>
     private ChangeOutcome Merge(Batch batch, MergeChange<T> change)
     {
@@ -290,6 +290,6 @@ public sealed partial class GrainReplica<T>
         }
     }
 
-    /// <summary>What becomes of a change if the write succeeds, or if the store has what it was made from.</summary>
+    /// <summary>The outcome of a change if the write succeeds, or if the store confirms the state it was made from.</summary>
     private readonly record struct Made(ReplicaChange<T> Change, ChangeOutcome Outcome, Exception? Error = null);
 }

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 
 namespace ActiveActive.Protocol.Replication;
 
-/// <remarks>What is remembered falls behind its store without a word: a second activation wrote, a commit that was given up landed late,
-/// the store itself went back in time.</remarks>
+/// <remarks>Memory can silently fall behind the store: a second activation wrote, an abandoned commit landed late, or the store went back
+/// in time.</remarks>
 public sealed partial class GrainReplica<T>
 {
     /// <summary>
@@ -72,7 +72,7 @@ public sealed partial class GrainReplica<T>
         _isComparisonWanted = false;
     }
 
-    /// <summary>What was to be answered by what is remembered has to wait for what the store has.</summary>
+    /// <summary>Memory is stale: changes that relied on it wait until the state is read again.</summary>
     private void Distrust()
     {
         if (_batch is not null) Requeue();

@@ -22,9 +22,7 @@ public sealed partial class GrainReplica<T>
         if (_pending.IsEmpty) _shipment = null;
     }
 
-    /// <summary>
-    /// Lets go of what is to be shipped if everything of it is in the hub, which <see cref="OnShipped"/> has yet to say. From any thread.
-    /// </summary>
+    /// <summary>Drops the pending shipment if all of it is in the hub, ahead of <see cref="OnShipped"/>. From any thread.</summary>
     public void Release(string life, long to)
     {
         if (_shipment is not { } shipment || shipment.Life != life || shipment.Delta.To > to
@@ -33,6 +31,6 @@ public sealed partial class GrainReplica<T>
         if (shipment.Parts is { } parts) Interlocked.CompareExchange(ref _pending, parts.WithShipped(to), parts);
     }
 
-    /// <summary>What is to be shipped, and the parts that are no longer needed once it is.</summary>
+    /// <summary>The pending shipment, and the parts that can go once it is shipped.</summary>
     private sealed record Outgoing(string Life, PendingDelta Delta, PendingParts<T>? Parts) : PendingShipment(Life, Delta);
 }

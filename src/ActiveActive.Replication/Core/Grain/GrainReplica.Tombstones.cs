@@ -16,9 +16,8 @@ public sealed partial class GrainReplica<T>
     public GrainLife? UnusedLife => _unsent ?? _spare;
 
     /// <summary>
-    /// What of a delta is alive. A life this grain does not hold is new, or it was retired together with what the grain remembered of it,
-    /// and then whatever the delta says of it is out of date: an event that came late, or the state of a site that was away. The rest of
-    /// the delta counts.
+    /// A delta without its retired lives. A life that this grain does not hold is either new or retired. If it is retired, that part of
+    /// the delta is out of date: it is from a late event, or from a site that was away. The rest of the delta counts.
     /// </summary>
     private Causal<T> Living(Batch batch, Causal<T> delta)
     {
@@ -36,7 +35,7 @@ public sealed partial class GrainReplica<T>
     private ChangeOutcome Bury(Batch batch, BurialChange<T> change)
     {
         Learn(change.Retired);
-        // What is on its way to the other sites is not over yet.
+        // A grain with writes still to ship cannot be buried yet.
         change.Found = !State.Value.IsEmpty ? BurialOutcome.Alive : _pending.IsEmpty ? BurialOutcome.Buried : BurialOutcome.Busy;
         var lives = State.Context.Lives.ToArray();
         change.Lives = LifeSet.Of(change.Found == BurialOutcome.Buried ? lives : lives.Where(_retired.Lives.Contains));
@@ -47,7 +46,7 @@ public sealed partial class GrainReplica<T>
     {
         Learn(change.Retired);
         batch.State = State.Without(_retired.Lives);
-        // One that does not exist may have left its name in an index.
+        // A grain that does not exist may have left its name in an index.
         if (batch.State.Context.IsEmpty) return Make(batch, Ending.Grain);
         return ReferenceEquals(batch.State, State) ? ChangeOutcome.AlreadyApplied : Make(batch, Ending.None);
     }

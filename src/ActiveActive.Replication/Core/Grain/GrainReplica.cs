@@ -20,7 +20,7 @@ namespace ActiveActive.Protocol.Replication;
 /// </remarks>
 public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
 {
-    /// <summary>How often it is asked in vain what became of a write until those who wait behind it are sent away: some 0.7 s.</summary>
+    /// <summary>Failed attempts to learn a write's outcome before the changes behind it are refused: about 0.7 s.</summary>
     private const int PatientAttempts = 3;
 
     private readonly string _key;
@@ -115,8 +115,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     public void Load() => _loadWanted = true;
 
     /// <summary>
-    /// Says under which incarnation the store is. What was read under another one is read again before anything else: a store that went
-    /// back in time has lost what this activation still holds, and a merge that changes nothing here might change it there.
+    /// Sets the store's incarnation. State that was read under another one is read again first: a store that went back in time has lost
+    /// what this activation still holds, so a merge that changes nothing here might change the store.
     /// </summary>
     /// <returns>True when it will be read again.</returns>
     public bool Expect(string incarnation)
@@ -126,8 +126,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     }
 
     /// <summary>
-    /// Queues a change. While the store does not tell what became of a write, one that would wait behind it ends at once as not applied:
-    /// whoever asked for it may have another site make it, and would give up before this one can.
+    /// Queues a change. While the outcome of a write is unknown and the store is silent, a change behind it fails at once as not applied:
+    /// its caller can try another site, and would time out here.
     /// </summary>
     /// <returns>False when too many wait; the change was not taken.</returns>
     public bool TryEnqueue(ReplicaChange<T> change)
@@ -146,8 +146,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     }
 
     /// <summary>
-    /// Puts a merge in front of the changes that wait: what the store should have had when they were asked for. A removal takes only what
-    /// is there when its turn comes.
+    /// Queues a merge ahead of the waiting changes. It holds what the store should have had when they were requested, and a removal only
+    /// removes what is there when its turn comes.
     /// </summary>
     public void Precede(MergeChange<T> change)
     {
@@ -158,7 +158,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     }
 
     /// <summary>
-    /// Says that what was read is not to be used after all: it is read again before anything else, and what waits is not applied.
+    /// Discards the state that was read. It is read again before anything else, and the waiting changes fail as not applied.
     /// </summary>
     /// <returns>False while a write is under way whose outcome is not known; nothing changed then.</returns>
     public bool TryAbandon(Exception error)
@@ -266,7 +266,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
                 RefuseLocal();
                 break;
             default:
-                // A refusal of the first sending says that it was not applied. One of a repetition may be because the first one was.
+                // A refused first attempt was not applied. A retry may be refused because the first attempt was applied.
                 if (settling)
                 {
                     _phase = Phase.SettleRead;
@@ -402,7 +402,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     {
         var batch = _batch!;
         _batch = null;
-        // One that was to be refused is no part of the write, whatever became of that.
+        // A refused change is not part of the write, whatever the write's outcome.
         foreach (var made in batch.Changes) made.Change.Complete(made.Error is null ? outcome : ChangeOutcome.NotApplied, error);
     }
 }

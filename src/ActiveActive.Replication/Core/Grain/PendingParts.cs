@@ -34,7 +34,7 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
     {
         var added = new Part(delta, to, since);
         if (_parts.Length == 0) return new PendingParts<T>(Shipped, [added]);
-        // At most two: what may be under way, and what came after it. Only the latest boundary counts; what is shipped twice is harmless.
+        // At most two: the part that may be under way, and the rest. Only the latest boundary counts; shipping twice is harmless.
         if (_parts[^1].To <= boundary) return new PendingParts<T>(Shipped, [new Part(Everything(), _parts[^1].To, _parts[0].Since), added]);
         var last = _parts[^1];
         return new PendingParts<T>(Shipped, [.. _parts[..^1], new Part(last.Delta.Merge(delta), to, last.Since)]);
@@ -60,7 +60,7 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
         return new PendingDelta(encoded.Length <= delta.Length ? encoded : delta, Shipped, To, _parts[0].Since);
     }
 
-    /// <summary>The same deltas under another life, whose dots begin anew: nothing of it is in the hub yet.</summary>
+    /// <summary>The same deltas under a new life, whose dots start over: none of them is in the hub yet.</summary>
     public PendingParts<T> UnderNewLife() =>
         _parts.Length == 0 ? None : new PendingParts<T>(0, [new Part(Everything(), 0, _parts[0].Since)]);
 
@@ -81,7 +81,7 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
 /// <param name="Since">When the oldest write in it was made, in ms of Unix time; for measuring lag only.</param>
 public sealed record PendingDelta(ReadOnlyMemory<byte> Delta, long From, long To, long Since);
 
-/// <summary>What of a grain is to be shipped next. Immutable.</summary>
+/// <summary>A grain's next shipment. Immutable.</summary>
 /// <param name="Life">Life whose dots the interval counts.</param>
 /// <param name="Delta">The merged delta.</param>
 public record PendingShipment(string Life, PendingDelta Delta);

@@ -30,8 +30,7 @@ public sealed record ReplicaLimits
     public TimeSpan SettlePause { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// How long attempts may take that the store leaves unanswered, all together. Default 7 s: whoever waits is to be told that it is
-    /// unknown, and not to give up himself.
+    /// Total time for attempts that the store does not answer. Default 7 s, so that callers hear <i>unknown</i> before they time out.
     /// </summary>
     public TimeSpan SettleTime { get; init; } = TimeSpan.FromSeconds(7);
 

@@ -71,7 +71,7 @@ public sealed class PartitionOutbox
         return new ShipNumber(number, number == _firstOfBatch ? Confirmed : number - 1);
     }
 
-    /// <summary>Takes the latest number back: there is no event of it, and whoever receives the next one must not miss it.</summary>
+    /// <summary>Takes the latest number back: no event carries it, and the receiver must not see a gap.</summary>
     public void ReturnNumber()
     {
         if (_used == 0) throw new InvalidOperationException("no number of this batch is taken.");
@@ -107,7 +107,7 @@ public sealed class PartitionOutbox
         foreach (var grain in batch) Mark(grain);
     }
 
-    /// <summary>Forgets all numbers: the store is another incarnation, whose chain begins anew.</summary>
+    /// <summary>Forgets all numbers: the store has a new incarnation, whose chain starts over.</summary>
     public void OnNewIncarnation()
     {
         OnFailed();
@@ -144,3 +144,37 @@ public enum OutboxStepKind
 /// <remarks>A chain and not a count, because a number whose event may or may not have reached the log (its sender died) must not look like
 /// a loss: the next event names the last one that is known to be there.</remarks>
 public readonly record struct ShipNumber(long Number, long After);
+
+/// <summary>What one event of the log says: this happened to that grain. Immutable.</summary>
+public sealed record ShippedDelta
+{
+    /// <summary>Site that wrote.</summary>
+    public required SiteId Origin { get; init; }
+
+    /// <summary>Incarnation of that site's store.</summary>
+    public required string Incarnation { get; init; }
+
+    /// <summary>The grain's partition.</summary>
+    public required int Partition { get; init; }
+
+    /// <summary>Place among what was shipped from the partition.</summary>
+    public required ShipNumber Number { get; init; }
+
+    /// <summary>Type and key of the grain.</summary>
+    public required string Grain { get; init; }
+
+    /// <summary>Name of the state within the grain.</summary>
+    public required string State { get; init; }
+
+    /// <summary>Schema of <see cref="Delta"/>, as the grain class declares it; at least 1.</summary>
+    public required int Schema { get; init; }
+
+    /// <summary>Which dots of the origin's life the delta brings.</summary>
+    public required ShipInterval Interval { get; init; }
+
+    /// <summary>When the oldest write in it was made, in ms of Unix time at the origin.</summary>
+    public required long Since { get; init; }
+
+    /// <summary>The encoded delta.</summary>
+    public required ReadOnlyMemory<byte> Delta { get; init; }
+}

@@ -81,7 +81,7 @@ public sealed class CollectionPlan
     }
 
     /// <summary>
-    /// Once every site has answered: the tombstones each site is to bury once more, because others remember lives of it that it did not
+    /// Once every site has answered: the tombstones that each site must bury again, because other sites remember lives that it did not
     /// name.
     /// </summary>
     public IReadOnlyList<(SiteId Site, IReadOnlyList<string> Grains)> Doubtful =>

@@ -2,22 +2,23 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-internal sealed partial class PartitionRepair
+/// <summary>
+/// Fetches a partition's tombstones from another site, after a <see cref="PartitionRepair"/> has fetched everything else. No digest
+/// covers them, and without them an older event would bring removed data back. They can come last because until then a grain is loaded
+/// with the help of the other site, which knows of the removal.
+/// </summary>
+internal sealed class TombstoneTransfer(ReplicationRuntime runtime, RepairPace pace, int partition, PartitionRepair repair)
 {
-    /// <summary>
-    /// Receives what is left of removed grains: it counts in no digest, and without it what was removed would come back with an event that
-    /// is older. To be done when all else was received: until then a grain is loaded with the other site's help, and that knows of its
-    /// removal.
-    /// </summary>
+    /// <summary>Fetches and merges those that differ.</summary>
     /// <exception cref="SiteLinkException">The other site did not answer. What was received stays so; begin anew.</exception>
     /// <exception cref="ActiveActiveException">Nor did a store or a grain.</exception>
-    public async Task ReceiveTombstonesAsync(CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         await pace.EnterAsync(cancellationToken);
         try
         {
             var latest = await ReceiveAsync(before: -1, cancellationToken);
-            // Those that wait anew meanwhile, because they could not be collected, have moved past the place where it began.
+            // Tombstones that were postponed meanwhile got a newer time, so the first pass has missed them.
             await ReceiveAsync(latest, cancellationToken);
         }
         catch (SiteLinkException error) when (error.Error == SiteLinkError.UnknownHandler)
@@ -30,7 +31,7 @@ internal sealed partial class PartitionRepair
         }
     }
 
-    /// <summary>Goes through them backwards from now, until those of a time are reached.</summary>
+    /// <summary>Pages through them, newest first, back to a time.</summary>
     /// <returns>When the latest was made.</returns>
     private async Task<long> ReceiveAsync(long before, CancellationToken cancellationToken)
     {
@@ -52,12 +53,12 @@ internal sealed partial class PartitionRepair
         var own = await Task.WhenAll(page.Select(t => runtime.Store.ReadStateAsync(t.Grain, cancellationToken)));
         await pace.SpendAsync(page.Length, 0, 0, cancellationToken);
         string[] lacking = [.. page.Where((theirs, i) => theirs.Mark != TombstonesHandler.MarkOf(own[i])).Select(t => t.Grain)];
-        // One that cannot be merged removes nothing that could be.
-        for (var done = 0; done < lacking.Length;) done += (await FetchAsync(lacking[done..], cancellationToken)).Length;
+        // Refusals are ignored: a tombstone that cannot be merged removes nothing that can.
+        for (var done = 0; done < lacking.Length;) done += (await repair.FetchAsync(lacking[done..], cancellationToken)).Length;
     }
 
     private async Task<ListedTombstone[]> ListAsync(long until, int skip, CancellationToken cancellationToken) =>
         TombstonesHandler.ReadAnswer(
-            await CallAsync(TombstonesHandler.Name, TombstonesHandler.WriteRequest(partition, until, skip), cancellationToken),
+            await repair.CallAsync(TombstonesHandler.Name, TombstonesHandler.WriteRequest(partition, until, skip), cancellationToken),
             runtime.Keys, partition);
 }

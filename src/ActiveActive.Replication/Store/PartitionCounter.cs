@@ -1,36 +1,52 @@
+using ActiveActive.Store;
 using StackExchange.Redis;
+using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
-/// <remarks>All partitions of a silo are looked after at the same moments: what is asked then goes to the store as one question, so that an
-/// idle site costs next to nothing.</remarks>
-public sealed partial class ReplicatedStore
+/// <summary>Counts what the partitions hold.</summary>
+/// <remarks>A silo asks about all its partitions at the same moment, and the questions share one script. So an idle site costs next to
+/// nothing.</remarks>
+internal sealed class PartitionCounter
 {
     private const int CountKeys = 5;
     private const int CountValues = 10;
 
+    private static readonly StoreScript Count = Script("partitions-count");
+
+    private readonly PartitionedStore _store;
+    private readonly StoreLane<ReadRequest, PartitionCounts>[] _counts;
+
+    public PartitionCounter(PartitionedStore store)
+    {
+        _store = store;
+        _counts = store.Lanes<ReadRequest, PartitionCounts>(CountBatchAsync, ReadAtOnce);
+    }
+
+    public static StoreScript[] Scripts => [Count];
+
     /// <summary>What each of some partitions holds.</summary>
-    /// <exception cref="Store.StoreException">The store did not answer.</exception>
-    public async Task<IReadOnlyList<PartitionCounts>> CountAsync(
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<IReadOnlyList<PartitionCounts>> ReadAsync(
         IEnumerable<int> partitions, CancellationToken cancellationToken = default) =>
-        await Task.WhenAll(partitions.Select(p => CountAsync(p, cancellationToken))).ConfigureAwait(false);
+        await Task.WhenAll(partitions.Select(p => ReadAsync(p, cancellationToken))).ConfigureAwait(false);
 
     /// <summary>What a partition holds.</summary>
-    /// <exception cref="Store.StoreException">The store did not answer.</exception>
-    public Task<PartitionCounts> CountAsync(int partition, CancellationToken cancellationToken = default) =>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public Task<PartitionCounts> ReadAsync(int partition, CancellationToken cancellationToken = default) =>
         _counts[partition % _counts.Length].RunAsync(new ReadRequest(partition, default)).WaitAsync(cancellationToken);
 
-    private async Task<IReadOnlyList<PartitionCounts>> CountAsync(IReadOnlyList<ReadRequest> batch)
+    private async Task<IReadOnlyList<PartitionCounts>> CountBatchAsync(IReadOnlyList<ReadRequest> batch)
     {
         var keys = new RedisKey[CountKeys * batch.Count];
         for (var i = 0; i < batch.Count; i++)
         {
-            var partition = _partitions[batch[i].Partition];
+            var partition = _store.Partitions[batch[i].Partition];
             (keys[CountKeys * i], keys[CountKeys * i + 1], keys[CountKeys * i + 2], keys[CountKeys * i + 3], keys[CountKeys * i + 4]) =
                 (partition.Head, partition.Grains, partition.Dirty, partition.Graves, partition.Parked);
         }
 
-        var answer = await _store.ReadAsync(Count, keys, []).ConfigureAwait(false);
+        var answer = await _store.Redis.ReadAsync(Count, keys, []).ConfigureAwait(false);
         return [.. batch.Select((request, i) => ReadCounts(request.Partition, answer.AsSpan(CountValues * i, CountValues)))];
     }
 

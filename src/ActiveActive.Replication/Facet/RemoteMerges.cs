@@ -1,0 +1,115 @@
+using System.Diagnostics.CodeAnalysis;
+using ActiveActive.Crdts;
+using ActiveActive.Protocol.Replication;
+using ActiveActive.Store;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Replication;
+
+/// <summary>Merges another site's delta into an activation's state, and turns each way that can fail into an answer.</summary>
+internal static partial class RemoteMerges
+{
+    public static async Task<MergeAnswer> MergeAsync<T>(ReplicatedStateFacet<T> facet, int schema, ReadOnlyMemory<byte> delta)
+        where T : class, IDotStore<T>
+    {
+        if (!TryDecode(facet, schema, delta, out var decoded, out var refusal)) return refusal;
+        try
+        {
+            await facet.Loader.LoadAsync();
+        }
+        catch (SchemaTooNewException)
+        {
+            // Newer code ran here and was rolled back. The event waits for its return, without holding up other grains' events.
+            return MergeAnswer.SchemaTooNew;
+        }
+        catch (SiteUnavailableException error) when (error.InnerException is FormatException)
+        {
+            // The stored state is damaged. Other grains must not wait for this one.
+            LogUndecodable(facet.Logger, facet.Context.GrainId, facet.Name, error.Message);
+            return MergeAnswer.Undecodable;
+        }
+        catch (SiteUnavailableException error) when (error.InnerException is FarFutureException)
+        {
+            return MergeAnswer.FarFuture;
+        }
+
+        if (!facet.Replica.Accepts(decoded.Value.LatestStamp, facet.Runtime.Time.GetUtcNow())) return MergeAnswer.FarFuture;
+        var change = new AwaitedMerge<T>(decoded, facet.Loader);
+        try
+        {
+            facet.Enqueue(change);
+            return await change.Task == ChangeOutcome.Applied ? MergeAnswer.Applied : MergeAnswer.AlreadyApplied;
+        }
+        catch (StateTooLargeException)
+        {
+            return MergeAnswer.TooLarge;
+        }
+        catch (CausalGapException)
+        {
+            return MergeAnswer.TooLarge;
+        }
+        catch (Exception error)
+            when (error is not (StoreException or SiteUnavailableException or OutcomeUnknownException or OverloadedException))
+        {
+            // Thrown by the state's own type. Failures of the store pass, so they are thrown on and retried.
+            LogMergeFailed(facet.Logger, error, facet.Context.GrainId, facet.Name);
+            return MergeAnswer.MergeFailed;
+        }
+    }
+
+    public static bool TryDecode<T>(
+        ReplicatedStateFacet<T> facet, int schema, ReadOnlyMemory<byte> delta, [NotNullWhen(true)] out Causal<T>? decoded,
+        out MergeAnswer refusal) where T : class, IDotStore<T>
+    {
+        (decoded, refusal) = (null, MergeAnswer.SchemaTooNew);
+        if (schema > facet.Schema) return false;
+        try
+        {
+            decoded = Causal<T>.Decode(delta, facet.Runtime.Limits.Decoding, isOlder: schema < facet.Schema);
+            return true;
+        }
+        catch (CrdtFormatException error)
+        {
+            LogUndecodable(facet.Logger, facet.Context.GrainId, facet.Name, error.Message);
+            refusal = MergeAnswer.Undecodable;
+            return false;
+        }
+    }
+
+    [LoggerMessage(2, LogLevel.Error, "{Grain}/{State}: a delta of another site cannot be decoded: {Reason}")]
+    private static partial void LogUndecodable(ILogger logger, GrainId grain, string state, string reason);
+
+    [LoggerMessage(3, LogLevel.Error, "{Grain}/{State}: merging a delta of another site threw")]
+    private static partial void LogMergeFailed(ILogger logger, Exception error, GrainId grain, string state);
+}
+
+/// <summary>
+/// What became of a delta at its grain. Anything but the first two means that it cannot be applied now, however often it is tried.
+/// </summary>
+[GenerateSerializer]
+public enum MergeAnswer
+{
+    /// <summary>It is part of the durable state now.</summary>
+    Applied = 0,
+
+    /// <summary>It was part of the durable state already.</summary>
+    AlreadyApplied = 1,
+
+    /// <summary>Its bytes are no delta of this state.</summary>
+    Undecodable = 2,
+
+    /// <summary>It carries a stamp too far ahead of this site's clock; it may be tried again when the clock has come near.</summary>
+    FarFuture = 3,
+
+    /// <summary>It was written by newer code.</summary>
+    SchemaTooNew = 4,
+
+    /// <summary>The grain has no such state, or there is no such grain.</summary>
+    NoSuchState = 5,
+
+    /// <summary>The merged state would be too large, or miss too many dots.</summary>
+    TooLarge = 6,
+
+    /// <summary>Merging it threw.</summary>
+    MergeFailed = 7,
+}

@@ -1,0 +1,171 @@
+using ActiveActive.Crdts;
+using ActiveActive.Protocol.Replication;
+
+namespace ActiveActive.Replication;
+
+/// <summary>Keeps an activation from showing a state that the store confirmed too long ago (G8, <see cref="MemoryAge"/>).</summary>
+internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRememberedState, IKeptMemory where T : class, IDotStore<T>
+{
+    /// <summary>When the request was sent whose answer last confirmed the state.</summary>
+    private long _confirmedAt;
+
+    /// <summary>When the store was last written without this activation: earlier requests confirm nothing.</summary>
+    private long _doubtedAt;
+
+    /// <summary>Gets null at the next confirmation, or why there is none; null while nobody waits for it.</summary>
+    private TaskCompletionSource<Exception?>? _confirming;
+
+    /// <summary>
+    /// Until when calls fail at once: after a comparison has failed, for as long again as it took. Calls of a grain take turns, so each
+    /// would otherwise wait for a timeout of its own.
+    /// </summary>
+    private long _silentUntil;
+
+    private long _calledAt;
+    private volatile bool _isKept;
+
+    IRememberedState? IRememberedState.Next { get; set; }
+
+    bool IKeptMemory.IsActive => facet.IsActive;
+    string IKeptMemory.Key => facet.Key;
+    int IKeptMemory.Partition => facet.Partition;
+    long IKeptMemory.CalledAt => Volatile.Read(ref _calledAt);
+    long IKeptMemory.ConfirmedAt => ConfirmedAt;
+
+    // Unconfirmed counts as long ago. Half the minimum, so that subtracting it cannot overflow.
+    private long ConfirmedAt => Volatile.Read(ref _confirmedAt) is var at && at > Volatile.Read(ref _doubtedAt) ? at : long.MinValue / 2;
+
+    /// <remarks>A state that could not be read needs no check: using it throws.</remarks>
+    public bool IsRecent =>
+        facet.Runtime.Memory.IsRecent(ConfirmedAt, facet.Runtime.Time.GetTimestamp()) || facet.Loader.Failure is not null;
+
+    public bool IsWithin(TimeSpan age) =>
+        Within(age).MayBeShown(ConfirmedAt, facet.Runtime.Time.GetTimestamp()) || facet.Loader.Failure is not null;
+
+    public void OnCalled()
+    {
+        Volatile.Write(ref _calledAt, facet.Runtime.Time.GetTimestamp());
+        if (_isKept) return;
+        // First, because the keeper may let go of it at once.
+        _isKept = true;
+        if (!facet.Runtime.Keeper.TryKeep(this)) _isKept = false;
+    }
+
+    void IKeptMemory.Leave() => _isKept = false;
+
+    public void Doubt() => Volatile.Write(ref _doubtedAt, facet.Runtime.Time.GetTimestamp());
+
+    void IKeptMemory.OnFound(GrainRecord? found, string incarnation, long sent) =>
+        facet.Context.Scheduler.QueueAction(
+            static answer => ((StoreLook)answer!).Tell(), new StoreLook(this, found, incarnation, sent));
+
+    public async ValueTask ConfirmAsync(TimeSpan? bound)
+    {
+        if (IsRecent && (bound is not { } age || IsWithin(age))) return;
+        var began = facet.Runtime.Time.GetTimestamp();
+        var memory = bound is null ? facet.Runtime.Memory : Within(bound.Value);
+        if (memory.MayBeShown(ConfirmedAt, began))
+        {
+            Compare();
+            return;
+        }
+
+        if (began < _silentUntil) throw Unconfirmed("it has just left that question open.");
+        // The next answer may belong to a request that is too old; then the one after it counts.
+        while (!memory.MayBeShown(ConfirmedAt, began) && facet.Loader.Failure is null)
+        {
+            // Whoever comes meanwhile waits for the same.
+            var confirming = _confirming ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Compare();
+            if (await confirming.Task is { } error && facet.Loader.Failure is null)
+                throw Unconfirmed(error.Message);
+        }
+    }
+
+    /// <summary>The call's own bound, if it is stricter. A request sent when the call begins always meets it.</summary>
+    private MemoryAge Within(TimeSpan age) => age >= facet.Runtime.Options.MaxMemoryAge
+        ? facet.Runtime.Memory
+        : new((long)(Math.Max(0, age.TotalSeconds) * facet.Runtime.Time.TimestampFrequency) + 1);
+
+    private static SiteUnavailableException Unconfirmed(string reason) =>
+        new($"this site's store does not say whether it still has what is remembered of the grain: {reason}");
+
+    private void Compare()
+    {
+        facet.Replica.Compare();
+        _ = facet.RunAsync();
+    }
+
+    public async Task CompareAsync()
+    {
+        var incarnation = facet.Runtime.Store.Incarnation.Value;
+        // Damaged metadata is reset and then differs from memory, so the grain is read and repaired.
+        var found = await facet.Runtime.Store.ReadRenewedAsync(facet.Partition, facet.Key, facet.Runtime.Store.ReadVersionAsync);
+        // The version went down. Before trusting that, check that this is still the same store.
+        if (found.Version < facet.Replica.Version) await facet.Runtime.Store.RecognizeAsync();
+        facet.Runtime.Metrics.Remembered(facet.Replica.OnCompared(found, incarnation) ? MemoryComparison.Same : MemoryComparison.Behind);
+    }
+
+    public void OnConfirmed(long sent)
+    {
+        Volatile.Write(ref _confirmedAt, sent);
+        EndConfirming(null);
+    }
+
+    /// <summary>
+    /// Fails the calls that wait for a confirmation, if the failed step was to bring it. After a failed write a read follows, which
+    /// brings it instead.
+    /// </summary>
+    public void OnNotConfirmed(ReplicaStep step, long sent, Exception error)
+    {
+        if (step.IsComparison)
+        {
+            facet.Runtime.Metrics.Remembered(MemoryComparison.Failed);
+            var now = facet.Runtime.Time.GetTimestamp();
+            _silentUntil = now + (now - sent);
+        }
+
+        if (step.Kind == ReplicaStepKind.Read || !facet.Replica.IsLoaded) EndConfirming(error);
+    }
+
+    private void OnLooked(GrainRecord? found, string incarnation, long sent)
+    {
+        // A write or a comparison has confirmed it since.
+        if (!facet.IsActive || sent <= _confirmedAt) return;
+        if (found is not null && facet.Replica.IsWhatStoreHas(found, incarnation))
+        {
+            facet.Runtime.Metrics.Remembered(MemoryComparison.Same);
+            OnConfirmed(sent);
+        }
+        else
+        {
+            // A comparison of its own finds out what is wrong.
+            Compare();
+        }
+    }
+
+    private void EndConfirming(Exception? error)
+    {
+        _confirming?.TrySetResult(error);
+        _confirming = null;
+    }
+
+    /// <summary>What the store was found to have when <see cref="MemoryKeeper"/> asked about many grains.</summary>
+    private sealed class StoreLook(StateMemory<T> memory, GrainRecord? found, string incarnation, long sent)
+    {
+        public void Tell() => memory.OnLooked(found, incarnation, sent);
+    }
+}
+
+/// <summary>What came of comparing what a grain remembers with its store.</summary>
+internal enum MemoryComparison
+{
+    /// <summary>The store has it like that.</summary>
+    Same = 0,
+
+    /// <summary>The store has something else, which is read then.</summary>
+    Behind,
+
+    /// <summary>The store did not answer.</summary>
+    Failed,
+}

@@ -1,0 +1,208 @@
+using ActiveActive.Protocol.Replication;
+using ActiveActive.Store;
+using Microsoft.Extensions.Logging.Abstractions;
+using StackExchange.Redis;
+using static ActiveActive.Replication.PartitionedStore;
+
+namespace ActiveActive.Replication;
+
+/// <summary>The digests by which sites compare their grains, and by which damage in the store is found.</summary>
+/// <remarks>
+/// <para>A bucket's digest is the sum of its grains' digests (<see cref="GrainDigest"/>). Commits keep it current. A server that dies in
+/// the middle of a commit leaves it wrong, so digests are trusted only until the server restarts.</para>
+/// <para>A damaged state no longer matches the digest it was written with, and only another copy can repair it. The rest of a grain's
+/// hash can be reset (<see cref="RenewAsync(int, string, CancellationToken)"/>).</para>
+/// </remarks>
+internal sealed class DigestStore(PartitionedStore store)
+{
+    /// <summary>Grains one script looks at: some tenths of a millisecond, during which other calls wait.</summary>
+    private const int CountedAtOnce = 256;
+
+    private const int StatesAtOnce = 16;
+
+    /// <summary>Counting takes one part in this many of the store's time.</summary>
+    private const int Leisure = 5;
+
+    private static readonly StoreScript Recount = Script("digests-count");
+    private static readonly StoreScript Renew = Script("grain-renew");
+    private static readonly RedisValue[] DigestFields =
+        ["r", .. Enumerable.Range(0, ReplicatedKeys.Buckets).Select(bucket => (RedisValue)ReplicatedKeys.BucketName(bucket))];
+
+    public static StoreScript[] Scripts => [Recount];
+
+    /// <summary>Names the running server process; another one after every restart.</summary>
+    public string Run => store.Redis.Server?.RunId ?? "";
+
+    /// <summary>The digests of a partition's buckets; null when they were not counted since the server started.</summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<long[]?> ReadDigestsAsync(int partition, CancellationToken cancellationToken = default)
+    {
+        var fields = await store.Redis.ReadAsync(store.Partitions[partition].Head, DigestFields, cancellationToken).ConfigureAwait(false);
+        // A silo does not notice a restart if another silo has loaded the scripts since: it would trust the old digests and refuse the
+        // new ones. Checked after the read, so that the server it finds is not older than the one that answered.
+        await store.Redis.RecognizeAsync(cancellationToken).ConfigureAwait(false);
+        return fields[0] == Run ? Array.ConvertAll(fields[1..], GrainHash.Number) : null;
+    }
+
+    /// <summary>
+    /// Recounts the digests of a partition while it is being written, with pauses that leave the store to others.
+    /// </summary>
+    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    public async Task CountDigestsAsync(int partition, CancellationToken cancellationToken = default)
+    {
+        // What was counted before a restart proves nothing after it: then the last step records a server that is gone.
+        var run = Run;
+        for (var bucket = 0; bucket < ReplicatedKeys.Buckets;)
+        {
+            var started = store.Time.GetTimestamp();
+            bucket = await CountDigestsAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken).ConfigureAwait(false);
+            if (bucket < ReplicatedKeys.Buckets)
+                await Task.Delay(store.Time.GetElapsedTime(started) * (Leisure - 1), store.Time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Recounts the digest of one bucket, which does not match its grains.</summary>
+    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    public Task CountDigestAsync(int partition, int bucket, CancellationToken cancellationToken = default) =>
+        CountDigestsAsync(partition, bucket, bucket + 1, "", cancellationToken);
+
+    /// <summary>All grains of a bucket that have a digest.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="readsStates">Whether to check each state against its recorded digest. A damaged state is listed with a digest that
+    /// matches no other site's.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<IReadOnlyList<ListedGrain>> ListBucketAsync(
+        int partition, int bucket, bool readsStates = false, CancellationToken cancellationToken = default)
+    {
+        var listed = new List<ListedGrain>();
+        var (after, before) = (store.Keys.BucketStart(partition, bucket), store.Keys.BucketStart(partition, bucket + 1));
+        while (true)
+        {
+            var keys = await store.Redis.ReadRangeAsync(
+                store.Partitions[partition].Grains, after, CountedAtOnce, before, cancellationToken).ConfigureAwait(false);
+            // States may be large: few are held at once.
+            foreach (var portion in keys.Chunk(readsStates ? StatesAtOnce : CountedAtOnce))
+            {
+                var digests = await Task.WhenAll(
+                    portion.Select(key => readsStates ? CheckDigestAsync(key, cancellationToken) : ReadDigestAsync(key, cancellationToken)))
+                    .ConfigureAwait(false);
+                foreach (var (key, digest) in portion.Zip(digests))
+                    if (digest != GrainDigest.Absent) listed.Add(new ListedGrain(key, digest));
+            }
+
+            if (keys.Count < CountedAtOnce) return listed;
+            after = keys[^1];
+        }
+    }
+
+    /// <summary>The recorded digest of a grain's state.</summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<long> ReadDigestAsync(string grain, CancellationToken cancellationToken = default) =>
+        GrainHash.DigestIn((await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0]);
+
+    /// <summary>Reads a grain's state, and says whether it is what was written.</summary>
+    /// <returns>The state, and false when it is damaged; <see cref="GrainRecord.None"/> then when not even its version can be
+    /// read.</returns>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<(GrainRecord Record, bool IsSound)> ReadCheckedAsync(string grain, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var record = await store.ReadStateAsync(grain, cancellationToken).ConfigureAwait(false);
+            return (record, GrainHash.IsSound(grain, record));
+        }
+        catch (StoreException error) when (error.InnerException is FormatException)
+        {
+            return (GrainRecord.None, false);
+        }
+    }
+
+    /// <summary>
+    /// Resets the metadata in a grain's hash: version, life and pending delta, which becomes the whole state. Does nothing if
+    /// somebody else has written the grain since.
+    /// </summary>
+    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    public async Task RenewAsync(int partition, string grain, CancellationToken cancellationToken = default)
+    {
+        var version = (await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0];
+        var now = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        // Rarely needed, so the script is loaded only now, over a connection of its own.
+        var own = await ScriptedStore.ConnectAsync(
+            store.Options.Connection, [Renew], store.Admission, NullLogger.Instance, cancellationToken).ConfigureAwait(false);
+        await using (own.ConfigureAwait(false))
+        {
+            await own.RunAsync(
+                Renew, [store.Partitions[partition].Head, store.Partitions[partition].Dirty, grain],
+                [store.Incarnation.Value, version.IsNull ? "" : version, GrainHash.Renewed(version, now), now], cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        // The grain's digest may have changed.
+        await CountDigestAsync(partition, ReplicatedKeys.BucketOf(grain), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<long> CheckDigestAsync(string grain, CancellationToken cancellationToken)
+    {
+        var (record, isSound) = await ReadCheckedAsync(grain, cancellationToken).ConfigureAwait(false);
+        return isSound ? record.Digest : GrainHash.Unreadable;
+    }
+
+    /// <summary>Counts as many buckets as one script should, and at least one.</summary>
+    /// <returns>The next bucket to count.</returns>
+    private async Task<int> CountDigestsAsync(int partition, int first, int end, string run, CancellationToken cancellationToken)
+    {
+        var most = CountedAtOnce;
+        while (true)
+        {
+            var (start, limit) = (store.Keys.BucketStart(partition, first), store.Keys.BucketStart(partition, end));
+            var listed = await store.Redis.ReadRangeAsync(store.Partitions[partition].Grains, start, most, limit, cancellationToken)
+                .ConfigureAwait(false);
+            // The last bucket of a full page may continue on the next.
+            var behind = listed.Count < most ? end : ReplicatedKeys.BucketOf(listed[^1]);
+            if (behind == first)
+            {
+                most *= 2;
+                continue;
+            }
+
+            RedisKey[] keys =
+                [store.Partitions[partition].Head, store.Partitions[partition].Grains,
+                    .. listed.TakeWhile(key => ReplicatedKeys.BucketOf(key) < behind).Select(key => (RedisKey)key)];
+            RedisValue[] arguments =
+                [store.Incarnation.Value, first, behind, start, store.Keys.BucketStart(partition, behind), store.BucketPlace,
+                    behind == ReplicatedKeys.Buckets ? run : ""];
+            RedisValue[]? answer;
+            try
+            {
+                answer = await store.AskAsync(Recount, keys, arguments, cancellationToken).ConfigureAwait(false);
+            }
+            catch (StoreException error) when (error.InnerException is RedisServerException)
+            {
+                if (!await RenewAsync(partition, listed, cancellationToken).ConfigureAwait(false)) throw;
+                continue;
+            }
+
+            if (answer is not null && answer[0] == Ok) return behind;
+            // Grains were added meanwhile. That is less likely with fewer buckets.
+            most = 1;
+        }
+    }
+
+    /// <summary>Resets the grains whose metadata is unreadable: a single one would fail the whole count.</summary>
+    /// <returns>Whether there was any.</returns>
+    private async Task<bool> RenewAsync(int partition, IEnumerable<string> grains, CancellationToken cancellationToken)
+    {
+        var found = false;
+        foreach (var grain in grains)
+        {
+            var version = (await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0];
+            if (version.IsNull || GrainHash.DigestIn(version) != GrainHash.Unreadable) continue;
+            await RenewAsync(partition, grain, cancellationToken).ConfigureAwait(false);
+            found = true;
+        }
+
+        return found;
+    }
+}

@@ -1,0 +1,107 @@
+using ActiveActive.Crdts;
+using ActiveActive.Protocol.Replication;
+using ActiveActive.Store;
+using StackExchange.Redis;
+using static ActiveActive.Replication.PartitionedStore;
+
+namespace ActiveActive.Replication;
+
+/// <summary>The tombstones and the retired lives of each partition.</summary>
+/// <remarks>Retired lives are fields of the partition's hash: <c>rv</c> version, <c>rl</c> the lives, <c>ri</c> number of their intervals,
+/// <c>ru</c> the version from which grains may still remember lives without knowing that they are retired.</remarks>
+internal sealed class TombstoneStore(PartitionedStore store)
+{
+    /// <summary>No size limit for a partition's retired lives: they come from the own store or another site, both authenticated.</summary>
+    public static readonly CrdtLimits AllLives = new() { MaxBytes = int.MaxValue };
+
+    private static readonly StoreScript Retire = Script("lives-retire");
+    private static readonly StoreScript Unmark = Script("graves-unmark");
+    private static readonly StoreScript Told = Script("lives-told");
+
+    public static StoreScript[] Scripts => [Retire, Unmark, Told];
+
+    /// <summary>The retired lives of a partition.</summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<RetiredLives> ReadRetiredAsync(int partition, CancellationToken cancellationToken = default)
+    {
+        var fields = await store.Redis.ReadAsync(store.Partitions[partition].Head, ["rv", "rl"], cancellationToken).ConfigureAwait(false);
+        return new RetiredLives(
+            GrainHash.Number(fields[0]),
+            fields[1].IsNullOrEmpty ? LifeSet.Empty : LifeSet.Decode((ReadOnlyMemory<byte>)fields[1], AllLives));
+    }
+
+    /// <summary>
+    /// The version of a partition's retired lives that some grains have not been told of yet; empty when all have.
+    /// </summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<string> ReadUntoldAsync(int partition, CancellationToken cancellationToken = default) =>
+        (string?)(await store.Redis.ReadAsync(store.Partitions[partition].Head, ["ru"], cancellationToken).ConfigureAwait(false))[0] ?? "";
+
+    /// <summary>Retires lives of a partition, unless others were since they were read.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="incarnation">Incarnation of this store it is to happen under.</param>
+    /// <param name="before">The retired lives as they were read.</param>
+    /// <param name="lives">All of them now.</param>
+    /// <param name="areUntold">Whether grains may remember some that nobody tells them of.</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <returns>What is retired now; null when the lives or the incarnation have changed: read them again.</returns>
+    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    public async Task<RetiredLives?> RetireAsync(
+        int partition, string incarnation, RetiredLives before, LifeSet lives, bool areUntold,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(before);
+        ArgumentNullException.ThrowIfNull(lives);
+        var answer = await store.RunAsync(
+            Retire, [store.Partitions[partition].Head], [incarnation, before.Version, lives.Encode(), lives.Intervals, areUntold],
+            cancellationToken).ConfigureAwait(false);
+        return answer is ["ok", var version] ? new RetiredLives(Number(version), lives) : null;
+    }
+
+    /// <summary>Notes that all grains that remembered retired lives were told.</summary>
+    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    public Task NoteToldAsync(int partition, string incarnation, string untold, CancellationToken cancellationToken = default) =>
+        store.RunAsync(Told, [store.Partitions[partition].Head], [incarnation, untold], cancellationToken);
+
+    /// <summary>The tombstones of a partition that have been unchanged longest.</summary>
+    /// <returns>Their hashes, and since when in ms of Unix time. May name grains that hold something again, or that do not exist; never
+    /// misses a tombstone.</returns>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
+        int partition, int most, CancellationToken cancellationToken = default)
+    {
+        var entries = await store.Redis.ReadLowestAsync(store.Partitions[partition].Graves, most, cancellationToken).ConfigureAwait(false);
+        return [.. entries.Select(e => ((string)e.Element!, (long)e.Score))];
+    }
+
+    /// <summary>The tombstones of a partition up to a time, latest first; see the other overload.</summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
+        int partition, long until, int skip, int most, CancellationToken cancellationToken = default)
+    {
+        var entries = await store.Redis.ReadHighestAsync(store.Partitions[partition].Graves, 0, until, skip, most, cancellationToken)
+            .ConfigureAwait(false);
+        return [.. entries.Select(e => ((string)e.Element!, (long)e.Score))];
+    }
+
+    /// <summary>Updates the index of tombstones for those that were not collected.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="incarnation">Incarnation they were seen under.</param>
+    /// <param name="living">Grains that hold something again, with the version that was seen. They leave the index unless they were
+    /// written since.</param>
+    /// <param name="postponed">Tombstones that cannot be collected yet: they go to the back, so as not to hold up the others.</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    public Task SettleAsync(
+        int partition, string incarnation, IReadOnlyList<(string Grain, long Version)> living, IReadOnlyList<string> postponed,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(living);
+        ArgumentNullException.ThrowIfNull(postponed);
+        RedisKey[] keys = [store.Partitions[partition].Head, store.Partitions[partition].Graves, .. living.Select(g => (RedisKey)g.Grain)];
+        RedisValue[] arguments =
+            [incarnation, living.Count, .. living.Select(g => (RedisValue)g.Version), store.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+                .. postponed.Select(g => (RedisValue)g)];
+        return store.RunAsync(Unmark, keys, arguments, cancellationToken);
+    }
+}
