@@ -50,17 +50,6 @@ internal sealed class AttemptEnding(
     public async Task<TransactionRefusedException?> ReleaseAsync(Guid attempt, IEnumerable<Enlistment> states) =>
         Array.Find(await Task.WhenAll(states.Select(state => ReleaseAsync(attempt, state))), refusal => refusal is not null);
 
-    private async Task<TransactionRefusedException?> ReleaseAsync(Guid attempt, Enlistment state)
-    {
-        try
-        {
-            var releasing = participants(state.Address).ReleaseAsync(attempt, state);
-            releasing.Ignore();
-            return await releasing.WaitAsync(ReleasePatience, time) ? null : TransactionFailures.LockLost(state.Address);
-        }
-        catch (Exception error)
-        {
-            return TransactionFailures.Unreachable(state.Address, error);
-        }
-    }
+    private Task<TransactionRefusedException?> ReleaseAsync(Guid attempt, Enlistment state) =>
+        state.AskOwnerAsync(participants, owner => owner.ReleaseAsync(attempt, state), ReleasePatience, time, keepsRefusals: false);
 }

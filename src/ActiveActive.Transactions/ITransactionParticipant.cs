@@ -57,6 +57,30 @@ internal sealed record Enlistment(
     public static Enlistment[] Of(TransactionInfo attempt) =>
         [.. attempt.Participants.Where(p => IsStrong(p.Key)).Select(p => Of(p.Key, p.Value))];
 
+    /// <summary>Asks the state's owner something that it answers with whether the lock was still held.</summary>
+    /// <param name="participants">Finds the owner.</param>
+    /// <param name="question">Prepares or releases the state.</param>
+    /// <param name="patience">How long to wait for the answer.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="keepsRefusals">Whether a refusal that the owner throws is returned as it is, instead of as an interruption.</param>
+    /// <returns>Null for yes; otherwise why the attempt cannot rely on the lock. Never throws.</returns>
+    public async Task<TransactionRefusedException?> AskOwnerAsync(
+        Func<StateAddress, ITransactionParticipant> participants, Func<ITransactionParticipant, Task<bool>> question, TimeSpan patience,
+        TimeProvider time, bool keepsRefusals)
+    {
+        try
+        {
+            var answer = question(participants(Address));
+            answer.Ignore();
+            return await answer.WaitAsync(patience, time) ? null : TransactionFailures.LockLost(Address);
+        }
+        catch (Exception error)
+        {
+            return keepsRefusals && error is TransactionRefusedException refusal
+                ? refusal : TransactionFailures.Unreachable(Address, error);
+        }
+    }
+
     private static Enlistment Of(ParticipantId participant, AccessCounter counter)
     {
         var (name, grain) = (participant.Name, participant.Reference.GrainId);

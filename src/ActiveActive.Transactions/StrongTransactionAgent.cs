@@ -37,7 +37,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     {
         foreach (var orleans in services.Where(s => s.ServiceType == typeof(ITransactionAgent) && !s.IsKeyedService).ToArray())
         {
-            if (orleans.ImplementationType is not { } type || type == typeof(StrongTransactionAgent)) continue;
+            if (orleans.ImplementationType is not { } type) continue; // ours, which is registered by a factory
             services.Remove(orleans);
             services.AddKeyedSingleton(typeof(ITransactionAgent), OrleansAgent, type);
         }

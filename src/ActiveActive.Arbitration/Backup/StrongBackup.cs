@@ -26,7 +26,7 @@ public sealed class StrongBackup
     /// <summary>Entries that are written while the cells of one group are read wait in memory.</summary>
     private const long MaxWaitingBytes = 256 << 20;
 
-    /// <summary>A store that gets a copy, or is written to faster than it can be read, has a group begun anew.</summary>
+    /// <summary>A group starts over if its store is receiving a copy, or is written faster than it can be read.</summary>
     private const int MaxBeginnings = 10;
 
     /// <summary>Looks for a moment at which nothing is missing.</summary>

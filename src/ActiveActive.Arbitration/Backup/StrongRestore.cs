@@ -53,7 +53,7 @@ public sealed class StrongRestore
         ArgumentNullException.ThrowIfNull(time);
         var life = await store.ProbeAsync("restore", cancellationToken).ConfigureAwait(false);
         var holder = new StoreHolder(life, new Epoch(backup.Epoch + EpochsAhead), backup.Id);
-        // A later attempt has a higher number, and begins anew.
+        // A later attempt has a higher number, and starts over.
         var restore = new StrongRestore(store, arbiter, site, holder, time.GetUtcNow().ToUnixTimeMilliseconds(), backup.Groups);
         if ((await restore.ReadGroupsAsync(cancellationToken).ConfigureAwait(false)).Any(g => !restore.IsOwn(g.Value)))
             throw new ConflictException(

@@ -65,20 +65,19 @@ internal sealed class DirectCalls(
             }
             catch (SiteUnavailableException)
             {
-                // As a relay answers. Without its transaction, the call would count as one that still runs.
-                var redirect = Response.FromException(new NotOwnerException(group, owner.Site, owner.Silo, location.Epoch.Value));
-                return request is TransactionRequestBase { TransactionInfo: { } attempt }
-                    ? TransactionResponse.Create(redirect, attempt) : redirect;
+                // The same answer as a relay gives.
+                return StrongRefusals.ResponseTo(request, new NotOwnerException(group, owner.Site, owner.Silo, location.Epoch.Value));
             }
         }
     }
 
     /// <summary>
-    /// References come by here whose type was not known when they were made. The other site has another grain of an ordinary one's name.
+    /// A reference whose type was unknown when it was made comes by here too. If it is to an ordinary grain, the call must stay in this
+    /// site: the other site's grain of that name is a different one.
     /// </summary>
     private bool IsStrong(GrainType type) => _areStrong.TryGetValue(type, out var isStrong) ? isStrong
         : types.TryGetGrainProperties(type, out var found)
-            && _areStrong.GetOrAdd(type, found.Properties.ContainsKey(StrongGroups.GrainProperty));
+            && _areStrong.GetOrAdd(type, found.HasStrongState());
 
     /// <summary>
     /// Runs the outgoing filters as Orleans does: the application's, then the request's own, which joins the call to its transaction.

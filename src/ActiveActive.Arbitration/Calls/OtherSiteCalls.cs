@@ -70,6 +70,6 @@ internal sealed class OtherSiteCalls(SiteLinkCalls calls, IServiceProvider servi
     /// </summary>
     private bool IsOfOneSite(GrainReference argument) =>
         argument.GrainId.IsClient()
-        || (argument is IGrainObserver && !services.GetRequiredService<GrainPropertiesResolver>().GetGrainProperties(argument.GrainId.Type)
-            .Properties.ContainsKey(StrongGroups.GrainProperty));
+        || (argument is IGrainObserver
+            && !services.GetRequiredService<GrainPropertiesResolver>().GetGrainProperties(argument.GrainId.Type).HasStrongState());
 }

@@ -14,8 +14,8 @@ namespace ActiveActive.Arbitration;
 /// here.</remarks>
 internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
-    // Both are made of what makes references.
-    private StrongStateRuntime Ownership => field ??= services.GetRequiredService<StrongStateRuntime>();
+    // Resolved late: both depend on the services that make references.
+    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
 
     private DirectCalls Direct => field ??= services.GetRequiredService<DirectCalls>();
 
@@ -71,8 +71,8 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     /// </summary>
     private bool IsHere(GrainReference called, NotOwnerException owner)
     {
-        Ownership.Engine.Learn(owner);
-        return owner.OwnerSite == Ownership.Engine.Site && owner.Group == Ownership.GroupOf(called.GrainId);
+        Runtime.Engine.Learn(owner);
+        return owner.OwnerSite == Runtime.Engine.Site && owner.Group == Runtime.GroupOf(called.GrainId);
     }
 
     private static object?[]? Arguments(IInvokable request)

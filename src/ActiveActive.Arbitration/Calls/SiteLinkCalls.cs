@@ -70,3 +70,55 @@ internal sealed record ForwardedCall(
     [property: Id(1)] GrainInterfaceType Interface,
     [property: Id(2)] object Request,
     [property: Id(3)] Dictionary<string, object> Context);
+
+/// <summary>Sends a call on to the owner's site over the site link.</summary>
+internal sealed class SiteLinkCallForwarder(SiteLinkCalls calls) : IStrongCallForwarder
+{
+    /// <inheritdoc/>
+    public async ValueTask<bool> TryForwardAsync(IIncomingGrainCallContext call, NotOwnerException owner)
+    {
+        try
+        {
+            call.Response = await calls.SendAsync(owner.OwnerSite, call.TargetId, call.InterfaceType, call.Request);
+            return true;
+        }
+        catch (SiteUnavailableException)
+        {
+            return false; // the caller learns who the owner is, and that nothing happened
+        }
+    }
+}
+
+/// <summary>
+/// Sends a call that reached the wrong site on to the owner's: a host that has a client of the other cluster registers one. Without it the
+/// caller is told who the owner is and sends the call there itself.
+/// </summary>
+public interface IStrongCallForwarder
+{
+    /// <summary>Forwards a call and takes its response over, exceptions included. Called at most once on a call's way.</summary>
+    /// <param name="call">The call; its request and response.</param>
+    /// <param name="owner">Who owns the state.</param>
+    /// <returns>False when it did not send the call anywhere.</returns>
+    ValueTask<bool> TryForwardAsync(IIncomingGrainCallContext call, NotOwnerException owner);
+}
+
+/// <summary>Reads what a silo of another site, perhaps of another version, has sent.</summary>
+internal static class SentBytes
+{
+    /// <summary>Reads the payload of a request.</summary>
+    /// <param name="serializer">Of what it should be.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="what">What it should be, for people.</param>
+    /// <exception cref="InvalidRequestException">It is something else.</exception>
+    public static T? Read<T>(this Serializer<T> serializer, in SiteLinkRequest request, string what)
+    {
+        try
+        {
+            return serializer.Deserialize(request.Payload);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            throw new InvalidRequestException("payload", $"these bytes are no {what} that this version knows: {error.Message}");
+        }
+    }
+}

@@ -45,8 +45,8 @@ internal sealed class StrongCallHandler(
     }
 
     /// <summary>
-    /// What has no codec is told as between the silos of one cluster: by the failure to write it. The call has ended, and its outcome is
-    /// known.
+    /// A result without a codec is answered with the failure to serialize it, as within one cluster. The call has ended, and its outcome
+    /// is known.
     /// </summary>
     private byte[] Encode(Response answer)
     {

@@ -8,8 +8,8 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Before a call to a grain with strong state: sees to it that its states can be used; or sends the call on to the site that owns them; or
-/// answers who does, and moves the activation there if that is in this cluster. A call that was forwarded once is not forwarded again.
+/// Before a call to a grain with strong state, does one of three things: makes its states ready; forwards the call to the site that owns
+/// them; or answers with the owner, and moves the activation there if that is in this cluster. A call is forwarded at most once.
 /// </summary>
 internal sealed class StrongIncomingFilter(
     StrongStateRuntime runtime, IEnumerable<IStrongCallForwarder> forwarders) : IIncomingGrainCallFilter
@@ -26,7 +26,7 @@ internal sealed class StrongIncomingFilter(
             return context.Invoke();
         var activation = target.GetComponent<StrongActivation>();
         if (!isStrong) _types[target.GrainId.Type] = activation is not null;
-        // A call that only reads applies nothing, and needs no account of it. That is all there is to most of them.
+        // Most calls only read. They apply nothing, so nothing has to be tracked.
         return activation is null || (activation.IsReady && IsReadOnly(context) && RequestContext.Get(StrongGroups.NotForwarded) is null)
             || IsOfThisActivation(context.Request)
             ? context.Invoke()
@@ -49,8 +49,7 @@ internal sealed class StrongIncomingFilter(
 
     /// <summary>Whether callers take a failure as leave to send the call again.</summary>
     private static bool IsRepeated(Exception error) =>
-        error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException
-        or OverloadedException or TransactionRefusedException { IsTransient: true };
+        error is NotOwnerException or TransactionRefusedException { IsTransient: true } || StrongRefusals.IsTemporary(error);
 
     private async Task InvokeAsync(IIncomingGrainCallContext context, StrongActivation activation)
     {
@@ -76,9 +75,8 @@ internal sealed class StrongIncomingFilter(
             }
 
             if (context.Request is not TransactionRequestBase { TransactionInfo: { } attempt }) throw refusal.ForCallers();
-            // An answer without its transaction counts as a call that still runs. Orleans would abort, redirect or not.
             Exception told = refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt, refusal.ForCallers());
-            context.Response = TransactionResponse.Create(Response.FromException(told), attempt);
+            context.Response = StrongRefusals.ResponseTo(context.Request, told);
             return;
         }
 
@@ -109,15 +107,15 @@ internal sealed class StrongIncomingFilter(
     }
 
     /// <summary>
-    /// Moves an activation to its holder in this cluster. To end it would not be enough: silos that remember it here would go on sending
-    /// calls here, and each of them would make it anew, in the wrong place again. Where nobody in this cluster holds the group it may stay:
-    /// it is of use as soon as this silo does.
+    /// Moves an activation to its holder in this cluster. Deactivating it would not be enough: silos that have it cached here would keep
+    /// sending calls here, and each would activate it in the wrong place again. If nobody in this cluster holds the group it may stay: it
+    /// becomes useful as soon as this silo does.
     /// </summary>
     private void Leave(IGrainContext activation, NotOwnerException owner)
     {
         if (owner.OwnerSilo == runtime.Engine.Silo)
         {
-            // A relay that has not heard yet that its group came here. The caller's next attempt is to find the grain.
+            // A relay that does not know yet that its group is here now. The caller's retry must reach the real grain.
             if (activation.GrainInstance is StrongRelay)
                 activation.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "this silo owns its strong state"));
             return;

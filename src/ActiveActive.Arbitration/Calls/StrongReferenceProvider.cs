@@ -25,7 +25,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
         activator = null;
         var options = InvokeMethodOptions.None;
         var isElsewhere = grainType == OtherSiteCalls.Type;
-        // Got here and not with the constructor: all of it is made of what references are made with.
+        // Resolved here and not in the constructor: these services depend on the providers of references.
         if (interfaceType.IsDefault
             || (!isElsewhere && !IsPlacedOnHolder(grainType, services.GetRequiredService<GrainPropertiesResolver>(), out options)))
             return false;
@@ -58,7 +58,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
         if (!resolver.TryGetGrainProperties(type, out var found)) return !type.IsSystemTarget() && !type.IsClient();
         if (found.Properties.TryGetValue(WellKnownGrainTypeProperties.Unordered, out var unordered)
             && bool.TryParse(unordered, out var isUnordered) && isUnordered) options = InvokeMethodOptions.Unordered;
-        return found.Properties.ContainsKey(StrongGroups.GrainProperty);
+        return found.HasStrongState();
     }
 
     private sealed class Activator : IGrainReferenceActivator

@@ -4,9 +4,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Creates the groups of a new installation, each once, with every site's store recorded as having all of it, which is nothing. Silos never
-/// do this by themselves: one that took an arbiter without memory for a new installation would give groups to stores that have lost their
-/// data.
+/// Creates the groups of a new installation, each once, empty and with every site's store in sync. Silos never do this by themselves: if
+/// one mistook an arbiter that lost its data for a new installation, it would give groups to stores that have lost theirs.
 /// </summary>
 /// <param name="arbiter">Keeps the records.</param>
 /// <param name="stores">Every site's store: makes the empty logs of groups and tells which life the store is; null when one of the logs has
@@ -60,8 +59,7 @@ public sealed class GroupCreation(
                 members.Add(new(site, incarnation));
             }
 
-            // Whatever comes of it, the next round looks: somebody else may have been faster, or the answer is lost. Nothing is created
-            // twice.
+            // The next round checks the result: somebody else may have been faster, or the answer may be lost. Nothing is created twice.
             var creation = OwnershipOperations.Create(absent, members, g => _preferred[g.Value % _preferred.Count]);
             await arbiter.CommitAsync(creation, cancellationToken).ConfigureAwait(false);
         }

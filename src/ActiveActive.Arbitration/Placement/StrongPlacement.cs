@@ -50,3 +50,9 @@ internal sealed class StrongPlacementDirector(StrongStateRuntime runtime, ISiloS
         return Array.IndexOf(compatible, context.LocalSilo) >= 0 ? context.LocalSilo : compatible[0];
     }
 }
+
+/// <summary>Reads the mark that <see cref="StrongGrainProperties"/> puts on a grain type.</summary>
+internal static class StrongGrainTypes
+{
+    public static bool HasStrongState(this GrainProperties type) => type.Properties.ContainsKey(StrongGroups.GrainProperty);
+}

@@ -80,7 +80,7 @@ internal sealed class GroupReminders
         _engine.Detach(_index);
     }
 
-    /// <summary>What is kept of a reminder; null when there is none.</summary>
+    /// <summary>A reminder as it is stored; null when there is none.</summary>
     public StrongReminder? Find(string key)
     {
         lock (_gate) return _agenda.Find(key);
@@ -266,8 +266,8 @@ internal sealed class GroupReminders
     }
 
     /// <summary>
-    /// Moves what the first release left in one table to several. Each is there first and then gone here, and what a lost holder leaves in
-    /// both is found by the next one. Nobody else changes them yet.
+    /// Spreads the first release's single table over several. Each reminder is added there before it is removed here; if the holder is
+    /// lost in between, the next one finds it in both. Nobody else changes them yet.
     /// </summary>
     private async Task SpreadAsync()
     {

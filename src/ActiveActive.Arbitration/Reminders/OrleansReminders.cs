@@ -28,7 +28,7 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
             throw new ArgumentException($"reminder '{reminderName}' has the period {period}: use 1 s or more.", nameof(period));
         // A grain with strong state has one owner, which is called wherever it is.
         var isStrong = types.TryGetGrainProperties(callingGrainId.Type, out var found)
-            && found.Properties.ContainsKey(StrongGroups.GrainProperty);
+            && found.HasStrongState();
         await GroupOf(callingGrainId).SetAsync(
             callingGrainId, reminderName, dueTime, period, isStrong ? string.Empty : runtime.Site.Value);
         return new StrongGrainReminder(reminderName);

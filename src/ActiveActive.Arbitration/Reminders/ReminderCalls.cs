@@ -96,8 +96,7 @@ internal sealed partial class ReminderCalls(
 
     /// <summary>Whether the grain was not reached, or lost what it has in the middle; anything else it has to answer for itself.</summary>
     private static bool IsNotItsOwn(Exception error) =>
-        error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException
-            or OverloadedException or OutcomeUnknownException or OrleansMessageRejectionException;
+        error is NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException || StrongRefusals.IsTemporary(error);
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
         Message = "reminder '{Name}' of {Grain} was not received, and comes again soon: {Reason}")]

@@ -63,9 +63,9 @@ internal sealed class StrongGrainActivators(GrainClassMap classes, IServiceProvi
     /// <inheritdoc/>
     public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
     {
-        if (!properties.Properties.ContainsKey(StrongGroups.GrainProperty) || !classes.TryGetGrainClass(grainType, out var grainClass)
+        if (!properties.HasStrongState() || !classes.TryGetGrainClass(grainType, out var grainClass)
             || shared.GetComponent<IGrainActivator>() is not { } grains) return;
-        // Got here and not with the constructor: the runtime needs what this is part of.
+        // Resolved here and not in the constructor: the runtime depends on this class.
         shared.SetComponent<IGrainActivator>(
             new StrongGrainActivator(grains, grainClass, services.GetRequiredService<StrongStateRuntime>(), services));
     }

@@ -45,8 +45,8 @@ internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongSta
     }
 
     /// <inheritdoc/>
-    /// <remarks>After one has failed, the others of the activation fail as well until the state is read anew: the object has changes that callers
-    /// were told are not made, and that they may ask for again.</remarks>
+    /// <remarks>After a write has failed, all further writes of the activation fail until the state is read again: the object holds
+    /// changes that callers were told had failed, and may retry.</remarks>
     public async Task WriteStateAsync()
     {
         try

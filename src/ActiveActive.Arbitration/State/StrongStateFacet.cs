@@ -192,7 +192,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
 
         _cell = cell;
-        // The next call is to find the new owner, and not an activation that can do nothing but refuse.
+        // The next call must find the new owner, not an activation that can only refuse.
         _leaving = cell.Held.OwnershipLost.UnsafeRegister(static state => Leave((IGrainContext)state!), _context);
     }
 
@@ -265,9 +265,9 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 }
 
 /// <summary>
-/// What one grain call has done so far. A later failure of the same call, such as reading the state after ownership was lost, or the
-/// refusal of another grain that it calls, knows only of itself that it was not applied; the call as a whole must not say so once a part of
-/// it may have been.
+/// Whether one grain call may have applied something so far. A later failure in the same call, such as a read after ownership was lost or
+/// another grain's refusal, says <i>not applied</i> only of itself. The call as a whole must not say so once a part of it may have been
+/// applied.
 /// </summary>
 /// <remarks>Grains and strong state are noticed. A grain that changes something else has to say itself what became of that.</remarks>
 internal sealed class StrongCallScope

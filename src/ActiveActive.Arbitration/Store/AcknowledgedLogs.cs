@@ -4,7 +4,7 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>What the logs of a store had acknowledged to holders of this silo, to notice when one lacks it.</summary>
-/// <remarks>Only of logs that were fenced here: one that receives a copy may have to begin anew, and lose nothing by it. Safe for
+/// <remarks>Covers only logs that were fenced here: a log that is receiving a copy may start over without losing anything. Safe for
 /// concurrent use.</remarks>
 internal sealed class AcknowledgedLogs
 {

@@ -6,8 +6,8 @@ using StackExchange.Redis;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The logs of a store for somebody who writes to many: appends of several groups travel in one script, whatever queues while others are
-/// under way. What is not the next append of a log's own holder goes to <see cref="GroupLogStore"/>, and so does every other request.
+/// Group commit for the logs of a store: appends of several groups that queue while a script is under way share the next one. Every
+/// request other than the next append of a log's own holder goes to <see cref="GroupLogStore"/>.
 /// </summary>
 /// <remarks>Safe for concurrent use. An append that could not be made this way has changed nothing.</remarks>
 internal sealed class GroupAppends

@@ -207,8 +207,8 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     }
 
     /// <summary>
-    /// One connects for all who ask meanwhile, and goes on when they have given up: begun anew by each of them, it would never come to an
-    /// end at a slow store.
+    /// Concurrent callers share one attempt to connect, which goes on when they give up. If each restarted it, it would never finish on a
+    /// slow store.
     /// </summary>
     private async Task<Connection> ConnectAsync(CancellationToken cancellationToken)
     {

@@ -1,4 +1,6 @@
+using System.Globalization;
 using ActiveActive.Transactions;
+using Orleans;
 
 namespace ActiveActive.Arbitration;
 
@@ -105,20 +107,9 @@ internal sealed class Coordinator(
         await Task.WhenAll(request.States.Where(state => state.Writes == writes).Select(state => VoteAsync(request.Record.Attempt, state))),
         no => no is not null);
 
-    private async Task<TransactionRefusedException?> VoteAsync(Guid attempt, Enlistment state)
-    {
-        try
-        {
-            var participant = context.Participants(state.Address);
-            var vote = state.Writes ? participant.PrepareAsync(attempt, state, number) : participant.ReleaseAsync(attempt, state);
-            vote.Ignore();
-            return await vote.WaitAsync(context.Limits.Abandoned, context.Time) ? null : TransactionFailures.LockLost(state.Address);
-        }
-        catch (Exception error)
-        {
-            return error as TransactionRefusedException ?? TransactionFailures.Unreachable(state.Address, error);
-        }
-    }
+    private Task<TransactionRefusedException?> VoteAsync(Guid attempt, Enlistment state) => state.AskOwnerAsync(
+        context.Participants, owner => state.Writes ? owner.PrepareAsync(attempt, state, number) : owner.ReleaseAsync(attempt, state),
+        context.Limits.Abandoned, context.Time, keepsRefusals: true);
 
     private async Task<(CommitRecord?, TransactionRefusedException?)> TryCommitAsync(CommitRequest request)
     {
@@ -208,3 +199,46 @@ internal sealed class Coordinator(
 internal sealed record CoordinatorContext(
     LockLimits Limits, int MostStates, int MostLedgerBytes, TimeProvider Time, Func<StateAddress, ITransactionParticipant> Participants,
     Action<int> Unfinished, Action<Guid, StateAddress, Exception> NotFinished);
+
+/// <summary>Puts a <see cref="Coordinator"/> where its ledger is owned, in whichever site.</summary>
+[GrainType(Coordinators.GrainType)]
+internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<TransactionLedger> ledger, StrongStateRuntime runtime)
+    : Grain, ICoordinatorGrain, IDisposable
+{
+    private readonly CancellationTokenSource _ending = new();
+
+    private Coordinator Coordinator => field ??= new(
+        int.Parse(this.GetPrimaryKeyString(), CultureInfo.InvariantCulture), ledger,
+        ((StrongStateFacet<TransactionLedger>)ledger).Recall<CommitRecord>, runtime.Engine.Transactions.Coordinators, _ending.Token);
+
+    /// <inheritdoc/>
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        Coordinator.Resume();
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public Task<TransactionStart> BeginAsync(OperationId id) => Coordinator.BeginAsync(id);
+
+    /// <inheritdoc/>
+    public async Task<CommitRecord> CommitAsync(CommitRequest request)
+    {
+        // It knows its outcome. The call filter would take the calls to the states for something that was applied.
+        StrongCallScope.Begin();
+        return await Coordinator.CommitAsync(request);
+    }
+
+    /// <inheritdoc/>
+    public Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt) => Coordinator.SettleAsync(id, attempt);
+
+    /// <inheritdoc/>
+    public Task<bool> HasCommittedAsync(Guid attempt) => Coordinator.HasCommittedAsync(attempt);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _ending.Cancel();
+        _ending.Dispose();
+    }
+}

@@ -1,5 +1,6 @@
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Transactions;
+using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
 
@@ -210,7 +211,7 @@ internal sealed class Participant
         Advance();
     }
 
-    /// <summary>Answers whoever can be answered, and sees to it that the others are looked at again.</summary>
+    /// <summary>Answers the waiters that can be answered, and schedules another look at the rest.</summary>
     private void Advance()
     {
         var now = Now;
@@ -231,7 +232,7 @@ internal sealed class Participant
         if (waiting != _waiting) _context.Waiting(waiting - _waiting);
         _waiting = waiting;
         if (waiting == 0) return;
-        // What begins here serves all who wait, and must not be part of the first one's transaction.
+        // Work that begins here serves all waiters, and must not be part of the first one's transaction.
         using var apart = ExecutionContext.SuppressFlow();
         if (_prepared is { } prepared && _storing is null && now >= _askAt)
         {
@@ -290,4 +291,64 @@ internal sealed class Participant
     {
         public TaskCompletionSource<LockHolder> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
+}
+
+/// <summary>One state within a hold, as its <see cref="Participant"/> needs it.</summary>
+internal interface IParticipantCell
+{
+    string Name { get; }
+
+    /// <summary>The encoded state that counts, without what is prepared; empty when it was never written.</summary>
+    ReadOnlyMemory<byte> Committed { get; }
+
+    /// <summary>Whether it may be read at this instant (S4).</summary>
+    bool IsServed { get; }
+
+    /// <summary>Cancelled when the hold ends.</summary>
+    CancellationToken OwnershipLost { get; }
+
+    /// <summary>Why it is not served; known not applied.</summary>
+    ActiveActiveException Refusal();
+
+    /// <summary>Makes a state count whose transaction has committed. Nothing is written: the decision is durable.</summary>
+    void Adopt(ReadOnlyMemory<byte> state);
+
+    /// <summary>Commits a prepared state to the group's log.</summary>
+    Task StoreAsync(PreparedState prepared);
+
+    /// <summary>
+    /// Runs an ordinary operation that changes nothing, which stores the state if <see cref="Participant.IsStoredAsPrepared"/>.
+    /// </summary>
+    Task RewriteAsync();
+}
+
+/// <summary>What the participants of a silo share.</summary>
+/// <param name="Limits">Of their locks.</param>
+/// <param name="MostWaiting">How many may wait for one state.</param>
+/// <param name="Time">The clock.</param>
+/// <param name="NextGrant">A number above 0 that no owner of a state has given before.</param>
+/// <param name="HasCommitted">Asks a coordinator what became of an attempt.</param>
+/// <param name="Waiting">Is told by how many the number of those who wait has changed.</param>
+internal sealed record ParticipantContext(
+    LockLimits Limits, int MostWaiting, TimeProvider Time, Func<long> NextGrant, Func<int, Guid, Task<bool>> HasCommitted,
+    Action<int> Waiting);
+
+/// <summary>Finds the <see cref="Participant"/> that a call is meant for among the states of an activation.</summary>
+internal sealed class ParticipantExtension(IGrainContextAccessor accessor) : ITransactionParticipant
+{
+    private readonly IGrainContext _context = accessor.GrainContext;
+
+    /// <inheritdoc/>
+    public Task<bool> ReleaseAsync(Guid attempt, Enlistment enlistment) =>
+        Task.FromResult(Find(enlistment.Address.State).Release(attempt, enlistment));
+
+    /// <inheritdoc/>
+    public Task<bool> PrepareAsync(Guid attempt, Enlistment enlistment, int coordinator) =>
+        Find(enlistment.Address.State).PrepareAsync(attempt, enlistment, coordinator);
+
+    /// <inheritdoc/>
+    public Task FinishAsync(Guid attempt, string state, bool isCommitted) => Find(state).FinishAsync(attempt, isCommitted);
+
+    private Participant Find(string state) => _context.GetComponent<StrongActivation>()?.Find(state)?.Participant
+        ?? throw new NotFoundException($"{_context.GrainId} has no strong state '{state}' in the version that this silo runs.");
 }

@@ -101,8 +101,7 @@ internal sealed class StrongTransactions(
     private async Task<TResult> AbortAsync<TResult>(TransactionInfo attempt, Exception cause, Operation operation)
     {
         var (failure, doubt) = (TransactionFailures.OfAborted(cause), await agent.AbortAsync(attempt));
-        var isAnswer = failure is not (TransactionRefusedException or OwnerUnreachableException or ArbiterUnreachableException
-            or SiteUnavailableException or OverloadedException or OperationCanceledException);
+        var isAnswer = failure is not (TransactionRefusedException or OperationCanceledException) && !StrongRefusals.IsTemporary(failure);
         // "Not enough" must have been true: it may rest on reads between which a lock was lost, or on the work of a twin that committed.
         if (isAnswer && doubt is not null) throw doubt;
         if (isAnswer && !operation.Id.IsNone && await FenceAsync(operation.Id) is { } twin) return Repeat<TResult>(twin, operation);

@@ -16,7 +16,7 @@ internal sealed partial class TransactionRuntime
     private int _waiting;
     private int _unfinished;
 
-    /// <remarks>What makes grain calls is got with the first one: it is made of what this is part of.</remarks>
+    /// <remarks>The grain factory is resolved at the first call: it depends on this class.</remarks>
     public TransactionRuntime(
         StrongStateOptions options, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics, ILogger logger)
     {

@@ -1,6 +1,7 @@
 using ActiveActive.Transactions;
 using Orleans.Runtime;
 using Orleans.Transactions;
+using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Arbitration;
 
@@ -76,5 +77,23 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
         return bytes.Length <= options.MaxStateBytes ? bytes : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,
             $"'{state.Name}' of {grain.GrainId} would have more than {options.MaxStateBytes} bytes (Strong:MaxStateBytes).");
+    }
+}
+
+/// <summary>Strong state in the words of Orleans' transactions, so that a grain that was written for them moves in as it is.</summary>
+internal sealed class StrongTransactionalState<T>(IStrongState<T> state) : ITransactionalState<T> where T : class, new()
+{
+    /// <inheritdoc/>
+    public Task<TResult> PerformRead<TResult>(Func<T, TResult> readFunction)
+    {
+        TransactionContext.GetRequiredTransactionInfo();
+        return state.ReadAsync(readFunction);
+    }
+
+    /// <inheritdoc/>
+    public Task<TResult> PerformUpdate<TResult>(Func<T, TResult> updateFunction)
+    {
+        TransactionContext.GetRequiredTransactionInfo();
+        return state.UpdateAsync(updateFunction);
     }
 }

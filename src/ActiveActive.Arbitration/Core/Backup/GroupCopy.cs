@@ -43,7 +43,7 @@ internal sealed class GroupCopy
         return entries;
     }
 
-    /// <summary>Takes what a look shows. Only what is committed: the rest may be replaced by others.</summary>
+    /// <summary>Takes the committed entries of a read. The rest may still be replaced.</summary>
     /// <returns>What belongs on top of what was copied.</returns>
     public IReadOnlyList<LogEntry> Take(LogLook look)
     {

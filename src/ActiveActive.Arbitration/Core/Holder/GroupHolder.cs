@@ -121,7 +121,7 @@ public sealed partial class GroupHolder
     /// </summary>
     public IReadOnlyCollection<InSyncMember> Required => _required;
 
-    /// <summary>Takes what is to be done, in order.</summary>
+    /// <summary>Takes the pending outputs, in order.</summary>
     public IReadOnlyList<HolderOutput> TakeOutput()
     {
         HolderOutput[] output = [.. _output];
@@ -279,7 +279,7 @@ public sealed partial class GroupHolder
         var log = reply.Log ?? throw new InvalidOperationException("an accepted fence returns the log.");
         (_base, _recovered, Committed) = (log.Committed, log.Committed, log.Committed);
         _recoveredEpoch = log.CommittedEpoch;
-        // Whether the rest was acknowledged is not known here: it is committed anew, under this epoch, before anything is served.
+        // The rest may or may not have been acknowledged: it is committed again, under this epoch, before anything is served.
         _kept.AddRange(log.Entries.Where(e => e.Sequence > log.Committed).Select(e => e with { Epoch = Epoch }));
         _found = Last;
         foreach (var member in _members.Values) member.Confirmed = Committed;

@@ -92,7 +92,7 @@ public enum HolderPhase
     /// <summary>Fencing its own store and reading what is there.</summary>
     Fencing = 0,
 
-    /// <summary>Committing anew what it found uncommitted.</summary>
+    /// <summary>Committing the entries that it found uncommitted.</summary>
     Recovering = 1,
 
     /// <summary>Reading and writing.</summary>

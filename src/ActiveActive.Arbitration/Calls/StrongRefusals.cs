@@ -1,0 +1,25 @@
+using Orleans;
+using Orleans.Serialization.Invocation;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>Which refusals of strong state are worth a retry, and how they reach the caller.</summary>
+internal static class StrongRefusals
+{
+    /// <summary>Whether the owner could not be reached or was busy, so that the same call may succeed later.</summary>
+    public static bool IsTemporary(Exception error) =>
+        error is OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException or OverloadedException;
+
+    /// <summary>The refusal, or an equivalent one if its type is in an assembly that callers may not have.</summary>
+    public static ActiveActiveException ForCallers(this ActiveActiveException refusal) =>
+        refusal.GetType().Assembly != typeof(ActiveActiveException).Assembly && refusal.Outcome == CallOutcome.NotApplied
+        ? new SiteUnavailableException(refusal.Message) : refusal;
+
+    /// <summary>
+    /// A refusal as the response to a request. Within a transaction it carries the transaction: otherwise Orleans would count the call as
+    /// still running, and abort even on a redirect.
+    /// </summary>
+    public static Response ResponseTo(IInvokable request, Exception refusal) =>
+        request is TransactionRequestBase { TransactionInfo: { } attempt }
+            ? TransactionResponse.Create(Response.FromException(refusal), attempt) : Response.FromException(refusal);
+}
