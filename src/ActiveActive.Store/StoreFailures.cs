@@ -7,9 +7,9 @@ namespace ActiveActive.Store;
 public static class StoreFailures
 {
     /// <summary>
-    /// How the answers begin that say that nothing was done because the server did not even look at what it was asked to do: it restarted and
-    /// forgot the script, it is still reading its own log, it is busy with somebody's script, it does not know who asks or whether they may, or
-    /// another one of its cluster has the key, or is to get it. What a script is refused half-way for lack of a right begins with <c>ERR</c>.
+    /// Prefixes of errors that mean that the server did not start the request: it restarted and forgot the script, is still loading its
+    /// log, is busy with another script, has not authenticated or authorized the caller, or another server of its cluster has or is
+    /// getting the key. A script that is refused half-way for lack of a right fails with <c>ERR</c>.
     /// </summary>
     private static readonly string[] NotRun =
     [
@@ -18,8 +18,9 @@ public static class StoreFailures
     ];
 
     /// <summary>
-    /// How those begin that say that the server takes no writes: it is full, its disk fails, too few replicas follow it, or it is one. It says
-    /// so of the first write of a script or of none: what decides does not change while a script runs, and one that has written goes on.
+    /// Prefixes of errors that mean that the server takes no writes: it is full, its disk fails, it has too few replicas, or it is a
+    /// replica. Such an error hits a script's first write or none: the condition does not change while a script runs, and a script that
+    /// has written may go on.
     /// </summary>
     private static readonly string[] TakesNoWrites = ["OOM ", "MISCONF ", "NOREPLICAS ", "READONLY "];
 
@@ -49,14 +50,14 @@ public static class StoreFailures
     };
 
     /// <summary>
-    /// Whether the store failed, and not who called it. A connection that breaks in the middle of an answer shows through the client library as
-    /// what it is to the operating system.
+    /// Whether the store failed, and not its caller. A connection that breaks in the middle of an answer surfaces as the operating
+    /// system's error.
     /// </summary>
     internal static bool IsOfTheStore(Exception failure) => failure is RedisException or TimeoutException or IOException or SocketException;
 
     /// <summary>
-    /// A failure of the client library in its own terms. Of a connection that ends in the middle of an answer it shows whatever its parts
-    /// threw: that reading is over, or that a task was cancelled, which would pass for the caller's own wish.
+    /// Wraps an error as one of the connection. When a connection ends in the middle of an answer, the client library throws whatever its
+    /// parts threw, even a cancellation that would look like the caller's own.
     /// </summary>
     internal static Exception OfConnection(Exception failure) => failure is RedisException or TimeoutException
         ? failure

@@ -185,8 +185,7 @@ public sealed record ReceivedOfType(
     [property: Id(4)] long LagP50, [property: Id(5)] long LagP99, [property: Id(6)] long Conflicts);
 
 /// <summary>
-/// How far a site is with receiving what it knows to be missing: a gap in the log, or all of it where the site is empty or came back after
-/// long.
+/// A site's progress in fetching what it knows to be missing: a gap in the log, or everything if the site is empty or was away for long.
 /// </summary>
 /// <param name="GrainsDone">States exchanged since the last time that something became missing.</param>
 /// <param name="BytesDone">Bytes that crossed for them.</param>

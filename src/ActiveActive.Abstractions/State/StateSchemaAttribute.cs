@@ -25,8 +25,7 @@ public sealed class StateNotKeptException(
     string message) : ActiveActiveException(ErrorSlugs.InvalidRequest, CallOutcome.NotApplied, message);
 
 /// <summary>
-/// What is stored of a grain cannot be read by this version, which leaves it as it is. Nothing changed; the message says why and what to
-/// do.
+/// This version cannot read the grain's stored state, and leaves it as it is. Nothing changed; the message says why and what to do.
 /// </summary>
 [GenerateSerializer, Alias("aa.StateUnreadable")]
 public sealed class StateUnreadableException(string message) : ActiveActiveException(ErrorSlugs.Internal, CallOutcome.NotApplied, message);

@@ -4,7 +4,7 @@ using Orleans.Concurrency;
 namespace ActiveActive;
 
 /// <summary>
-/// A document that all sites agree on, kept at the arbiter under the grain's key: of two who change it at once, one is told. Answered by
+/// A document that all sites agree on, kept at the arbiter under the grain's key. Of two concurrent changes, one is refused. Answered by
 /// whichever silo the call reaches, in any site.
 /// </summary>
 [Alias("aa.IAgreedDocumentGrain")]

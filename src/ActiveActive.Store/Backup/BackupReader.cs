@@ -104,7 +104,7 @@ public sealed class BackupReader : IDisposable
 
     private async Task<byte[]> TakeAsync(int length, CancellationToken cancellationToken)
     {
-        // Before there is memory for what is not there.
+        // Checked first, so that no memory is allocated for bytes that are not there.
         if (_stream.CanSeek && _stream.Length - _stream.Position < length) throw CutOff();
         var bytes = new byte[length];
         if (await _stream.ReadAtLeastAsync(bytes, length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false) < length) throw CutOff();

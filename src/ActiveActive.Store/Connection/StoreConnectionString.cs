@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Store;
 
-/// <summary>Reads how a store is reached. What it throws never shows a part of what was read: any of it may be a secret.</summary>
+/// <summary>Parses a store's connection string. Its exceptions never quote the input: any part may be a secret.</summary>
 public static class StoreConnectionString
 {
     private const int DefaultPort = 6379;

@@ -24,9 +24,8 @@ internal sealed class StoreFinder(ConfigurationOptions configuration)
     }
 
     /// <summary>
-    /// A master whose place another one took, and that came back without knowing it, takes writes too. Right is the one that was right
-    /// before; else one that nobody went on from, and of these one that was promoted itself: a master that restarted has forgotten which
-    /// history it had.
+    /// A replaced master that came back without knowing it takes writes too. Preferred is the previous server; then one that no other was
+    /// promoted from; and among those one that was promoted itself, since a restarted master has forgotten its history.
     /// </summary>
     private static FoundStore Choose(IReadOnlyList<FoundStore> found, StoreServerFacts? before) => found
         .OrderBy(store => store.Facts.IsReplica)
@@ -57,7 +56,7 @@ internal sealed class StoreFinder(ConfigurationOptions configuration)
         await using var connection = await ConnectionMultiplexer.SentinelConnectAsync(sentinels).ConfigureAwait(false);
         var answers = connection.GetServers().Where(server => server.IsConnected)
             .Select(server => server.SentinelGetMasterAddressByNameAsync(configuration.ServiceName!)).ToList();
-        // The first that knows: one that was cut off would hold up the others.
+        // The first answer wins: a Sentinel that is cut off would hold up the others.
         while (answers.Count > 0)
         {
             var answer = await Task.WhenAny(answers).ConfigureAwait(false);

@@ -5,11 +5,9 @@ using StackExchange.Redis;
 namespace ActiveActive.Store;
 
 /// <summary>One connection to one server.</summary>
-/// <remarks>
-/// It is never made anew: the client library would do so by itself, and the server that answers then may be another one, or have been
-/// another's replica meanwhile, with all scripts still loaded. So the socket of a second attempt is closed before it connects; what is
-/// called then fails as not sent, and whoever called looks for the server again.
-/// </remarks>
+/// <remarks>It never reconnects. The client library would, but the server that answers then may be another one, or may have been a replica
+/// meanwhile, with all scripts still loaded. So the socket of a second attempt is closed before it connects. Calls then fail as not sent,
+/// and the caller looks for the server again.</remarks>
 internal sealed class StoreLink : IAsyncDisposable
 {
     private volatile bool _isMade;
@@ -50,7 +48,7 @@ internal sealed class StoreLink : IAsyncDisposable
         own.EndPoints.Add(address);
         own.BeforeSocketConnect = link.OnConnecting;
         link.Connection = await ConnectionMultiplexer.ConnectAsync(own).ConfigureAwait(false);
-        // Before anybody looks at the server: what is found out then is of the only connection there will be.
+        // Before the server is checked, so that the result holds for the only connection there will be.
         link._isMade = true;
         link.Connection.ConnectionFailed += link.OnFailed;
         var servers = link.Connection.GetServers();

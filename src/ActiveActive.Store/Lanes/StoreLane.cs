@@ -37,7 +37,7 @@ internal sealed class StoreLane<TRequest, TAnswer>(
             _running++;
         }
 
-        // Behind what can run now: what that sends goes along.
+        // Queued behind the work that can run now, so that its requests join this batch.
         ThreadPool.UnsafeQueueUserWorkItem(static lane => _ = lane.PumpAsync(), this, preferLocal: false);
         return waiting.Task;
     }

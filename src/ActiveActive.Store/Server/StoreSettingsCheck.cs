@@ -6,12 +6,11 @@ namespace ActiveActive.Store;
 public static class StoreSettingsCheck
 {
     /// <summary>
-    /// Before it, redis-server wrote loaded scripts into its log and had them again after a restart, so that nobody was told to look at it
-    /// anew.
+    /// Older versions of redis-server logged loaded scripts and kept them across a restart, so the restart went unnoticed.
     /// </summary>
     private const int FirstRedisThatForgetsScripts = 7;
 
-    /// <summary>What a Garnet needs that keeps what it acknowledged, and runs scripts one after the other.</summary>
+    /// <summary>The settings that Garnet needs to keep acknowledged writes and to run scripts one at a time.</summary>
     internal const string GarnetRemedy =
         "Start it with --aof --aof-commit-freq 0 --aof-commit-wait --lua --lua-transaction-mode --storage-tier --recover.";
 
@@ -58,7 +57,7 @@ public static class StoreSettingsCheck
         if (eviction is not ("" or "noeviction"))
             return $"its maxmemory-policy is '{eviction}': a full store would forget state silently. Set 'maxmemory-policy noeviction'.";
         var durability = Durability(facts);
-        // What is not known is for the operator to see to, who is told so: many services do not let anybody ask, and flush as they should.
+        // Unknown settings get a warning, not a refusal: many services hide them and flush correctly.
         if (durability >= needed || (facts.HidesSettings && facts.Setting("appendonly") != "no")) return null;
         var remedy = (facts.Kind, needed) switch
         {

@@ -4,7 +4,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActiveActive.Store;
 
-/// <summary>Finds out which member of a value could not be written. Looks at each anew, so only after it failed.</summary>
+/// <summary>
+/// Finds out which member of a value could not be written. It serializes each one again, so it runs only after a failure.
+/// </summary>
 internal static class FaultyMember
 {
     /// <returns>The member, as code would write it, and what is wrong with it.</returns>

@@ -7,9 +7,9 @@ using Orleans;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// The stored form of state classes, of every kind of state: one byte of format, two of the class's schema version (big-endian), then JSON
-/// in UTF-8. What a class holds when it is written it holds when it is read (G9); what could not be is refused before it is written, with
-/// member and remedy.
+/// The stored form of state classes, for every kind of state: one byte of format, two of the class's schema version (big-endian), then
+/// JSON in UTF-8. An object is read back exactly as it was written (G9). One that would not be is refused before the write, with the
+/// member and a remedy.
 /// </summary>
 /// <remarks>
 /// <para>The type is given by who reads; the bytes name none (X2), so that a class may be renamed or moved, and bytes cannot make the

@@ -98,7 +98,7 @@ internal static class StateCollections
             foreach (var create in type.GetConstructors())
                 if (create.GetParameters() is [{ ParameterType: var by }] && by.IsInstanceOfType(comparer))
                 {
-                    // Of two sites' entries some may be one by this comparer: the last one counts.
+                    // Entries of two sites may be equal under this comparer: the last one counts.
                     var made = (IDictionary)create.Invoke([comparer]);
                     foreach (DictionaryEntry entry in entries) made[entry.Key] = entry.Value;
                     return made;

@@ -92,7 +92,7 @@ internal sealed class StateObject
         }
     }
 
-    /// <summary>What a member is as long as nothing is stored of it.</summary>
+    /// <summary>The value of a member of which nothing is stored.</summary>
     private object? InitialOf(JsonPropertyInfo member) =>
         _constructed.TryGetValue(member, out var parameter) ? (parameter.HasDefaultValue ? parameter.DefaultValue : null)
         : _initial is null ? null
@@ -209,7 +209,7 @@ internal sealed class StateObject
         && ((p.GetMethod is { } getter && AccessorBody.Returns(getter, field))
             || (p.SetMethod is { } setter && AccessorBody.Uses(setter, field))));
 
-    /// <summary>Who listens to an object is no part of it.</summary>
+    /// <summary>Event handlers are not part of an object's state.</summary>
     private static bool IsEvent(FieldInfo field) =>
         typeof(Delegate).IsAssignableFrom(field.FieldType) && field.DeclaringType!.GetEvent(field.Name, Declared) is not null;
 
