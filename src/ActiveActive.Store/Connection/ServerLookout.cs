@@ -5,11 +5,63 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Store;
 
-/// <content>Looks at who answers, and admits it.</content>
-public sealed partial class ScriptedStore
+/// <summary>
+/// Keeps track of the server that a <see cref="ScriptedStore"/> may use. A <i>look</i> finds the server that takes writes, and admits it
+/// unless it is the previous one with all its data. Safe for concurrent use.
+/// </summary>
+internal sealed partial class ServerLookout
 {
-    /// <summary>Who calls a store that is away gets the last failure for so long, and does not have it looked for again.</summary>
+    /// <summary>After a failed look, callers get its failure for this long instead of starting another.</summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(100);
+
+    private readonly ConfigurationOptions _configuration;
+    private readonly StoreFinder _finder;
+    private readonly ScriptedStoreOptions _options;
+    private readonly IStoreAdmission _admission;
+    private readonly IReadOnlyList<StoreScript> _scripts;
+    private readonly ILogger _logger;
+    private readonly Lock _gate = new();
+    private Task _looking = Task.CompletedTask;
+    private long _lookEnded;
+    private volatile FoundStore? _current;
+    private volatile bool _isSuspect;
+    private volatile bool _isStopped;
+
+    /// <exception cref="StoreException">The connection string cannot be used.</exception>
+    public ServerLookout(ScriptedStoreOptions options, IStoreAdmission admission, IReadOnlyList<StoreScript> scripts, ILogger logger)
+    {
+        _configuration = Configure(options);
+        (_finder, _options, _admission, _scripts, _logger) = (new StoreFinder(_configuration), options, admission, scripts, logger);
+    }
+
+    /// <summary>The server that was admitted last; null before the first look.</summary>
+    public FoundStore? Current => _current;
+
+    /// <summary>From now on a look closes the connection that it made.</summary>
+    public void Stop() => _isStopped = true;
+
+    /// <summary>The admitted server; looks for one first if its connection has ended.</summary>
+    public ValueTask<FoundStore> CurrentAsync(CancellationToken cancellationToken) =>
+        _current is { Link.IsOver: false } current ? new(current) : new(FindAsync(_current, cancellationToken));
+
+    /// <summary>
+    /// All callers that noticed the same change share one look, which goes on when they give up. If each restarted it, it would never
+    /// finish on a server that is slow after a restart.
+    /// </summary>
+    /// <param name="seen">The server that the caller used. If it is no longer the current one, somebody else has looked since.</param>
+    /// <param name="isAnother">Whether to admit the server again even if it seems the same.</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    public Task LookAsync(FoundStore? seen, bool isAnother, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            if (seen is not null && !ReferenceEquals(_current, seen)) return Task.CompletedTask;
+            _isSuspect |= isAnother;
+            if (_looking.IsCompletedSuccessfully || (_looking.IsCompleted && Stopwatch.GetElapsedTime(_lookEnded) >= LookPause))
+                _looking = Task.Run(() => LookAsync(seen), CancellationToken.None);
+            return _looking.WaitAsync(cancellationToken);
+        }
+    }
 
     private static ConfigurationOptions Configure(ScriptedStoreOptions options)
     {
@@ -35,50 +87,28 @@ public sealed partial class ScriptedStore
         return configuration;
     }
 
-    private ValueTask<FoundStore> CurrentAsync(CancellationToken cancellationToken) =>
-        _current is { Link.IsOver: false } current ? new(current) : new(FindAsync(_current, cancellationToken));
-
     private async Task<FoundStore> FindAsync(FoundStore? seen, CancellationToken cancellationToken)
     {
         await LookAsync(seen, isAnother: false, cancellationToken).ConfigureAwait(false);
         return _current!;
     }
 
-    /// <summary>
-    /// One look serves all that met the same change, and goes on when they have given up: begun anew by each of them, it would never come
-    /// to an end at a server that is slow after its restart.
-    /// </summary>
-    /// <param name="seen">What the caller knew; when that is known no more, somebody else has looked since.</param>
-    /// <param name="isAnother">Whether it has to be admitted anew, whoever it is.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
-    private Task LookAsync(FoundStore? seen, bool isAnother, CancellationToken cancellationToken)
-    {
-        lock (_gate)
-        {
-            if (seen is not null && !ReferenceEquals(_current, seen)) return Task.CompletedTask;
-            _isSuspect |= isAnother;
-            if (_looking.IsCompletedSuccessfully || (_looking.IsCompleted && Stopwatch.GetElapsedTime(_lookEnded) >= LookPause))
-                _looking = Task.Run(() => LookAsync(seen), CancellationToken.None);
-            return _looking.WaitAsync(cancellationToken);
-        }
-    }
-
     private async Task LookAsync(FoundStore? before)
     {
         FoundStore? found = null;
-        // What is asked for from here on, another look has to answer.
+        // A readmission that is requested from here on is left to the next look.
         var isSuspect = _isSuspect;
         _isSuspect = false;
         try
         {
             found = await FindAsync(before).ConfigureAwait(false);
-            // One that has become one of several is looked at anew, and refused.
+            // A server that has become one of several masters goes through admission again, which refuses it.
             if (before is null || isSuspect || !found.Facts.Continues(before.Facts) || found.Facts.Masters > 1
                 || !await HasScriptsAsync(found.Link.Server).ConfigureAwait(false)) await AdmitAsync(found).ConfigureAwait(false);
             else LogReconnected(_logger, Name(found), found.Facts.RunId);
             _current = found;
             if (before is not null && before.Link != found.Link) _ = before.Link.DisposeAsync().AsTask();
-            if (_isDisposed) await found.Link.DisposeAsync().ConfigureAwait(false);
+            if (_isStopped) await found.Link.DisposeAsync().ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -140,8 +170,8 @@ public sealed partial class ScriptedStore
             throw new StoreException(CallOutcome.NotApplied, $"the store at {Name(found)} is refused: {refusal}");
         }
 
-        // Looked at twice: a proxy may keep a connection for another process, and what is loaded there can be called by every silo until it
-        // is taken back.
+        // Checked before and after: a proxy may switch the connection to another process, and every silo could call scripts loaded
+        // there until they are flushed.
         await RequireSameAsync(found).ConfigureAwait(false);
         foreach (var script in _scripts) await link.Server.ExecuteAsync("SCRIPT", "LOAD", script.Text).ConfigureAwait(false);
         await RequireSameAsync(found).ConfigureAwait(false);
@@ -165,7 +195,7 @@ public sealed partial class ScriptedStore
         }
     }
 
-    /// <summary>Leaves a process that nobody has looked at without scripts, so that the next call meets it as what it is.</summary>
+    /// <summary>If another process answers now, flushes its scripts, so that the next call has it admitted first.</summary>
     private static async Task RequireSameAsync(FoundStore found)
     {
         if ((await StoreServerReader.ReadIdentityAsync(found.Link.Server).ConfigureAwait(false)).Continues(found.Facts)) return;
@@ -182,7 +212,7 @@ public sealed partial class ScriptedStore
     }));
 
     /// <summary>
-    /// In the database that everything else is in: a command sent to the server itself runs in whichever the connection was in last.
+    /// Runs scripts in the configured database. Sent to the server itself, they would run in whichever the connection used last.
     /// </summary>
     private sealed class Evaluator(StoreLink link) : IStoreEvaluator
     {
