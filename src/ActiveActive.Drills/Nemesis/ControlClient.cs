@@ -94,8 +94,13 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
     public void Dispose() => _http.Dispose();
 
     private async Task<IReadOnlyList<T>> ListAsync<T>(
-        string path, JsonTypeInfo<IReadOnlyList<T>> json, CancellationToken cancellationToken) =>
-        JsonSerializer.Deserialize((await SendAsync(HttpMethod.Get, path, null, cancellationToken)).Body, json) ?? [];
+        string path, JsonTypeInfo<IReadOnlyList<T>> json, CancellationToken cancellationToken)
+    {
+        var answer = await SendAsync(HttpMethod.Get, path, null, cancellationToken);
+        return answer.IsSuccess
+            ? JsonSerializer.Deserialize(answer.Body, json) ?? []
+            : throw new SiteUnavailableException($"the control endpoint of the local world answered {(int)answer.Status} to GET /{path}.");
+    }
 
     private HttpRequestMessage Request(HttpMethod method, string path, FaultRequest? body) => new(method, path)
     {

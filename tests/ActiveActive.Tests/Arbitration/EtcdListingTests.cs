@@ -18,6 +18,7 @@ public sealed class EtcdListingTests : IAsyncLifetime
     private WebApplication _etcd = null!;
     private EtcdArbiter _arbiter = null!;
     private long _revision = 100;
+    private TimeSpan _answerTakes;
     private bool _refuses;
 
     public async ValueTask InitializeAsync()
@@ -55,6 +56,17 @@ public sealed class EtcdListingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task List_AnswerTakesAsLongAsARestore_AsksForEverything()
+    {
+        _clock.Advance(EtcdListing.MostAge);
+        _answerTakes = TimeSpan.FromMilliseconds(1);
+
+        Assert.Equal(Keys, await ListAsync());
+
+        Assert.Equal([101, Everything], _askedFrom);
+    }
+
+    [Fact]
     public async Task List_RevisionWentBack_AsksForEverything()
     {
         _revision = 50;
@@ -82,6 +94,7 @@ public sealed class EtcdListingTests : IAsyncLifetime
     {
         var from = long.Parse((string?)question["min_mod_revision"] ?? "0", System.Globalization.CultureInfo.InvariantCulture);
         _askedFrom.Add(from);
+        _clock.Advance(_answerTakes);
         if (_refuses) return Results.StatusCode(403);
         var written = Enumerable.Range(1, Keys).Where(revision => revision >= from)
             .Select(revision => new { key = Encoding.ASCII.GetBytes($"p/k/{revision:d2}"), mod_revision = revision });

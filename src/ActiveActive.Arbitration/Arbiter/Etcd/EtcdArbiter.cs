@@ -65,7 +65,8 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
             Volatile.Write(ref _listing, null);
             var (changes, count) = await ListAsync(prefix, last.Read.Revision, cancellationToken);
             if (!changes.IsAvailable) return changes;
-            if (last.Update(changes, count, askedAt) is { } updated) return Keep(updated);
+            // Its age once more: the answer may have taken as long as a restore.
+            if (last.IsBaseFor(prefix, _time) && last.Update(changes, count, askedAt) is { } updated) return Keep(updated);
         }
 
         var (all, _) = await ListAsync(prefix, ArbiterRevision.Absent, cancellationToken);
