@@ -7,17 +7,17 @@ namespace ActiveActive.Store;
 /// Runs scripts on a site's store. Nothing is sent over a connection before the server behind it has been checked.
 /// </summary>
 /// <remarks>
-/// <para>A connection that ends is never reopened silently (<see cref="StoreLink"/>). The next call looks for the
-/// server that takes writes now, and asks <see cref="IStoreAdmission"/> unless it is the one from before with all it had. So no write can
-/// slip into a server that restarted, or lost its place for a while, behind the check.</para>
-/// <para>Scripts are called by digest and never loaded on the way: a server that does not know them has not been looked at since its start,
-/// whatever stands between it and this class.</para>
-/// <para>Safe for concurrent use. A call is sent once, unless it is known that nothing of it was carried out: whether to repeat it is for
-/// the caller, who knows whether it is idempotent.</para>
+/// <para>A closed connection is never reopened silently (<see cref="StoreLink"/>). The next call looks for the writable server and asks
+/// <see cref="IStoreAdmission"/>, unless it is the previous server with all its data. So no write can bypass the check and reach a server
+/// that restarted or was temporarily demoted.</para>
+/// <para>Scripts are called by digest and never loaded on demand: a server that lacks them has not been checked since it started, whatever
+/// sits between it and this class.</para>
+/// <para>Thread-safe. A call is sent once, unless it is known not to have run. Retrying is up to the caller, who knows whether the call is
+/// idempotent.</para>
 /// </remarks>
 public sealed class ScriptedStore : IAsyncDisposable
 {
-    /// <summary>A call may meet a connection that has ended, and then a server whose scripts somebody flushed.</summary>
+    /// <summary>A call may hit a closed connection, and then a server whose scripts were flushed.</summary>
     private const int MostLooks = 2;
 
     /// <summary>The simplest write. It is a script like all others, so it is refused whenever they are.</summary>
@@ -36,13 +36,13 @@ public sealed class ScriptedStore : IAsyncDisposable
     /// <summary>The server that was admitted last; null before the first call.</summary>
     public StoreServerFacts? Server => _lookout.Current?.Facts;
 
-    /// <summary>Whether the server is one of a cluster, where the keys of one script have to carry the same hash tag.</summary>
+    /// <summary>Whether the server is in a cluster, where a script's keys must share a hash tag.</summary>
     public bool IsClustered => _lookout.Current is { Link.IsClustered: true };
 
     /// <summary>Connects. Admission happens here too, so that a server that must not be used is refused at start-up.</summary>
     /// <param name="options">How to reach the server.</param>
     /// <param name="scripts">Every script that will be run.</param>
-    /// <param name="admission">Who decides about the server.</param>
+    /// <param name="admission">Decides whether to admit it.</param>
     /// <param name="logger">One line per admission and refusal.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StoreException">The server cannot be reached or was refused; not applied.</exception>
@@ -66,29 +66,29 @@ public sealed class ScriptedStore : IAsyncDisposable
     }
 
     /// <summary>Runs a script.</summary>
-    /// <param name="script">One of those given at connecting.</param>
-    /// <param name="keys">The keys it touches; on a clustered store all carry the same hash tag, so that it has them in one place.</param>
+    /// <param name="script">One of the scripts given on connect.</param>
+    /// <param name="keys">The keys it touches; on a clustered store they share a hash tag, which keeps them together.</param>
     /// <param name="arguments">Its arguments. Not copied: must not change until the call has returned.</param>
     /// <param name="cancellationToken">Gives up waiting; the script may still run.</param>
-    /// <exception cref="StoreException">It was not carried out, or its outcome is unknown.</exception>
+    /// <exception cref="StoreException">It did not run, or its outcome is unknown.</exception>
     public Task<RedisResult> RunAsync(
         StoreScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken = default) =>
         RunAsync(script, keys, arguments, _watch, cancellationToken);
 
     /// <summary>
-    /// Runs a script that only reads, with an answer of any shape. That it is answered says nothing of writes, which may wait for a disk.
+    /// Runs a read-only script with a result of any shape. A reply says nothing about writes, which may be waiting for a disk.
     /// </summary>
     /// <inheritdoc cref="RunAsync(StoreScript, RedisKey[], RedisValue[], CancellationToken)"/>
     internal Task<RedisResult> QueryAsync(
         StoreScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken = default) =>
         RunAsync(script, keys, arguments, null, cancellationToken);
 
-    /// <summary>Runs a script that only reads: one question to the store for what would otherwise be many.</summary>
-    /// <param name="script">One of those given at connecting.</param>
+    /// <summary>Runs a read-only script: one round trip instead of many.</summary>
+    /// <param name="script">One of the scripts given on connect.</param>
     /// <param name="keys">The keys it reads; on a clustered store all carry the same hash tag.</param>
     /// <param name="arguments">Its arguments. Not copied: must not change until the call has returned.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public async Task<RedisValue[]> ReadAsync(
         StoreScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken = default)
     {
@@ -106,9 +106,9 @@ public sealed class ScriptedStore : IAsyncDisposable
         _lookout.LookAsync(_lookout.Current, isAnother: true, cancellationToken);
 
     /// <summary>
-    /// Makes sure that <see cref="Server"/> is the process that answers, with the data it had, and asks for admission where it is not. For
-    /// changes that nothing else reveals: reads need no script, a server may be demoted and promoted again while connections stay open,
-    /// and a proxy may switch them to another server.
+    /// Verifies that <see cref="Server"/> is still the responding process, with its data, and requests admission if not. Catches changes
+    /// that nothing else reveals: reads need no script, a server may be demoted and promoted again while connections stay open, and a proxy
+    /// may switch them to another server.
     /// </summary>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StoreException">The server cannot be reached or was refused; not applied.</exception>
@@ -129,32 +129,32 @@ public sealed class ScriptedStore : IAsyncDisposable
     }
 
     /// <summary>Reads fields of a hash, outside any script.</summary>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<RedisValue[]> ReadAsync(RedisKey key, RedisValue[] fields, CancellationToken cancellationToken = default) =>
         AskAsync(db => db.HashGetAsync(key, fields), cancellationToken);
 
     /// <summary>Reads every field of a hash, outside any script.</summary>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<HashEntry[]> ReadAllAsync(RedisKey key, CancellationToken cancellationToken = default) =>
         AskAsync(db => db.HashGetAllAsync(key), cancellationToken);
 
     /// <summary>Names of a hash's fields, without their values. For hashes with a bounded number of fields.</summary>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<RedisValue[]> ReadFieldNamesAsync(RedisKey key, CancellationToken cancellationToken = default) =>
         AskAsync(db => db.HashKeysAsync(key), cancellationToken);
 
     /// <summary>Number of fields of a hash.</summary>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<long> CountFieldsAsync(RedisKey key, CancellationToken cancellationToken = default) =>
         AskAsync(db => db.HashLengthAsync(key), cancellationToken);
 
     /// <summary>Number of members of a sorted set.</summary>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<long> CountSortedAsync(RedisKey key, CancellationToken cancellationToken = default) =>
         AskAsync(db => db.SortedSetLengthAsync(key), cancellationToken);
 
     /// <summary>Reads the members of a sorted set with the lowest scores, outside any script.</summary>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<SortedSetEntry[]> ReadLowestAsync(RedisKey key, int most, CancellationToken cancellationToken = default) =>
         AskAsync(db => db.SortedSetRangeByRankWithScoresAsync(key, 0, most - 1), cancellationToken);
 
@@ -162,10 +162,10 @@ public sealed class ScriptedStore : IAsyncDisposable
     /// <param name="key">The set.</param>
     /// <param name="least">Lowest score.</param>
     /// <param name="highest">Highest score.</param>
-    /// <param name="skip">Members to leave out at the beginning.</param>
-    /// <param name="most">Most members.</param>
+    /// <param name="skip">Members to skip at the start.</param>
+    /// <param name="most">Maximum members.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<SortedSetEntry[]> ReadHighestAsync(
         RedisKey key, double least, double highest, int skip, int most, CancellationToken cancellationToken = default) =>
         AskAsync(db => db.SortedSetRangeByScoreWithScoresAsync(key, least, highest, Exclude.None, Order.Descending, skip, most),
@@ -173,11 +173,11 @@ public sealed class ScriptedStore : IAsyncDisposable
 
     /// <summary>A page of a sorted set whose members all have the same score, in ordinal order.</summary>
     /// <param name="key">The set.</param>
-    /// <param name="after">Last member of the page before; empty for the first.</param>
-    /// <param name="most">Most members.</param>
-    /// <param name="before">Members at or behind this one are left out; null for all.</param>
+    /// <param name="after">Last member of the previous page; empty for the first.</param>
+    /// <param name="most">Maximum members.</param>
+    /// <param name="before">Exclusive upper bound; null for none.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="StoreException">The store did not answer. A read has no effect, so it may be repeated.</exception>
+    /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public async Task<IReadOnlyList<string>> ReadRangeAsync(
         RedisKey key, string after, int most, string? before = null, CancellationToken cancellationToken = default)
     {
@@ -239,9 +239,7 @@ public sealed class ScriptedStore : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Sends a call to the server that takes writes. Sends it again only if it is known that the server did not carry it out.
-    /// </summary>
+    /// <summary>Sends a call to the writable server. Retries only if the call is known not to have run.</summary>
     private async Task<TAnswer> SendAsync<TCall, TAnswer>(
         TCall call, Func<StoreLink, TCall, Task<TAnswer>> send, CancellationToken cancellationToken)
     {

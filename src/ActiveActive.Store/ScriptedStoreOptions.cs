@@ -11,50 +11,44 @@ public sealed class ScriptedStoreOptions
     /// </summary>
     public string ConnectionString { get; set; } = "";
 
-    /// <summary>The password, when the connection string has none: of any characters. Never logged.</summary>
+    /// <summary>The password, if the connection string has none; any characters. Never logged.</summary>
     public string? Password { get; set; }
 
-    /// <summary>In the place of <see cref="Password"/>: is asked for each new connection.</summary>
+    /// <summary>Replaces <see cref="Password"/>; called for each new connection.</summary>
     internal Func<string>? CurrentPassword { get; set; }
 
     /// <summary>Longest wait for an answer. A call that exceeds it has an unknown outcome. Default 2 s; 50 ms to 60 s.</summary>
     /// <remarks>Shorter reports a slow store sooner; too short turns slow flushes into unknown outcomes.</remarks>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// Longest time a server that was connected to, or has restarted, may take to be looked at. Default 30 s. Callers wait for it no longer
-    /// than they want to.
-    /// </summary>
+    /// <summary>Timeout for checking a newly connected or restarted server. Default 30 s. Callers can stop waiting earlier.</summary>
     public TimeSpan AdmissionTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// What acknowledged writes have to survive; a server that offers less is refused at connecting. Default: loss of power.
-    /// </summary>
+    /// <summary>What acknowledged writes must survive; a server that offers less is refused on connect. Default: power loss.</summary>
     public StoreDurability Needed { get; set; } = StoreDurability.PowerLoss;
 
-    /// <summary>Where it is said whether the store takes writes; null for a tool, which finds out by itself.</summary>
+    /// <summary>Where to report whether the store accepts writes; null for tools, which find out themselves.</summary>
     internal StoreStandings? Standings { get; set; }
 
-    /// <summary>The key that trial writes go to; on a clustered store with any hash tag.</summary>
+    /// <summary>The key for trial writes; on a clustered store, any hash tag will do.</summary>
     internal RedisKey TrialKey { get; set; }
 }
 
 /// <summary>
-/// Decides whether a server may be written to after it was connected to, or found restarted. This is where a store that may have lost data
-/// is noticed: its <see cref="StoreServerFacts.RunId"/> is compared with the recorded one, and a new incarnation is minted where it has to
-/// be.
+/// Decides whether a newly connected or restarted server may be written to. This is where possible data loss is detected:
+/// <see cref="StoreServerFacts.RunId"/> is compared with the recorded one, and a new incarnation is minted if necessary.
 /// </summary>
 public interface IStoreAdmission
 {
     /// <summary>
-    /// Called before the first script of every connection to a server process not admitted yet; nothing is written meanwhile.
+    /// Called before the first script on each connection to a server process not yet admitted; nothing is written meanwhile.
     /// </summary>
     /// <param name="facts">What the server says about itself.</param>
-    /// <param name="store">Runs scripts on this very server while nobody else's are loaded.</param>
+    /// <param name="store">Runs scripts on this exact server while no others are loaded.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Null to admit it; otherwise why not, as a sentence that names the remedy.</returns>
-    /// <exception cref="StackExchange.Redis.RedisException">It went away or became another one meanwhile, which says nothing against it:
-    /// the next call looks at it anew.</exception>
+    /// <exception cref="StackExchange.Redis.RedisException">The server went away or changed meanwhile. This is not a refusal: the next call
+    /// checks it again.</exception>
     ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken);
 }
 
@@ -68,9 +62,7 @@ public interface IStoreEvaluator
     Task<RedisResult> EvaluateAsync(StoreScript script, RedisKey[] keys, RedisValue[] arguments);
 }
 
-/// <summary>
-/// The store did not carry out a call. <see cref="ActiveActiveException.Outcome"/> says whether it may still have had its effect.
-/// </summary>
+/// <summary>A store call failed. <see cref="ActiveActiveException.Outcome"/> says whether it may still have taken effect.</summary>
 [GenerateSerializer, Alias("aa.StoreException")]
 public sealed class StoreException(CallOutcome outcome, string message, Exception? inner = null)
     : ActiveActiveException(

@@ -3,13 +3,13 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Store;
 
-/// <summary>Tells what became of a call to a store from the way it failed. Pure.</summary>
+/// <summary>Derives a store call's outcome from how it failed. Pure.</summary>
 public static class StoreFailures
 {
     /// <summary>
-    /// Prefixes of errors that mean that the server did not start the request: it restarted and forgot the script, is still loading its
-    /// log, is busy with another script, has not authenticated or authorized the caller, or another server of its cluster has or is
-    /// getting the key. A script that is refused half-way for lack of a right fails with <c>ERR</c>.
+    /// Error prefixes meaning that the server did not start the request: it restarted and forgot the script, is still loading its log, is
+    /// busy with another script, has not authenticated or authorized the caller, or the key is on or moving to another cluster node. A
+    /// script denied a permission halfway fails with <c>ERR</c>.
     /// </summary>
     private static readonly string[] NotRun =
     [
@@ -24,26 +24,25 @@ public static class StoreFailures
     /// </summary>
     private static readonly string[] TakesNoWrites = ["OOM ", "MISCONF ", "NOREPLICAS ", "READONLY "];
 
-    /// <summary>Only a script that has written nothing can be ended.</summary>
+    /// <summary>Only a script that has written nothing can be killed.</summary>
     private const string Ended = "ERR Script killed by user";
 
-    /// <summary>What Garnet says both of a script and of what it meets in it.</summary>
+    /// <summary>Garnet returns this both for a script and for a command inside it.</summary>
     private const string Ambiguous = "NOPERM this user has no permissions to run the command";
 
     /// <summary>
-    /// Those that a server which was looked at before gives when it is not the one to ask any more; of a cluster the client library says so
-    /// in its own words.
+    /// Errors from a previously checked server that is no longer the right one; for a cluster, the client library uses its own wording.
     /// </summary>
     private static readonly string[] Elsewhere = ["NOSCRIPT ", "READONLY ", "MASTERDOWN ", "MOVED ", "Key has MOVED "];
 
     /// <summary>What is known of a call's effect.</summary>
     /// <param name="failure">How the call failed.</param>
-    /// <returns><see cref="CallOutcome.NotApplied"/> only when it was not sent, or the server says that it ran nothing of it.</returns>
+    /// <returns><see cref="CallOutcome.NotApplied"/> only if it was not sent, or the server reports that none of it ran.</returns>
     public static CallOutcome OutcomeOf(Exception failure) => failure switch
     {
         RedisConnectionException { CommandStatus: CommandStatus.WaitingToBeSent } => CallOutcome.NotApplied,
         RedisTimeoutException { Commandstatus: CommandStatus.WaitingToBeSent } => CallOutcome.NotApplied,
-        // Of a cluster: the server that another one named could not be reached to ask it.
+        // In a cluster: the target of a redirect could not be reached.
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToConnect } => CallOutcome.NotApplied,
         RedisServerException server => OutcomeOf(server.Message),
         _ => CallOutcome.Unknown,
@@ -56,16 +55,16 @@ public static class StoreFailures
     internal static bool IsOfTheStore(Exception failure) => failure is RedisException or TimeoutException or IOException or SocketException;
 
     /// <summary>
-    /// Wraps an error as one of the connection. When a connection ends in the middle of an answer, the client library throws whatever its
-    /// parts threw, even a cancellation that would look like the caller's own.
+    /// Wraps an error as a connection error. When a connection ends mid-reply, the client library rethrows whatever its internals threw,
+    /// even a cancellation that would look like the caller's own.
     /// </summary>
     internal static Exception OfConnection(Exception failure) => failure is RedisException or TimeoutException
         ? failure
         : new RedisConnectionException(ConnectionFailureType.InternalFailure, $"the connection ended meanwhile: {failure.Message}", failure);
 
     /// <summary>
-    /// Whether nothing was done because the server is not the one to ask, or not the one it was, or there is no connection to it any more:
-    /// then it is worth looking for it again.
+    /// Whether nothing ran because the server is the wrong one, has changed, or is disconnected. If so, it is worth looking for the server
+    /// again.
     /// </summary>
     internal static bool IsElsewhere(Exception failure) => failure switch
     {
@@ -75,7 +74,7 @@ public static class StoreFailures
     };
 
     /// <summary>What is known of a call's effect.</summary>
-    /// <param name="answer">The error the server answered, from its first word on.</param>
+    /// <param name="answer">The server's error reply, from the first word.</param>
     public static CallOutcome OutcomeOf(ReadOnlySpan<char> answer) =>
         (BeginsWith(answer, NotRun) && !answer.StartsWith(Ambiguous, StringComparison.Ordinal)) || BeginsWith(answer, TakesNoWrites)
         || answer.StartsWith(Ended, StringComparison.Ordinal)

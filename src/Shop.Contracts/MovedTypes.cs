@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Shop.Contracts;
 
-// Programs that were compiled against this one find here what is in ActiveActive.Drills now.
+// Forwards types that moved to ActiveActive.Drills, so that old programs still load.
 [assembly: TypeForwardedTo(typeof(IPlainRegisterGrain))]
 [assembly: TypeForwardedTo(typeof(IReplicatedCounterGrain))]
 [assembly: TypeForwardedTo(typeof(IReplicatedSetGrain))]

@@ -3,7 +3,7 @@ using ActiveActive.Drills.Grains;
 
 namespace Shop.Contracts;
 
-/// <summary>Legal ranges of everything a caller can send. A value outside is refused and changes nothing.</summary>
+/// <summary>Valid ranges of all caller input. A value out of range is rejected and changes nothing.</summary>
 public static class ShopLimits
 {
     /// <summary>Longest key (SKU, cart, order, reservation) in bytes of UTF-8.</summary>
@@ -15,30 +15,30 @@ public static class ShopLimits
     /// <summary>Highest price in cents: ten million euros.</summary>
     public const long PriceCents = 1_000_000_000;
 
-    /// <summary>Highest store credit, and transfer, in cents. Callers in JavaScript can still count it exactly.</summary>
+    /// <summary>Highest store credit or transfer, in cents. JavaScript callers can still represent it exactly.</summary>
     public const long CreditCents = 1_000_000_000_000_000;
 
     /// <summary>Highest quantity in one line, reservation or stock figure.</summary>
     public const long Quantity = 1_000_000;
 
-    /// <summary>Most different SKUs in one cart.</summary>
+    /// <summary>Maximum distinct SKUs in one cart.</summary>
     public const int CartLines = 100;
 
-    /// <summary>Most products in the catalogue.</summary>
+    /// <summary>Maximum products in the catalogue.</summary>
     public const int CatalogueSize = 10_000;
 
     /// <summary>
-    /// Most open reservations of one SKU, those of orders that are not confirmed yet included: they are part of the SKU's state, which is
-    /// written as a whole.
+    /// Maximum open reservations per SKU, including those of unconfirmed orders: they are part of the SKU's state, which is written as a
+    /// whole.
     /// </summary>
     public const int OpenReservations = 1_000;
 
     /// <summary>Products in the list of best sellers.</summary>
     public const int BestSellers = 10;
 
-    /// <summary>Most elements of a set for tests.</summary>
+    /// <summary>Maximum size of a test set.</summary>
     public const int SetItems = TrialLimits.SetItems;
 
-    /// <summary>Largest change of a counter for tests, either way.</summary>
+    /// <summary>Largest change of a test counter, up or down.</summary>
     public const long Delta = TrialLimits.Delta;
 }

@@ -1,7 +1,7 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// Sets of numbers as sorted closed intervals, first and last in turn, with at least one missing number between two of them.
+/// Sets of numbers as sorted closed intervals (first, last, first, last, ...), with a gap of at least one number between them.
 /// </summary>
 internal static class Bounds
 {
@@ -56,7 +56,7 @@ internal static class Bounds
         else bounds.AddRange([first, last]);
     }
 
-    /// <summary>Appends their number and, of each bound, its distance from the one before.</summary>
+    /// <summary>Writes the count, then each bound as its distance from the previous one.</summary>
     public static void Write(CrdtWriter writer, ulong[] bounds)
     {
         writer.WriteVarint((ulong)bounds.Length / 2);
@@ -69,9 +69,9 @@ internal static class Bounds
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote.</summary>
-    /// <param name="reader">Where from.</param>
-    /// <param name="least">Least legal number.</param>
-    /// <exception cref="CrdtFormatException">None, or not in order, or above <see cref="Dot.MaxCounter"/>.</exception>
+    /// <param name="reader">The source.</param>
+    /// <param name="least">Smallest valid number.</param>
+    /// <exception cref="CrdtFormatException">Empty, out of order, or above <see cref="Dot.MaxCounter"/>.</exception>
     public static ulong[] Read(CrdtReader reader, ulong least)
     {
         var count = reader.ReadCount(leastBytes: 2);

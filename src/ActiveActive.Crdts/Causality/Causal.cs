@@ -1,13 +1,12 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A replicated state, or a delta of one (they are the same thing): values under dots, and the dots seen. <see cref="Merge"/> is
-/// commutative, associative and idempotent, so that states and deltas may arrive in any order, any number of times, merged with each other
-/// before or not.
+/// A replicated state or a delta (they are the same thing): values keyed by dot, plus the dots seen. <see cref="Merge"/> is commutative,
+/// associative and idempotent, so states and deltas may arrive in any order, any number of times, and already merged with each other.
 /// </summary>
-/// <typeparam name="T">What is held.</typeparam>
-/// <remarks>Immutable; may be used concurrently. Merging is linear in the size of both. Dots must never be reused: two different values
-/// under one dot do not converge.</remarks>
+/// <typeparam name="T">The value's type.</typeparam>
+/// <remarks>Immutable; thread-safe. Merging is linear in the size of both. Dots must never be reused: two different values under one dot do
+/// not converge.</remarks>
 public sealed class Causal<T> where T : class, IDotStore<T>
 {
     /// <summary>First byte of every encoding.</summary>
@@ -18,7 +17,7 @@ public sealed class Causal<T> where T : class, IDotStore<T>
     /// <summary>The state before any write, and the delta that changes nothing.</summary>
     public static Causal<T> Empty { get; } = new(T.Empty, CausalContext.Empty);
 
-    /// <summary>What is held.</summary>
+    /// <summary>The value.</summary>
     public T Value { get; }
 
     /// <summary>The dots seen.</summary>
@@ -27,8 +26,8 @@ public sealed class Causal<T> where T : class, IDotStore<T>
     /// <summary>True for the state before any write.</summary>
     public bool IsEmpty => Context.IsEmpty;
 
-    /// <summary>The least state that reflects both.</summary>
-    /// <exception cref="CausalGapException">Too many dots would be missing between those seen.</exception>
+    /// <summary>The join: the least state that includes both.</summary>
+    /// <exception cref="CausalGapException">The dots seen would have too many gaps.</exception>
     public Causal<T> Merge(Causal<T> other)
     {
         if (other.IsEmpty || ReferenceEquals(this, other)) return this;
@@ -37,14 +36,12 @@ public sealed class Causal<T> where T : class, IDotStore<T>
         return new Causal<T>(Value.Join(other.Value, Context, other.Context), context);
     }
 
-    /// <summary>
-    /// Looks for writes that did not see each other, of which the merge that made this state discarded one or combined both.
-    /// </summary>
+    /// <summary>Finds concurrent writes that the merge producing this state discarded or combined.</summary>
     /// <param name="before">The state before the merge.</param>
     /// <param name="arrived">What was merged into it.</param>
-    /// <param name="findings">Gets them.</param>
-    /// <remarks>Costs a look at each part of <paramref name="arrived"/>, and no more unless something is found. What the other side had
-    /// merged already is news here and is told, too: it may send its state and not its writes.</remarks>
+    /// <param name="findings">Receives them.</param>
+    /// <remarks>One pass over <paramref name="arrived"/>, and no more unless a conflict is found. Conflicts that the other side already
+    /// merged are new here and are reported too: it may send its state rather than its writes.</remarks>
     public void Compare(Causal<T> before, Causal<T> arrived, MergeFindings findings)
     {
         if (!ReferenceEquals(Value, before.Value)) Value.Compare(before.Value, arrived.Value, findings);
@@ -54,10 +51,10 @@ public sealed class Causal<T> where T : class, IDotStore<T>
     /// <param name="life">The life that writes. This state must have seen every dot it minted before.</param>
     /// <param name="mutate">Gets the current value, and returns the value of the delta alone, as the mutators of the types in this library
     /// do.</param>
-    /// <param name="stamp">When, from a clock that has observed this state; only assignments of which the latest wins need it.</param>
-    /// <remarks>Every write that changes something is named by at least one dot, a removal too, so that what was shipped and applied can be
-    /// told by dots.</remarks>
-    /// <exception cref="OverflowException">The life has used up its counters, or a counter its range.</exception>
+    /// <param name="stamp">Timestamp from a clock that has observed this state; needed only for last-writer-wins assignments.</param>
+    /// <remarks>Every write that changes something, even a removal, gets at least one dot, so dots can track what was shipped and
+    /// applied.</remarks>
+    /// <exception cref="OverflowException">The life has run out of counters, or a counter overflowed.</exception>
     public Mutation<T> Mutate(GrainLife life, Func<T, MutationContext, T> mutate, HlcTimestamp stamp = default)
     {
         if (life == default) throw new ArgumentException("a write needs a life.", nameof(life));
@@ -69,12 +66,12 @@ public sealed class Causal<T> where T : class, IDotStore<T>
         return new Mutation<T>(Merge(delta), delta);
     }
 
-    /// <summary>What is left when some lives are over: nothing that was written under them is held or remembered.</summary>
-    /// <param name="lives">Lives of which every dot is known to have been removed.</param>
+    /// <summary>The state without the given ended lives: their values and their dots are dropped.</summary>
+    /// <param name="lives">Lives whose dots are all known to have been removed.</param>
     public Causal<T> Without(LifeSet lives)
     {
         var rest = Context.Without(lives);
-        // Like merging what has seen every dot of these lives and holds nothing.
+        // Equivalent to merging an empty state that has seen every dot of these lives.
         return ReferenceEquals(rest, Context) ? this : new Causal<T>(Value.Join(T.Empty, Context, Context.Where(lives.Contains)), rest);
     }
 
@@ -89,10 +86,9 @@ public sealed class Causal<T> where T : class, IDotStore<T>
     }
 
     /// <summary>Reads an encoding.</summary>
-    /// <param name="bytes">Exactly one encoding; may come from anywhere.</param>
+    /// <param name="bytes">Exactly one encoding; may be untrusted.</param>
     /// <param name="limits">Caps; the defaults when null.</param>
-    /// <param name="isOlder">Whether it was written under an earlier schema, and may lack the fields that were added behind the others
-    /// since.</param>
+    /// <param name="isOlder">Whether it was written under an earlier schema and may lack fields appended since.</param>
     /// <exception cref="CrdtFormatException">The bytes are not a canonical encoding of this type, or exceed a cap. Nothing else is
     /// thrown.</exception>
     public static Causal<T> Decode(ReadOnlyMemory<byte> bytes, CrdtLimits? limits = null, bool isOlder = false)
@@ -113,7 +109,7 @@ public sealed class Causal<T> where T : class, IDotStore<T>
 /// <param name="Delta">What to merge elsewhere for the same effect; an empty delta when the mutation changed nothing.</param>
 public sealed record Mutation<T>(Causal<T> State, Causal<T> Delta) where T : class, IDotStore<T>
 {
-    /// <summary>A further mutation on top; the delta covers both.</summary>
+    /// <summary>Applies another mutation; the delta covers both.</summary>
     /// <inheritdoc cref="Causal{T}.Mutate"/>
     public Mutation<T> Then(GrainLife life, Func<T, MutationContext, T> mutate)
     {
@@ -122,7 +118,9 @@ public sealed record Mutation<T>(Causal<T> State, Causal<T> Delta) where T : cla
     }
 }
 
-/// <summary>What one mutation names and replaces. Not for concurrent use; lives for one call of <see cref="Causal{T}.Mutate"/>.</summary>
+/// <summary>
+/// Tracks the dots one mutation mints and replaces. Not thread-safe; valid for one call of <see cref="Causal{T}.Mutate"/>.
+/// </summary>
 public sealed class MutationContext
 {
     private readonly List<Dot> _touched = [];
@@ -134,18 +132,17 @@ public sealed class MutationContext
     public GrainLife Life { get; }
 
     /// <summary>
-    /// When it is made, for assignments of which the latest wins: later than every stamp of the state. The default value when none was
-    /// given.
+    /// Timestamp for last-writer-wins assignments: later than every stamp in the state. The default value if none was given.
     /// </summary>
     public HlcTimestamp Stamp { get; }
 
-    /// <summary>True while nothing was named, replaced or removed: a mutation that ends so is no write.</summary>
+    /// <summary>True while nothing was minted, replaced or removed; such a mutation is not a write.</summary>
     public bool IsEmpty => _touched.Count == 0;
 
     internal bool HasMinted { get; private set; }
     internal CausalContext Context => CausalContext.Of(_touched);
 
-    /// <summary>Names a new value.</summary>
+    /// <summary>Mints the dot for a new value.</summary>
     /// <exception cref="OverflowException">The life has used up its counters.</exception>
     public Dot Mint()
     {
@@ -156,10 +153,10 @@ public sealed class MutationContext
         return dot;
     }
 
-    /// <summary>Says that a value held under this dot is replaced or removed.</summary>
+    /// <summary>Marks the value under this dot as replaced or removed.</summary>
     public void Replace(Dot dot) => _touched.Add(dot);
 
-    /// <summary>Removes what somebody saw. The mutation's delta holds nothing of it; what was written since stays.</summary>
+    /// <summary>Removes what was observed. The delta holds none of it; later writes stay.</summary>
     public void Replace(Observation observed)
     {
         ArgumentNullException.ThrowIfNull(observed);

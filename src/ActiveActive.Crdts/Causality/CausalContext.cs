@@ -1,15 +1,15 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// The dots a state or delta has seen, including those whose effect was replaced since. Per life a sorted list of closed intervals: for a
-/// state that missed nothing it is one interval from 1, that is a version vector; intervals above it are dots that arrived early.
+/// The dots a state or delta has seen, including those since overwritten. Stored per life as sorted closed intervals. A state that missed
+/// nothing has one interval starting at 1, i.e. a version vector; higher intervals are dots that arrived early.
 /// </summary>
-/// <remarks>Immutable; may be used concurrently. Almeida, Shoker, Baquero, "Delta state replicated data types" (JPDC 2018), section 7.2,
-/// with intervals in place of the dot cloud.</remarks>
+/// <remarks>Immutable; thread-safe. Almeida, Shoker, Baquero, "Delta state replicated data types" (JPDC 2018), section 7.2, with intervals
+/// in place of the dot cloud.</remarks>
 public sealed class CausalContext
 {
     /// <summary>
-    /// Most intervals one context may hold. A merge that would exceed it is refused: the receiver should ask for the whole state.
+    /// Maximum intervals per context. A merge that would exceed it is rejected: the receiver should request the full state.
     /// </summary>
     public const int MaxIntervals = 65_536;
 
@@ -48,13 +48,11 @@ public sealed class CausalContext
     /// <summary>Highest counter seen of a life; 0 when none was.</summary>
     public ulong Highest(GrainLife life) => IndexOf(life) is >= 0 and var at ? _bounds[at][^1] : 0;
 
-    /// <summary>
-    /// Highest counter up to which nothing of the life is missing: its entry in the version vector; 0 when dot 1 is missing.
-    /// </summary>
+    /// <summary>Highest counter up to which the life has no gaps: its version vector entry; 0 if dot 1 is missing.</summary>
     public ulong Contiguous(GrainLife life) => IndexOf(life) is >= 0 and var at && _bounds[at][0] == 1 ? _bounds[at][1] : 0;
 
     /// <summary>
-    /// Number of dots seen, over all lives: grows with every write and merge that brings news, and is equal where the same was seen.
+    /// Number of dots seen across all lives. Grows with every write or merge that adds dots; equal where the same dots were seen.
     /// </summary>
     public ulong Count
     {
@@ -80,7 +78,7 @@ public sealed class CausalContext
         return true;
     }
 
-    /// <summary>The dots of either.</summary>
+    /// <summary>The union of both contexts.</summary>
     /// <exception cref="CausalGapException">The result would exceed <see cref="MaxIntervals"/>.</exception>
     public CausalContext Union(CausalContext other)
     {
@@ -100,14 +98,14 @@ public sealed class CausalContext
         return new CausalContext([.. lives], [.. bounds]);
     }
 
-    /// <summary>What is left without some lives.</summary>
+    /// <summary>This context without the given lives.</summary>
     public CausalContext Without(LifeSet lives)
     {
         ArgumentNullException.ThrowIfNull(lives);
         return lives.IsEmpty || !Array.Exists(_lives, lives.Contains) ? this : Where(life => !lives.Contains(life));
     }
 
-    /// <summary>What was seen of some lives.</summary>
+    /// <summary>This context, filtered by life.</summary>
     internal CausalContext Where(Predicate<GrainLife> isWanted)
     {
         int[] kept = [.. Enumerable.Range(0, _lives.Length).Where(i => isWanted(_lives[i]))];
@@ -132,7 +130,7 @@ public sealed class CausalContext
         return lives.Count == 0 ? Empty : new CausalContext([.. lives], [.. bounds]);
     }
 
-    /// <summary>Whether more dots were seen than so many; never overflows.</summary>
+    /// <summary>Whether the dot count exceeds the given number; never overflows.</summary>
     internal bool HasMoreThan(int most)
     {
         var left = (ulong)most;
@@ -167,7 +165,7 @@ public sealed class CausalContext
         }
     }
 
-    /// <summary>The context of an encoded state of any type, without the rest of it.</summary>
+    /// <summary>Decodes only the context of an encoded state of any type.</summary>
     /// <exception cref="CrdtFormatException">The bytes do not begin with a context.</exception>
     public static CausalContext Peek(ReadOnlyMemory<byte> state)
     {
@@ -193,6 +191,6 @@ public sealed class CausalContext
     }
 }
 
-/// <summary>Too many dots are missing between those seen. Nothing was merged; merging the origin's whole state closes the gaps.</summary>
+/// <summary>The dots seen have too many gaps. Nothing was merged; merging the origin's full state closes the gaps.</summary>
 /// <param name="message">How many, and the limit.</param>
 public sealed class CausalGapException(string message) : Exception(message);

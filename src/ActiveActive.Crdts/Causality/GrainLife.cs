@@ -3,25 +3,25 @@ using System.Globalization;
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// One life of a grain's replicated state at one site: who counts dots. Never reused, so that a store that went back in time cannot name
-/// two writes alike.
+/// One life of a grain's replicated state at one site: the scope in which dots are numbered. Never reused, so a rolled-back store cannot
+/// give two writes the same dot.
 /// </summary>
 public readonly record struct GrainLife : IComparable<GrainLife>
 {
     /// <summary>Longest legal store incarnation, in characters.</summary>
     public const int MaxIncarnationLength = 64;
 
-    /// <summary>Fewest bytes that site, incarnation and one interval of what they number take.</summary>
+    /// <summary>Minimum encoded size of a site, an incarnation and one interval.</summary>
     internal const int LeastBytes = 7;
 
     private readonly string? _incarnation;
 
-    /// <summary>Names a life.</summary>
+    /// <summary>Creates a life.</summary>
     /// <param name="site">Site that writes under it; not the default value.</param>
     /// <param name="incarnation">Incarnation of that site's store: 1 to <see cref="MaxIncarnationLength"/> printable ASCII
     /// characters.</param>
     /// <param name="number">The partition's counter when the life began.</param>
-    /// <exception cref="ArgumentException">The site is none, or the incarnation is not legal.</exception>
+    /// <exception cref="ArgumentException">The site is unset or the incarnation is invalid.</exception>
     public GrainLife(SiteId site, string incarnation, ulong number)
     {
         if (site.IsNone) throw new ArgumentException("a life belongs to a site.", nameof(site));
@@ -51,7 +51,7 @@ public readonly record struct GrainLife : IComparable<GrainLife>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Site}/{Incarnation}/{Number}");
 
     /// <summary>Reads what <see cref="ToString"/> wrote.</summary>
-    /// <exception cref="CrdtFormatException">The text names no life.</exception>
+    /// <exception cref="CrdtFormatException">The text is not a valid life.</exception>
     public static GrainLife Parse(string text) =>
         TryParse(text, out var life) ? life : throw new CrdtFormatException($"'{text}' names no life.");
 
@@ -89,7 +89,7 @@ public readonly record struct GrainLife : IComparable<GrainLife>
     }
 }
 
-/// <summary>Name of one write: the <paramref name="Counter"/>th of its life.</summary>
+/// <summary>Unique id of one write: the <paramref name="Counter"/>th of its life.</summary>
 /// <param name="Life">Who wrote.</param>
 /// <param name="Counter">Counts the life's writes from 1, without gaps; at most <see cref="MaxCounter"/>.</param>
 public readonly record struct Dot(GrainLife Life, ulong Counter) : IComparable<Dot>

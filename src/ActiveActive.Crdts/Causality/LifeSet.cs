@@ -1,10 +1,9 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A set of grain lives: per site and store incarnation the intervals of their numbers, so that lives that began one after the other cost
-/// no more than one.
+/// A set of grain lives, stored as number intervals per site and store incarnation, so consecutive lives cost no more than one.
 /// </summary>
-/// <remarks>Immutable; may be used concurrently.</remarks>
+/// <remarks>Immutable; thread-safe.</remarks>
 public sealed class LifeSet
 {
     /// <summary>First byte of every encoding.</summary>
@@ -25,10 +24,10 @@ public sealed class LifeSet
     /// <summary>True when no life is in it.</summary>
     public bool IsEmpty => _eras.Length == 0;
 
-    /// <summary>Number of intervals: what the set costs.</summary>
+    /// <summary>Number of intervals: the set's storage cost.</summary>
     public int Intervals { get; }
 
-    /// <summary>Some lives.</summary>
+    /// <summary>Creates a set.</summary>
     public static LifeSet Of(IEnumerable<GrainLife> lives)
     {
         ArgumentNullException.ThrowIfNull(lives);
@@ -58,7 +57,7 @@ public sealed class LifeSet
         return true;
     }
 
-    /// <summary>The lives of either.</summary>
+    /// <summary>The union of both sets.</summary>
     public LifeSet Union(LifeSet other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -98,7 +97,7 @@ public sealed class LifeSet
     }
 
     /// <summary>Reads an encoding.</summary>
-    /// <param name="bytes">Exactly one encoding; may come from anywhere.</param>
+    /// <param name="bytes">Exactly one encoding; may be untrusted.</param>
     /// <param name="limits">Caps; the defaults when null.</param>
     /// <exception cref="CrdtFormatException">The bytes are not a canonical encoding, or exceed a cap. Nothing else is thrown.</exception>
     public static LifeSet Decode(ReadOnlyMemory<byte> bytes, CrdtLimits? limits = null)

@@ -1,11 +1,11 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// What somebody saw in a state: the dots it held. A later mutation can take away exactly that, in any site, whatever was written in
-/// between and whether or not the site has seen it yet.
+/// The dots a state held when it was read. A later mutation can remove exactly those, in any site, regardless of writes in between and even
+/// if that site has not seen them yet.
 /// </summary>
-/// <remarks>Immutable. Small: dots in a row are one interval. Removing what is not held any more removes nothing; removing what has not
-/// arrived yet keeps it from appearing.</remarks>
+/// <remarks>Immutable. Compact: consecutive dots form one interval. Removing a dot that is already gone does nothing; removing one that has
+/// not arrived yet keeps it from appearing.</remarks>
 public sealed class Observation
 {
     /// <summary>First byte of every encoding.</summary>
@@ -47,7 +47,7 @@ public sealed class Observation
     }
 
     /// <summary>Reads an encoding.</summary>
-    /// <param name="bytes">Exactly one encoding; may come from anywhere.</param>
+    /// <param name="bytes">Exactly one encoding; may be untrusted.</param>
     /// <param name="limits">Caps; the defaults when null.</param>
     /// <exception cref="CrdtFormatException">The bytes are not a canonical encoding, or exceed a cap. Nothing else is thrown.</exception>
     public static Observation Decode(ReadOnlyMemory<byte> bytes, CrdtLimits? limits = null)
@@ -57,7 +57,7 @@ public sealed class Observation
         if (format != Format) throw new CrdtFormatException($"format {format} is not known; this version reads {Format}.");
         var dots = CausalContext.Read(reader);
         reader.End();
-        // Said in few bytes, and walked one by one: an interval may be of any length.
+        // A long interval takes few bytes, but is enumerated dot by dot.
         return dots.HasMoreThan(MaxDots) ? throw new CrdtFormatException($"more than {MaxDots} dots.") : new Observation(dots);
     }
 }

@@ -1,12 +1,11 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// Stamps that follow wall time and never go against causality: each is later than all before it and all observed. A wall clock that steps
-/// back is ridden out; a stamp too far ahead of the wall clock is reported and not adopted, so that one wrong clock cannot drag the others
-/// along.
+/// Issues stamps that track wall time and respect causality: each is later than all issued or observed before. It tolerates a wall clock
+/// that steps back. A stamp too far ahead of the wall clock is reported and not adopted, so one bad clock cannot drag the others along.
 /// </summary>
 /// <remarks>Kulkarni, Demirbas, Madappa, Avva, Leone, "Logical physical clocks" (OPODIS 2014), figure 5 and section 6 on bounds. Time is an
-/// argument. Not for concurrent use.</remarks>
+/// argument. Not thread-safe.</remarks>
 public sealed class HybridLogicalClock
 {
     private readonly ulong _maxAhead;
@@ -21,12 +20,12 @@ public sealed class HybridLogicalClock
         (_maxAhead, Last) = ((ulong)maxAhead.TotalMilliseconds, last);
     }
 
-    /// <summary>Latest stamp given or adopted.</summary>
+    /// <summary>Latest stamp issued or adopted.</summary>
     public HlcTimestamp Last { get; private set; }
 
     /// <summary>Stamps an event of this site.</summary>
     /// <param name="now">Wall time now.</param>
-    /// <exception cref="OverflowException">The last stamp is the last there is.</exception>
+    /// <exception cref="OverflowException">No later stamp can be represented.</exception>
     public HlcTimestamp Next(DateTimeOffset now)
     {
         var wall = Wall(now);
@@ -35,10 +34,10 @@ public sealed class HybridLogicalClock
             : new HlcTimestamp(checked(Last.Milliseconds + 1), 0);
     }
 
-    /// <summary>Takes note of a stamp from elsewhere, so that later own stamps are above it.</summary>
+    /// <summary>Observes a remote stamp, so that later local stamps are higher.</summary>
     /// <param name="stamp">The latest stamp of what is about to be merged.</param>
     /// <param name="now">Wall time now.</param>
-    /// <returns>False when it is too far in the future: nothing changed, and what carries it should be quarantined, not merged.</returns>
+    /// <returns>False if it is too far in the future: nothing changed, and its data should be quarantined, not merged.</returns>
     public bool TryObserve(HlcTimestamp stamp, DateTimeOffset now)
     {
         var wall = Wall(now);
@@ -50,8 +49,8 @@ public sealed class HybridLogicalClock
     private static ulong Wall(DateTimeOffset now) => (ulong)Math.Max(0, now.ToUnixTimeMilliseconds());
 }
 
-/// <summary>A moment of a hybrid logical clock.</summary>
-/// <param name="Milliseconds">Unix time in ms, or later where the clock had seen later.</param>
+/// <summary>A hybrid logical clock timestamp.</summary>
+/// <param name="Milliseconds">Unix time in ms, or later if the clock has seen a later stamp.</param>
 /// <param name="Counter">Orders events of one millisecond.</param>
 public readonly record struct HlcTimestamp(ulong Milliseconds, uint Counter) : IComparable<HlcTimestamp>
 {

@@ -1,21 +1,21 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// Collects the conflicts of one merge. The types of a state are compared from the outside in, and a conflict learns its place from the
-/// inside out: a merge without one pays for no path.
+/// Collects the conflicts of one merge. A state is compared from the outside in, and a conflict's path is built from the inside out, so a
+/// merge without conflicts builds no paths.
 /// </summary>
-/// <remarks>Not for concurrent use.</remarks>
+/// <remarks>Not thread-safe.</remarks>
 public sealed class MergeFindings
 {
     private readonly List<MergeConflict> _conflicts = [];
     private readonly GrainLife _life;
     private readonly ulong _sent;
 
-    /// <summary>Looks for conflicts that discard something only.</summary>
+    /// <summary>Collects only conflicts that discard something.</summary>
     public MergeFindings() => _sent = ulong.MaxValue;
 
     /// <summary>
-    /// Looks also for writes that add up. A delta does not say what its site had seen of them, so those count that it cannot have seen.
+    /// Also collects writes that add up. A delta does not record which of them its site had seen, so only those it cannot have seen count.
     /// </summary>
     /// <param name="life">This site's life.</param>
     /// <param name="sent">Last of its dots that may have left the site.</param>
@@ -27,7 +27,7 @@ public sealed class MergeFindings
     /// <summary>How many were found so far.</summary>
     public int Count => _conflicts.Count;
 
-    /// <summary>Says that what was found since <paramref name="from"/> is in a member of a state of several.</summary>
+    /// <summary>Attributes the conflicts found since <paramref name="from"/> to one member of a composite state.</summary>
     /// <param name="from">The <see cref="Count"/> before the member was compared.</param>
     /// <param name="member">Number of the member, by which <see cref="IDotStore{TSelf}.Restore"/> finds it again.</param>
     /// <param name="fieldsBefore">Sum of the members' <see cref="IDotStore{TSelf}.FieldCount"/> before it.</param>

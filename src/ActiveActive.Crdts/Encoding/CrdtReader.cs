@@ -2,8 +2,9 @@ using System.Text;
 
 namespace ActiveActive.Crdts;
 
-/// <summary>Reads the canonical encoding under caps, and refuses everything that <see cref="CrdtWriter"/> would not have written.
-/// Not for concurrent use.</summary>
+/// <summary>
+/// Reads the canonical encoding within limits, and rejects anything <see cref="CrdtWriter"/> would not have written. Not thread-safe.
+/// </summary>
 public sealed class CrdtReader
 {
     private readonly ReadOnlyMemory<byte> _bytes;
@@ -19,8 +20,8 @@ public sealed class CrdtReader
     }
 
     /// <summary>
-    /// False where a state that older code wrote ends: what follows was added since, and is empty. Always true for a state of the schema
-    /// that is read, which may not end early.
+    /// False at the end of a state written by older code: fields added since are empty. Always true for a state in the current schema,
+    /// which must not end early.
     /// </summary>
     public bool HasNext => !_isOlder || _at < _bytes.Length;
 
@@ -55,8 +56,8 @@ public sealed class CrdtReader
     }
 
     /// <summary>Number of entries that follow.</summary>
-    /// <param name="leastBytes">How long each of them is at least; at least 1.</param>
-    /// <exception cref="CrdtFormatException">More than bytes are left for.</exception>
+    /// <param name="leastBytes">Minimum size of each entry; at least 1.</param>
+    /// <exception cref="CrdtFormatException">Too few bytes are left for that many.</exception>
     public int ReadCount(int leastBytes = 1)
     {
         var count = ReadVarint();
@@ -64,7 +65,7 @@ public sealed class CrdtReader
         return (int)count;
     }
 
-    /// <summary>Bytes with their length in front; a view on the input.</summary>
+    /// <summary>Length-prefixed bytes; a view of the input.</summary>
     /// <exception cref="CrdtFormatException">Longer than what is left.</exception>
     public ReadOnlyMemory<byte> ReadBytes()
     {
@@ -98,14 +99,14 @@ public sealed class CrdtReader
         return Context.Contains(dot) ? dot : throw new CrdtFormatException($"dot {dot} is not in the context.");
     }
 
-    /// <summary>Goes one level deeper; <see cref="Leave"/> comes back.</summary>
+    /// <summary>Enters a nesting level; <see cref="Leave"/> exits it.</summary>
     /// <exception cref="CrdtFormatException">Deeper than the cap.</exception>
     public void Enter()
     {
         if (++_depth > _limits.MaxDepth) throw new CrdtFormatException($"nested deeper than {_limits.MaxDepth}.");
     }
 
-    /// <summary>Comes back from <see cref="Enter"/>.</summary>
+    /// <summary>Undoes <see cref="Enter"/>.</summary>
     public void Leave() => _depth--;
 
     internal void End()
@@ -114,9 +115,9 @@ public sealed class CrdtReader
     }
 }
 
-/// <summary>Caps on what a decoder accepts, so that foreign bytes cannot exhaust memory or stack.</summary>
-/// <remarks>Values and collections have no caps of their own: none is longer than what it is part of, and whoever writes knows the length
-/// of the whole only.</remarks>
+/// <summary>Limits on what a decoder accepts, so untrusted input cannot exhaust memory or stack.</summary>
+/// <remarks>Values and collections have no limits of their own: none is longer than its container, and a writer knows only the total
+/// length.</remarks>
 public sealed record CrdtLimits
 {
     /// <summary>The defaults.</summary>
@@ -125,10 +126,10 @@ public sealed record CrdtLimits
     /// <summary>Longest encoding in bytes. Default 1 MiB, what one hub event carries.</summary>
     public int MaxBytes { get; init; } = 1 << 20;
 
-    /// <summary>Deepest nesting of maps. Default 16, and none is written that is deeper.</summary>
+    /// <summary>Maximum map nesting. Default 16; nothing deeper is ever written.</summary>
     public int MaxDepth { get; init; } = 16;
 }
 
-/// <summary>Bytes are not a canonical encoding, or exceed a cap. Nothing was read; reading them again fails again.</summary>
+/// <summary>The bytes are not a canonical encoding, or exceed a cap. Nothing was read; a retry fails again.</summary>
 /// <param name="message">What is wrong.</param>
 public sealed class CrdtFormatException(string message) : FormatException(message);

@@ -4,7 +4,7 @@ using System.Text;
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// Writes the canonical encoding. A dot is written as the index of its life in the context, and its counter. Not for concurrent use.
+/// Writes the canonical encoding. A dot is written as the index of its life in the context, and its counter. Not thread-safe.
 /// </summary>
 public sealed class CrdtWriter
 {
@@ -46,14 +46,14 @@ public sealed class CrdtWriter
     /// <summary>A signed number, folded so that small ones of either sign are short (zigzag).</summary>
     public void WriteSigned(long value) => WriteVarint((ulong)(value << 1) ^ (ulong)(value >> 63));
 
-    /// <summary>Bytes with their length in front.</summary>
+    /// <summary>Length-prefixed bytes.</summary>
     public void WriteBytes(ReadOnlySpan<byte> value)
     {
         WriteVarint((ulong)value.Length);
         _buffer.Write(value);
     }
 
-    /// <summary>Text as UTF-8 with its length in front.</summary>
+    /// <summary>Length-prefixed UTF-8 text.</summary>
     /// <exception cref="EncoderFallbackException">The text holds half a surrogate pair.</exception>
     public void WriteString(string value)
     {
@@ -70,7 +70,7 @@ public sealed class CrdtWriter
         WriteVarint(dot.Counter);
     }
 
-    /// <summary>Goes one level deeper; <see cref="Leave"/> comes back.</summary>
+    /// <summary>Enters a nesting level; <see cref="Leave"/> exits it.</summary>
     /// <exception cref="InvalidOperationException">Deeper than <see cref="CrdtLimits.MaxDepth"/>: nobody could read it.</exception>
     public void Enter()
     {
@@ -78,10 +78,10 @@ public sealed class CrdtWriter
             throw new InvalidOperationException($"maps are nested deeper than {CrdtLimits.Default.MaxDepth}.");
     }
 
-    /// <summary>Comes back from <see cref="Enter"/>.</summary>
+    /// <summary>Undoes <see cref="Enter"/>.</summary>
     public void Leave() => _depth--;
 
-    /// <summary>What was written. The last call: the buffer goes to the thread's next writer.</summary>
+    /// <summary>Returns the bytes. Must be the last call: the thread's next writer reuses the buffer.</summary>
     internal byte[] Finish()
     {
         var bytes = _buffer.WrittenSpan.ToArray();

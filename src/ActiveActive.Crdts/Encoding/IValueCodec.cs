@@ -11,7 +11,7 @@ public interface IValueCodec<TValue>
     /// <summary>A total order; zero exactly when the encodings are equal. The same on every machine.</summary>
     static abstract int Compare(TValue left, TValue right);
 
-    /// <summary>The value for people; null when there is no better text than its bytes.</summary>
+    /// <summary>The value in readable form; null if there is nothing better than its bytes.</summary>
     static virtual string? Describe(TValue value) => null;
 
     /// <summary>Appends the value: at least one byte, and equal values give equal bytes.</summary>

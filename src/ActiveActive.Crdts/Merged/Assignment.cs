@@ -2,13 +2,13 @@ namespace ActiveActive.Crdts;
 
 /// <summary>One assignment in a <see cref="MergedValue"/>.</summary>
 /// <param name="Stamp">When it was made.</param>
-/// <param name="By">The site that made it. Another one may have written it again since, see <see cref="MergedValue.Carry"/>.</param>
-/// <param name="Over">Latest assignment of another site that it knew of: what is later than this it did not see.</param>
-/// <param name="IsMark">Whether it only says that something is there, and where: two of them are no conflict.</param>
+/// <param name="By">The site that made it. Another site may have rewritten it since; see <see cref="MergedValue.Carry"/>.</param>
+/// <param name="Over">The latest assignment it knew from another site; it did not see later ones.</param>
+/// <param name="IsMark">Whether it only marks presence and position; two marks never conflict.</param>
 /// <param name="Text">The value as JSON, or the place in a list.</param>
 internal readonly record struct Assignment(HlcTimestamp Stamp, SiteId By, HlcTimestamp Over, bool IsMark, string Text)
 {
-    /// <summary>Whether it is in no conflict with one that is shown.</summary>
+    /// <summary>Whether it does not conflict with the visible assignment.</summary>
     public bool IsSettledBy(Assignment shown) =>
         (IsMark && shown.IsMark) || Text == shown.Text || By == shown.By || Stamp.CompareTo(shown.Over) <= 0;
 }
@@ -50,7 +50,7 @@ internal readonly struct AssignmentCodec : IValueCodec<Assignment>
     }
 }
 
-/// <summary>Decimal numbers with their scale, so that amounts are shown as they were written.</summary>
+/// <summary>Decimals with their scale, so amounts read back as they were written.</summary>
 internal readonly struct DecimalCodec : IValueCodec<decimal>
 {
     private const byte Negative = 0x80;

@@ -3,14 +3,13 @@ using Parts = ActiveActive.Crdts.ObservedRemoveMap<string, ActiveActive.Crdts.Me
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A value of any form: what was assigned, what was added to it, and named parts, each of the same kind. Its bytes say of what form it is,
-/// so that sites whose code differs in a member merge all the same, and a member that one of them does not know is kept.
+/// A value of any shape: an assigned value, additions to it, and named parts of the same kind. The encoding is self-describing, so sites
+/// whose code differs in a member still merge, and unknown members are preserved.
 /// </summary>
-/// <remarks>Immutable. Of concurrent assignments the later one is shown; additions add up; a part that was changed while the other site
-/// removed it stays.</remarks>
+/// <remarks>Immutable. The later of concurrent assignments wins; additions add up; a changed part survives a concurrent removal.</remarks>
 internal sealed class MergedValue : IDotStore<MergedValue>
 {
-    /// <summary>Most additions of one life that are kept apart, so that a removal takes exactly those that it saw.</summary>
+    /// <summary>Maximum additions per life kept separately, so that a removal takes exactly those it saw.</summary>
     private const int MostApart = 128;
 
     private readonly DotValues<Assignment, AssignmentCodec> _assigned;
@@ -35,10 +34,10 @@ internal sealed class MergedValue : IDotStore<MergedValue>
     /// <summary>Members, entries or items.</summary>
     public Parts Parts { get; }
 
-    /// <summary>What was assigned last; null when nothing is.</summary>
+    /// <summary>The latest assignment; null if none.</summary>
     public Assignment? Assigned => Shown is >= 0 and var shown ? _assigned.Entries[shown].Value : null;
 
-    /// <summary>What was added to it; null when nothing was.</summary>
+    /// <summary>The sum of additions; null if none.</summary>
     public decimal? Added
     {
         get
@@ -56,13 +55,11 @@ internal sealed class MergedValue : IDotStore<MergedValue>
     private int Shown => _assigned.Latest(static value => value.Stamp);
 
     /// <summary>The delta of changes of parts.</summary>
-    /// <param name="deltas">By name; in any order, and none twice.</param>
+    /// <param name="deltas">By name; any order, no duplicates.</param>
     public static MergedValue OfParts(IReadOnlyCollection<KeyValuePair<string, MergedValue>> deltas) =>
         deltas.Count == 0 ? Empty : new(default, default, Parts.Of(deltas));
 
-    /// <summary>
-    /// The delta of two changes of one mutation. Where both assigned or added something, this one's counts.
-    /// </summary>
+    /// <summary>Combines two deltas of one mutation. Where both assign or add, this one wins.</summary>
     public MergedValue And(MergedValue other)
     {
         if (other.IsEmpty) return this;
@@ -73,8 +70,8 @@ internal sealed class MergedValue : IDotStore<MergedValue>
             _assigned.IsEmpty ? other._assigned : _assigned, _added.IsEmpty ? other._added : _added, parts.Count == 0 ? Parts : Parts.Of(parts));
     }
 
-    /// <summary>The delta of an assignment. It takes the place of everything that is there.</summary>
-    /// <param name="mutation">Names the write, and says when it is.</param>
+    /// <summary>The delta of an assignment. It replaces the whole current value.</summary>
+    /// <param name="mutation">Supplies the write's dot and stamp.</param>
     /// <param name="text">The value as JSON.</param>
     public MergedValue Assign(MutationContext mutation, string text)
     {
@@ -83,8 +80,8 @@ internal sealed class MergedValue : IDotStore<MergedValue>
         return Of(mutation, new Assignment(mutation.Stamp, mutation.Life.Site, over, IsMark: false, text));
     }
 
-    /// <summary>The delta that says that something is there, whatever it has of parts.</summary>
-    /// <param name="mutation">Names the write, and says when it is.</param>
+    /// <summary>The delta that marks the value as present, whatever parts it has.</summary>
+    /// <param name="mutation">Supplies the write's dot and stamp.</param>
     /// <param name="place">Its place in a list; empty where there is no order.</param>
     public MergedValue Mark(MutationContext mutation, string place = "")
     {
@@ -93,16 +90,16 @@ internal sealed class MergedValue : IDotStore<MergedValue>
         return Of(mutation, new Assignment(mutation.Stamp, mutation.Life.Site, over, IsMark: true, place));
     }
 
-    /// <summary>The delta of an assignment older than any other: whatever anybody assigned wins.</summary>
+    /// <summary>The delta of an assignment older than any other, so any other wins.</summary>
     /// <param name="mutation">Names the write.</param>
     /// <param name="text">The value as JSON, or the place in a list.</param>
-    /// <param name="isMark">Whether it only says that something is there.</param>
+    /// <param name="isMark">Whether it only marks presence.</param>
     public static MergedValue Begin(MutationContext mutation, string text, bool isMark = false) =>
         Of(mutation, new Assignment(default, mutation.Life.Site, default, isMark, text));
 
     /// <summary>The delta of an addition.</summary>
     /// <param name="mutation">Names the write.</param>
-    /// <param name="by">What to add; negative to take.</param>
+    /// <param name="by">What to add; negative to subtract.</param>
     public MergedValue Add(MutationContext mutation, decimal by)
     {
         if (by == 0) return Empty;
@@ -117,8 +114,8 @@ internal sealed class MergedValue : IDotStore<MergedValue>
     }
 
     /// <summary>
-    /// The delta that writes again what is assigned here and in all parts, as it is: a concurrent removal of what they belong to did not
-    /// see it, and so leaves it whole. Whatever was assigned since wins all the same.
+    /// The delta that rewrites all assignments, here and in all parts, unchanged. A concurrent removal of their container has not seen the
+    /// rewrite, so leaves them intact. Later assignments still win.
     /// </summary>
     public MergedValue Carry(MutationContext mutation)
     {

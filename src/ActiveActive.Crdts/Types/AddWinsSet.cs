@@ -1,8 +1,6 @@
 namespace ActiveActive.Crdts;
 
-/// <summary>
-/// A set in which a removal takes away the additions it saw, and a concurrent addition wins. Keeps nothing of removed elements.
-/// </summary>
+/// <summary>An add-wins set: a removal takes only the additions it saw, so a concurrent addition wins. Keeps no tombstones.</summary>
 /// <typeparam name="TItem">The elements.</typeparam>
 /// <typeparam name="TCodec">How they are ordered and written.</typeparam>
 /// <remarks>Immutable. Bieniusa et al., "An optimized conflict-free replicated set" (INRIA RR-8083, 2012); Almeida et al. (2018), section
@@ -28,7 +26,7 @@ public sealed class AddWinsSet<TItem, TCodec> : IDotStore<AddWinsSet<TItem, TCod
     /// <summary>Whether the element is in the set.</summary>
     public bool Contains(TItem item) => _items.ContainsKey(item);
 
-    /// <summary>The delta of an addition. Adding what is there already is a write too: it survives a concurrent removal.</summary>
+    /// <summary>The delta of an addition. Adding an existing element is a write too: it survives a concurrent removal.</summary>
     public AddWinsSet<TItem, TCodec> Add(MutationContext mutation, TItem item) =>
         new(_items.Update(mutation, item, static (presence, m) => presence.Add(m)));
 
@@ -70,7 +68,7 @@ internal sealed class Presence : IDotStore<Presence>
     public bool IsEmpty => _dots.IsEmpty;
     public HlcTimestamp LatestStamp => default;
 
-    /// <summary>A new addition takes the place of those it saw: one dot per element and concurrent life.</summary>
+    /// <summary>A new addition replaces those it saw: one dot per element and concurrent life.</summary>
     public Presence Add(MutationContext mutation)
     {
         _dots.Replace(mutation);
@@ -100,7 +98,7 @@ internal sealed class Presence : IDotStore<Presence>
     public void Write(CrdtWriter writer) => _dots.Write(writer);
     public static Presence Read(CrdtReader reader) => new(DotValues<Nothing, Nothing>.Read(reader));
 
-    /// <summary>No value; a dot before it takes the bytes a count relies on.</summary>
+    /// <summary>No value; the dot before it supplies the bytes a count relies on.</summary>
     internal readonly struct Nothing : IValueCodec<Nothing>
     {
         public static int Compare(Nothing left, Nothing right) => 0;

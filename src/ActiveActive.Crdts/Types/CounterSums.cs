@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace ActiveActive.Crdts;
 
-/// <summary>What both counters do with their sums per life.</summary>
+/// <summary>Operations on per-life sums, shared by both counters.</summary>
 internal static class CounterSums
 {
     public static Int128 Total(DotValues<long, Int64Codec> sums)
@@ -13,10 +13,10 @@ internal static class CounterSums
         return total;
     }
 
-    /// <summary>Why a counter has nothing to write again.</summary>
+    /// <summary>The error for restoring a value in a counter.</summary>
     public static CrdtFormatException NothingToRestore => new("nothing is discarded in a counter.");
 
-    /// <summary>Beyond its range a sum stays at the end of it: the same in every site, which add in the same order.</summary>
+    /// <summary>The sum saturates on overflow, identically in every site, since all add in the same order.</summary>
     public static decimal Sum(decimal left, decimal right)
     {
         try
@@ -29,9 +29,7 @@ internal static class CounterSums
         }
     }
 
-    /// <summary>
-    /// Reports additions that did not see each other, as far as that can be known: of what this site added, that which had not left it yet.
-    /// </summary>
+    /// <summary>Reports concurrent additions as far as they can be detected: local ones that had not left this site yet.</summary>
     public static void Compare<TNumber, TCodec>(
         DotValues<TNumber, TCodec> now, DotValues<TNumber, TCodec> before, DotValues<TNumber, TCodec> arrived, MergeFindings findings)
         where TNumber : INumber<TNumber> where TCodec : IValueCodec<TNumber>

@@ -21,7 +21,7 @@ internal readonly struct DotValues<TValue, TCodec> where TCodec : IValueCodec<TV
 
     public bool IsSame(DotValues<TValue, TCodec> other) => ReferenceEquals(_entries, other._entries);
 
-    /// <summary>Which value is the latest by its stamp, and of equal stamps by its dot; -1 when there is none.</summary>
+    /// <summary>Index of the latest value by stamp, with ties broken by dot; -1 if there is none.</summary>
     public int Latest(Func<TValue, HlcTimestamp> stampOf)
     {
         var entries = Entries;
@@ -31,7 +31,7 @@ internal readonly struct DotValues<TValue, TCodec> where TCodec : IValueCodec<TV
         return latest;
     }
 
-    /// <summary>What holds of both; the very same as one of them where that is all.</summary>
+    /// <summary>The join of both; returns one of the inputs if it is already the result.</summary>
     public DotValues<TValue, TCodec> Join(DotValues<TValue, TCodec> other, CausalContext seen, CausalContext otherSeen)
     {
         var mine = Entries;
@@ -61,14 +61,14 @@ internal readonly struct DotValues<TValue, TCodec> where TCodec : IValueCodec<TV
         return fromTheirs == theirs.Length && joined.Count == fromTheirs ? other : new DotValues<TValue, TCodec>([.. joined]);
     }
 
-    /// <summary>Reports each value that a merge left beside the kept one, unless it stood beside the same one before.</summary>
+    /// <summary>Reports each value that a merge left concurrent with the kept one, unless that pair existed before.</summary>
     /// <param name="before">The values before the merge.</param>
-    /// <param name="rule">What the type does with them.</param>
+    /// <param name="rule">How the type resolves them.</param>
     /// <param name="kept">Which value is the kept one.</param>
     /// <param name="keptBefore">Which one was before; -1 for none.</param>
     /// <param name="stampOf">When a value was written.</param>
-    /// <param name="isSame">Whether two sites wrote the same, which is no conflict.</param>
-    /// <param name="findings">Gets them.</param>
+    /// <param name="isSame">Whether two sites wrote the same value, which is not a conflict.</param>
+    /// <param name="findings">Receives them.</param>
     public void Compare(
         DotValues<TValue, TCodec> before, MergeRule rule, int kept, int keptBefore, Func<TValue, HlcTimestamp> stampOf,
         Func<TValue, TValue, bool> isSame, MergeFindings findings)
@@ -89,7 +89,7 @@ internal readonly struct DotValues<TValue, TCodec> where TCodec : IValueCodec<TV
         }
     }
 
-    /// <summary>A value that stood beside the kept one before, and that its own site has replaced without seeing that one.</summary>
+    /// <summary>A value that was concurrent with the kept one, and that its own site replaced without seeing the kept one.</summary>
     private Dot? LoserReplacedSince(DotValues<TValue, TCodec> before, int keptBefore)
     {
         if (keptBefore < 0 || !Holds(before.Entries[keptBefore].Key)) return null;

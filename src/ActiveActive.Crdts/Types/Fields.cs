@@ -1,16 +1,16 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A state of two fields under one causal context; nest it for more, or implement <see cref="IDotStore{TSelf}"/> in this manner.
+/// A state of two fields under one causal context. For more fields, nest it or implement <see cref="IDotStore{TSelf}"/> the same way.
 /// </summary>
 /// <typeparam name="T1">First field.</typeparam>
 /// <typeparam name="T2">Second field.</typeparam>
 /// <param name="First">First field.</param>
 /// <param name="Second">Second field.</param>
-/// <remarks>Immutable. The product of Almeida et al. (2018), section 7.2. The delta of a change of one field has the other one empty:
-/// <c>state with { ... }</c> of the whole value would claim its dots anew; use <see cref="OfFirst"/> and <see cref="OfSecond"/>.
-/// <para>A state of type <typeparamref name="T1"/> gets a second field by becoming a <c>Fields&lt;T1, T2&gt;</c> under the next schema:
-/// what was written before is read with the second one empty.</para></remarks>
+/// <remarks>Immutable. The product of Almeida et al. (2018), section 7.2. A delta for one field must leave the other empty: <c>state with {
+/// ... }</c> on the whole value would claim its dots again, so use <see cref="OfFirst"/> and <see cref="OfSecond"/>.
+/// <para>To add a second field to a state of type <typeparamref name="T1"/>, make it a <c>Fields&lt;T1, T2&gt;</c> in the next schema:
+/// older data is read with the second field empty.</para></remarks>
 public sealed record Fields<T1, T2>(
     T1 First, T2 Second) : IDotStore<Fields<T1, T2>> where T1 : class, IDotStore<T1> where T2 : class, IDotStore<T2>
 {
@@ -23,10 +23,10 @@ public sealed record Fields<T1, T2>(
     /// <inheritdoc/>
     public HlcTimestamp LatestStamp => HlcTimestamp.Max(First.LatestStamp, Second.LatestStamp);
 
-    /// <summary>The delta that holds a delta of the first field.</summary>
+    /// <summary>Wraps a delta of the first field.</summary>
     public static Fields<T1, T2> OfFirst(T1 delta) => Empty with { First = delta };
 
-    /// <summary>The delta that holds a delta of the second field.</summary>
+    /// <summary>Wraps a delta of the second field.</summary>
     public static Fields<T1, T2> OfSecond(T2 delta) => Empty with { Second = delta };
 
     /// <inheritdoc/>

@@ -1,10 +1,9 @@
 namespace ActiveActive.Crdts;
 
-/// <summary>A counter that only rises. Holds one number per life, whatever the number of increments.</summary>
+/// <summary>A counter that only increases. Holds one number per life, regardless of the number of increments.</summary>
 /// <remarks>Immutable. Shapiro et al., "A comprehensive study of convergent and commutative replicated data types" (INRIA RR-7506, 2011),
-/// 3.1.1, in the causal form of Almeida et al. (2018), so that it may be nested in a map and removed with its key. An increment concurrent
-/// with such a removal keeps the whole sum of the life that made it; dots of a life are few, one per increment would not be
-/// bounded.</remarks>
+/// 3.1.1, in the causal form of Almeida et al. (2018), so it can be nested in a map and removed with its key. An increment concurrent with
+/// such a removal keeps its life's whole sum: a life holds few dots, since one per increment would be unbounded.</remarks>
 public sealed class GrowOnlyCounter : IDotStore<GrowOnlyCounter>
 {
     private readonly DotValues<long, Int64Codec> _sums;

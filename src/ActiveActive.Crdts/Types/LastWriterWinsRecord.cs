@@ -3,8 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A record whose fields are assigned and merged one by one, the latest assignment of each winning. Fields are named by keys that never
-/// change their meaning.
+/// A record whose fields are assigned and merged independently, last writer wins. A field's key must never change its meaning.
 /// </summary>
 /// <typeparam name="TField">Names fields, e.g. small numbers.</typeparam>
 /// <typeparam name="TFieldCodec">How field names are ordered and written.</typeparam>

@@ -1,8 +1,8 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A value of which the latest assignment is shown. An assignment replaces what it saw; of concurrent ones the later stamp wins, and of
-/// equal stamps the higher dot. The losers are kept until the next assignment, so that a conflict can be told.
+/// A last-writer-wins register. An assignment replaces what it saw; among concurrent ones the later stamp wins, then the higher dot. Losers
+/// are kept until the next assignment, so that conflicts can be reported.
 /// </summary>
 /// <typeparam name="TValue">The values.</typeparam>
 /// <typeparam name="TCodec">How they are written.</typeparam>
@@ -21,16 +21,16 @@ public sealed class LastWriterWinsRegister<TValue, TCodec>
     /// <inheritdoc/>
     public bool IsEmpty => _values.IsEmpty;
 
-    /// <summary>How many concurrent assignments lost against the one shown.</summary>
+    /// <summary>How many concurrent assignments lost to the visible one.</summary>
     public int Losers => Math.Max(0, _values.Entries.Length - 1);
 
-    /// <summary>Which of the values is shown; -1 when there is none.</summary>
+    /// <summary>Index of the visible value; -1 if there is none.</summary>
     private int Shown => _values.Latest(static value => value.Stamp);
 
     /// <inheritdoc/>
     public HlcTimestamp LatestStamp => TryGet(out var latest) ? latest.Stamp : default;
 
-    /// <summary>The value shown; false when never assigned or cleared.</summary>
+    /// <summary>The winning value; false if never assigned, or cleared.</summary>
     public bool TryGet(out Stamped<TValue> latest)
     {
         var shown = Shown;

@@ -1,6 +1,6 @@
 namespace ActiveActive.Crdts;
 
-/// <summary>A value that keeps every one of several concurrent assignments until the next assignment replaces those it saw.</summary>
+/// <summary>A register that keeps all concurrent assignments; the next assignment replaces those it saw.</summary>
 /// <typeparam name="TValue">The values.</typeparam>
 /// <typeparam name="TCodec">How they are written.</typeparam>
 /// <remarks>Immutable. Shapiro et al. (INRIA RR-7506), 3.2.2; Almeida et al. (2018), section 7.3.</remarks>
@@ -13,9 +13,7 @@ public sealed class MultiValueRegister<TValue, TCodec> : IDotStore<MultiValueReg
     /// <inheritdoc/>
     public static MultiValueRegister<TValue, TCodec> Empty { get; } = new(default);
 
-    /// <summary>
-    /// The concurrent values, in order of their dots, so that all sites list them alike; none when never assigned or cleared.
-    /// </summary>
+    /// <summary>The concurrent values, ordered by dot so that all sites list them alike; empty if never assigned, or cleared.</summary>
     public IReadOnlyList<TValue> Values
     {
         get

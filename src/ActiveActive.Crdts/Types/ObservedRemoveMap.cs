@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A map whose values merge. A removal takes away what it saw; what was written under the key concurrently stays. A key is present while
-/// its value holds a dot.
+/// A map whose values merge. A removal takes only what it saw; concurrent writes under the key stay. A key is present while its value holds
+/// a dot.
 /// </summary>
 /// <typeparam name="TKey">The keys.</typeparam>
 /// <typeparam name="TValue">The values: any type of this library, maps included.</typeparam>
@@ -64,8 +64,8 @@ public sealed class ObservedRemoveMap<TKey, TValue, TKeyCodec> : IDotStore<Obser
         return delta.IsEmpty ? Empty : new ObservedRemoveMap<TKey, TValue, TKeyCodec>([key], [delta]);
     }
 
-    /// <summary>The delta that holds the deltas of several values.</summary>
-    /// <param name="deltas">By key; in any order, and none twice.</param>
+    /// <summary>Combines the deltas of several values.</summary>
+    /// <param name="deltas">By key; any order, no duplicates.</param>
     internal static ObservedRemoveMap<TKey, TValue, TKeyCodec> Of(IReadOnlyCollection<KeyValuePair<TKey, TValue>> deltas)
     {
         var sorted = deltas.Where(delta => !delta.Value.IsEmpty).ToArray();
@@ -118,7 +118,7 @@ public sealed class ObservedRemoveMap<TKey, TValue, TKeyCodec> : IDotStore<Obser
     public void Compare(
         ObservedRemoveMap<TKey, TValue, TKeyCodec> before, ObservedRemoveMap<TKey, TValue, TKeyCodec> arrived, MergeFindings findings)
     {
-        // A delta names few keys of many, a whole state nearly all: each is looked for where the last one was, and then in the rest.
+        // A delta has few of the keys, a full state nearly all: look for each at the last position first, then in the rest.
         var (at, was) = (0, 0);
         for (var i = 0; i < arrived._keys.Length; i++)
         {
@@ -176,7 +176,7 @@ public sealed class ObservedRemoveMap<TKey, TValue, TKeyCodec> : IDotStore<Obser
         return keys.Count == 0 ? Empty : new ObservedRemoveMap<TKey, TValue, TKeyCodec>([.. keys], [.. values]);
     }
 
-    /// <summary>Moves to a key at or behind a place; to where it would be when it is not present.</summary>
+    /// <summary>Seeks a key at or after a position; if it is absent, stops at its insertion point.</summary>
     private bool Seek(TKey key, ref int at)
     {
         for (var end = Math.Min(at + 2, _keys.Length); at < end; at++)

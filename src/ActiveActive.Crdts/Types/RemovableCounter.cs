@@ -1,19 +1,19 @@
 namespace ActiveActive.Crdts;
 
 /// <summary>
-/// A count for a map whose keys are removed: every addition is a value under a dot of its own, so that a removal takes away exactly the
-/// additions it saw, and one it did not see stays with its own amount and no more.
+/// A counter for maps whose keys get removed. Every addition has its own dot, so a removal takes exactly the additions it saw, and a
+/// concurrent addition survives with only its own amount.
 /// </summary>
 /// <remarks>
 /// <para>Immutable. The problem it solves: Baquero, Almeida, Lerche, "The problem with embedded CRDT counters and a solution" (PaPoC 2016).
 /// <see cref="GrowOnlyCounter"/> and <see cref="TwoWayCounter"/> keep one sum per life, which an increment concurrent with the removal of
 /// its key brings back whole.</para>
-/// <para>Bounded: when a life has <see cref="MaxPerLife"/> additions, its older half becomes one under a new dot. A removal that saw some
-/// of that half and not the new dot leaves all of the half; nothing is ever lost by it.</para>
+/// <para>Bounded: when a life has <see cref="MaxPerLife"/> additions, the older half is folded into one under a new dot. A removal that saw
+/// part of that half but not the new dot leaves the whole half; folding never loses anything.</para>
 /// </remarks>
 public sealed class RemovableCounter : IDotStore<RemovableCounter>
 {
-    /// <summary>Most additions of one life kept apart.</summary>
+    /// <summary>Maximum separate additions per life.</summary>
     public const int MaxPerLife = 128;
 
     private readonly DotValues<long, Int64Codec> _additions;
@@ -26,7 +26,7 @@ public sealed class RemovableCounter : IDotStore<RemovableCounter>
     /// <summary>The count: at least 1, or 0 when nothing was added or all of it removed.</summary>
     public Int128 Count => CounterSums.Total(_additions);
 
-    /// <summary>Additions kept apart.</summary>
+    /// <summary>Number of separate additions.</summary>
     public int Additions => _additions.Entries.Length;
 
     /// <inheritdoc/>
@@ -38,7 +38,7 @@ public sealed class RemovableCounter : IDotStore<RemovableCounter>
     /// <summary>The delta of an addition.</summary>
     /// <param name="mutation">Names the write.</param>
     /// <param name="amount">At least 1.</param>
-    /// <exception cref="OverflowException">Additions that become one would exceed 64 bits; nothing changed.</exception>
+    /// <exception cref="OverflowException">Folded additions would exceed 64 bits; nothing changed.</exception>
     public RemovableCounter Add(MutationContext mutation, long amount)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(amount, 1);
@@ -82,7 +82,7 @@ public sealed class RemovableCounter : IDotStore<RemovableCounter>
         return new RemovableCounter(additions);
     }
 
-    /// <summary>Makes the older half of the life's additions one.</summary>
+    /// <summary>Folds the older half of the life's additions into one.</summary>
     private KeyValuePair<Dot, long> Fold(MutationContext mutation)
     {
         var older = new List<Dot>(MaxPerLife / 2);

@@ -1,10 +1,9 @@
 namespace ActiveActive.Crdts;
 
-/// <summary>A counter that rises and falls. Holds one number per life, whatever the number of increments.</summary>
+/// <summary>A counter that goes up and down. Holds one number per life, regardless of the number of increments.</summary>
 /// <remarks>Immutable. Shapiro et al., "A comprehensive study of convergent and commutative replicated data types" (INRIA RR-7506, 2011),
-/// 3.1.2, in the causal form of Almeida et al. (2018), so that it may be nested in a map and removed with its key. An increment concurrent
-/// with such a removal keeps the whole sum of the life that made it; dots of a life are few, one per increment would not be
-/// bounded.</remarks>
+/// 3.1.2, in the causal form of Almeida et al. (2018), so it can be nested in a map and removed with its key. An increment concurrent with
+/// such a removal keeps its life's whole sum: a life holds few dots, since one per increment would be unbounded.</remarks>
 public sealed class TwoWayCounter : IDotStore<TwoWayCounter>
 {
     private readonly DotValues<long, Int64Codec> _sums;
@@ -14,7 +13,7 @@ public sealed class TwoWayCounter : IDotStore<TwoWayCounter>
     /// <inheritdoc/>
     public static TwoWayCounter Empty { get; } = new(default);
 
-    /// <summary>The count; below 0 when more was taken than added.</summary>
+    /// <summary>The count; may be negative.</summary>
     public Int128 Count => CounterSums.Total(_sums);
 
     /// <inheritdoc/>
@@ -25,7 +24,7 @@ public sealed class TwoWayCounter : IDotStore<TwoWayCounter>
 
     /// <summary>The delta of a change.</summary>
     /// <param name="mutation">Names the write.</param>
-    /// <param name="by">What to add; negative to take; 0 changes nothing.</param>
+    /// <param name="by">What to add; negative to subtract; 0 changes nothing.</param>
     /// <exception cref="OverflowException">The sum of this life would exceed 64 bits; nothing changed.</exception>
     public TwoWayCounter Add(MutationContext mutation, long by) =>
         by == 0 ? Empty : new TwoWayCounter(CounterSums.Add(_sums, mutation, by));

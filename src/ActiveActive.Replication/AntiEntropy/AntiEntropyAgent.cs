@@ -9,29 +9,29 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Compares the partitions this silo ships with the other sites. At once, and until it came out whole, where something is known to be
-/// missing here: after a gap in the log, a hub made anew, or a new incarnation of the own store, which an empty site has too. Each
-/// <see cref="AntiEntropyOptions.Period"/> where nothing is. Safe for concurrent use.
+/// Compares the partitions this silo ships with the other sites. If data is known to be missing here, it compares immediately and until
+/// complete: after a gap in the log, a recreated hub, or a new incarnation of the local store (which includes an empty site). Otherwise
+/// once per <see cref="AntiEntropyOptions.Period"/>. Thread-safe.
 /// </summary>
-/// <remarks>Digests are of what was written: a state that was damaged in the store since is found by reading it. A command reads all of
-/// them, at both sites; otherwise one bucket of each partition is read each <see cref="AntiEntropyOptions.Period"/>, which comes to each
-/// state every few hours.</remarks>
+/// <remarks>Digests reflect what was written, so later damage in the store is found only by reading the state. A command reads all states,
+/// at both sites; otherwise one bucket per partition is read each <see cref="AntiEntropyOptions.Period"/>, which covers every state every
+/// few hours.</remarks>
 internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan TellTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Less than anybody on the way to an operator waits.</summary>
+    /// <summary>Shorter than any timeout between here and the operator.</summary>
     private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(5);
 
     private readonly RepairPace _pace = new(runtime.Options.AntiEntropy, runtime.Time);
     private readonly ConcurrentDictionary<(int Partition, SiteId Peer), Care> _cares = new();
 
-    /// <summary>Where commands that ran out of time are gone on with.</summary>
+    /// <summary>Where commands that timed out resume.</summary>
     private readonly ConcurrentDictionary<(int Partition, SiteId Peer), int> _reached = new();
 
     private volatile TaskCompletionSource _wake = NewWake();
 
-    /// <summary>Mends what is damaged in the store.</summary>
+    /// <summary>Repairs damaged states in the store.</summary>
     public DamagedStates Damaged { get; } = new(runtime, logger);
 
     /// <summary>Sites whose state of a partition is still to be received, for the partitions this silo ships.</summary>
@@ -65,21 +65,21 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         await Task.WhenAll(_cares.Values.Select(c => c.Running)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>A silo that has just started tries before it is connected: it need not wait for the next round.</summary>
+    /// <summary>A silo that just started tries before it is connected; this saves waiting for the next round.</summary>
     private async Task WakeWhenConnectedAsync(SiteId peer, CancellationToken cancellationToken)
     {
         await runtime.Link.GetPeer(peer).WaitForConnectionAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Wake();
     }
 
-    /// <summary>Partitions came or went: looks at once.</summary>
+    /// <summary>Checks immediately, after partitions changed.</summary>
     public void Wake() => Interlocked.Exchange(ref _wake, NewWake()).TrySetResult();
 
     /// <summary>
-    /// Compares a partition with another site now, by what is stored and not by digests alone, and repairs whatever differs, for at most
-    /// <see cref="LongestCommand"/>. The next one goes on where it ran out of time.
+    /// Compares a partition with another site now, by stored state and not just digests, and repairs the differences, for at most
+    /// <see cref="LongestCommand"/>. The next call resumes where this one timed out.
     /// </summary>
-    /// <exception cref="ActiveActiveException">A site or store did not answer. What was repaired stays so.</exception>
+    /// <exception cref="ActiveActiveException">A site or store did not answer. Completed repairs are kept.</exception>
     public async Task<RepairResult> RepairAsync(int partition, SiteId peer)
     {
         using var patience = new CancellationTokenSource(LongestCommand, runtime.Time);
@@ -103,11 +103,11 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
             partition, peer, comparison.Differences, comparison.Pushed, comparison.Pulled, comparison.Refused, repair.Bytes, isComplete);
     }
 
-    /// <summary>What is done and left where something was known to be missing, by site.</summary>
+    /// <summary>Progress of the repair of known missing data, by site.</summary>
     public Dictionary<SiteId, RepairProgress> Progress() =>
         _cares.GroupBy(c => c.Key.Peer).ToDictionary(g => g.Key, g => RepairShare.Sum([.. g.Select(c => c.Value.Share)]));
 
-    /// <summary>The longest time for which a partition that this silo ships was not compared.</summary>
+    /// <summary>The longest time any partition this silo ships has gone uncompared.</summary>
     public TimeSpan Age() => _cares.Values.Select(c => c.Age(runtime.Time)).DefaultIfEmpty().Max();
 
     public void Dispose() => _pace.Dispose();
@@ -131,11 +131,11 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The silo stops.
+            // The silo is stopping.
         }
         catch (Exception error)
         {
-            // Whatever it is, it is tried again; what was repaired is equal by then.
+            // Any failure is retried; what was already repaired then compares equal.
             runtime.Metrics.Compared(peer, "failed");
             // A store that does not answer may have lost everything.
             if (!isKnown) care.Expect(true);
@@ -154,14 +154,16 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Everything);
         care.Begin(repair);
         await RunAsync(repair, partition, peer, "missing", cancellationToken);
-        // What cannot be merged now (newer schema, a clock far ahead) keeps the asking open.
+        // Anything that cannot be merged now (newer schema, a clock far ahead) keeps the request open.
         if (!repair.Comparison.IsWhole) return;
         await new TombstoneTransfer(runtime, _pace, partition, repair).RunAsync(cancellationToken);
         care.Expect(!await runtime.Store.Inbox.ReceivedStateAsync(partition, peer, asked, repair.Incarnation, shipped, cancellationToken));
         care.Looked(runtime.Time, runtime.Options.AntiEntropy.Period);
     }
 
-    /// <summary>What the state will have that is received from now on; null when the other site does not tell, as those of earlier versions.</summary>
+    /// <summary>
+    /// What any state received from now on will include; null if the other site does not report it, as with earlier versions.
+    /// </summary>
     private async Task<ShipChain?> AskShippedAsync(int partition, SiteId peer, CancellationToken cancellationToken)
     {
         var answer = new ArrayBufferWriter<byte>();
@@ -200,7 +202,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     }
 
     /// <summary>
-    /// What the other site had shipped before it lost something was applied here after it had asked for state: it is to ask again.
+    /// Deltas the other site shipped before it lost data were applied here after it requested state: it must request again.
     /// </summary>
     private async Task TellAsync(int partition, SiteId peer, long debt, CancellationToken cancellationToken)
     {
@@ -244,7 +246,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         /// <summary>Whether something is known to be missing.</summary>
         public bool IsPending { get; private set; }
 
-        /// <summary>What came of it since something was known to be missing.</summary>
+        /// <summary>Progress since data was known to be missing.</summary>
         public RepairShare Share =>
             new(IsPending, Volatile.Read(ref _grains) + (_repair?.Exchanged ?? 0), Volatile.Read(ref _bytes) + (_repair?.Bytes ?? 0),
                 _repair?.Left);
@@ -259,9 +261,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
             IsPending = pending;
         }
 
-        /// <summary>
-        /// The bucket whose states are read next. Begins anywhere: a silo that is restarted every hour comes to all of them, too.
-        /// </summary>
+        /// <summary>The next bucket to read. Starts anywhere, so that even a silo restarted every hour covers all of them.</summary>
         public int NextInspected() => _inspected = (_inspected + 1) % ReplicatedKeys.Buckets;
 
         public void Begin(PartitionRepair repair) => _repair = repair;
@@ -272,7 +272,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
             Volatile.Write(ref _looked, time.GetTimestamp());
         }
 
-        /// <summary>The next try begins anew, and finds equal what this one has repaired.</summary>
+        /// <summary>The next attempt starts over, and finds what this one repaired equal.</summary>
         public void End()
         {
             if (_repair is not { } repair) return;
@@ -284,10 +284,10 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 }
 
 /// <summary>
-/// Counts states that were found damaged in the store. Observed, so that both figures are there from the beginning: the first damage is a
-/// rise only from something.
+/// Counts states found damaged in the store. Observable, so that both series exist from the start: the first damage needs a baseline to
+/// show as a rise.
 /// </summary>
-/// <remarks>One meter for the process: where several silos share one, an observed figure would vanish for all of them with the first that
+/// <remarks>One meter per process: if several silos share a process, an observable value would vanish for all when the first one
 /// stops.</remarks>
 internal static class DamageMetrics
 {
@@ -298,7 +298,7 @@ internal static class DamageMetrics
     static DamageMetrics() => Meter.CreateObservableCounter("activeactive.replication.damaged", Read, "{state}",
         "Times that a grain's state was found to be damaged in the store, by outcome: mended, unreadable (no other copy could be had).");
 
-    /// <summary>Shows the figures from now on.</summary>
+    /// <summary>Starts publishing the values.</summary>
     public static void Begin()
     {
     }
@@ -314,20 +314,20 @@ internal static class DamageMetrics
     ];
 }
 
-/// <summary>How the repair of one partition with one other site stands.</summary>
+/// <summary>Progress of one partition's repair with one other site.</summary>
 /// <param name="IsPending">Whether something is known to be missing.</param>
 /// <param name="Grains">States exchanged so far.</param>
-/// <param name="Bytes">Bytes that crossed for them.</param>
-/// <param name="Left">Grains still to be looked at or exchanged; null while that cannot be told.</param>
+/// <param name="Bytes">Bytes transferred for them.</param>
+/// <param name="Left">Grains still to check or exchange; null while unknown.</param>
 internal readonly record struct RepairShare(bool IsPending, long Grains, long Bytes, long? Left)
 {
-    /// <summary>The whole, with what is left estimated from the partitions that can tell: hashing makes them alike. Pure.</summary>
+    /// <summary>The total, with the remainder estimated from the partitions that know theirs: hashing makes them alike. Pure.</summary>
     public static RepairProgress Sum(IReadOnlyCollection<RepairShare> shares)
     {
         var (grains, bytes) = (shares.Sum(s => s.Grains), shares.Sum(s => s.Bytes));
         var pending = shares.Where(s => s.IsPending).ToArray();
         var told = pending.Where(s => s.Left is not null).ToArray();
-        // A finished partition tells the size of one that has not begun, too.
+        // A finished partition also predicts the size of one not yet started.
         var sizes = shares.Where(s => !s.IsPending && s.Grains > 0).Select(s => s.Grains).Concat(told.Select(s => s.Grains + s.Left!.Value))
             .ToArray();
         long? left = pending.Length == told.Length ? told.Sum(s => s.Left!.Value)

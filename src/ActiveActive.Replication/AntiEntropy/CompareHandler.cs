@@ -10,7 +10,7 @@ internal sealed class CompareHandler(ReplicationRuntime runtime) : ISiteLinkHand
     public const string Name = "replication.compare";
 
     /// <param name="partition">The partition.</param>
-    /// <param name="incarnation">Incarnation of the asker's store when it misses something; empty when it only looks.</param>
+    /// <param name="incarnation">The requester's store incarnation if it is missing data; empty for a routine check.</param>
     /// <param name="salt">The comparison's salt.</param>
     /// <param name="marks">One mark per group of buckets.</param>
     public static byte[] WriteRequest(
@@ -50,7 +50,7 @@ internal sealed class CompareHandler(ReplicationRuntime runtime) : ISiteLinkHand
         var (partition, incarnation, salt, marks) = ReadRequest(request.Payload);
         if (marks.Length is not (1 or ReplicatedKeys.Buckets))
             throw new InvalidRequestException("marks", $"{marks.Length} marks stand for no groups of buckets.");
-        // Before anything is read: what is applied here later is owed to the asker.
+        // Before any read: whatever is applied here later is owed to the requester.
         if (incarnation.Length > 0) await runtime.Store.Inbox.NotePeerAsync(partition, request.From, incarnation, cancellationToken);
         var differing = ComparisonReply.Differing(marks, await runtime.Digests.ReadAsync(partition, cancellationToken), salt);
         var grains = (await runtime.Store.Counts.ReadAsync([partition], cancellationToken))[0].Grains;

@@ -5,20 +5,20 @@ namespace ActiveActive.Replication;
 
 /// <summary>
 /// Triggers the repair of states that were damaged in the store. A grain repairs its state whenever it reads it, from its own memory and
-/// from the other sites; this class only tells it to read. Safe for concurrent use.
+/// from the other sites; this class only tells it to read. Thread-safe.
 /// </summary>
 internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger logger)
 {
     private const string ReadAgainRequest = "aa.read-again";
 
-    /// <summary>Whether the call under way wants a state to be read again.</summary>
+    /// <summary>Whether the current call asks for a state to be reread.</summary>
     /// <param name="state">Its key in the store.</param>
     public static bool IsToBeReadAgain(string state) => RequestContext.Get(ReadAgainRequest) as string == state;
 
-    /// <summary>Has a grain read a state that is damaged, and so mend it.</summary>
+    /// <summary>Makes a grain reread a damaged state, which repairs it.</summary>
     /// <param name="key">The state's key in the store.</param>
-    /// <param name="theirs">What another site has of it; schema 0 for nothing.</param>
-    /// <returns>False when the store does not hold it whole now, either: the log says why.</returns>
+    /// <param name="theirs">Another site's copy; schema 0 for none.</param>
+    /// <returns>False if the stored state is still not intact; the log says why.</returns>
     public async Task<bool> MendAsync(string key, EncodedDelta theirs = default)
     {
         try

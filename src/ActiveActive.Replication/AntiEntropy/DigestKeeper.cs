@@ -3,8 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Reads the digests of partitions. Recounts them first if there are none, or if the store's server has restarted since. Safe for
-/// concurrent use.
+/// Reads the digests of partitions. Recounts them first if there are none, or if the store's server has restarted since. Thread-safe.
 /// </summary>
 internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger logger)
 {

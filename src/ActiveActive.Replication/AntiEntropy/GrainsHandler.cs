@@ -4,9 +4,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-/// <summary>
-/// Tells another site how the grains of some buckets differ from what it holds. Answers about as many of the buckets as fit, at least one.
-/// </summary>
+/// <summary>Tells another site how the grains in some buckets differ from its own. Covers as many buckets as fit, at least one.</summary>
 internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.grains";
@@ -63,7 +61,7 @@ internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandl
             listed += own.Count;
             var answer = ComparisonReply.Answer(bucket, own, salt);
             answers.Add(answer);
-            // It was asked about because digests differ, or whatever they say.
+            // It was requested either because digests differ or regardless of them.
             if (answer.IsEqual && (!readsStates || GrainDigest.Sum(own) != digests[bucket.Bucket]))
                 await runtime.Store.Digests.CountDigestAsync(partition, bucket.Bucket, cancellationToken);
         }

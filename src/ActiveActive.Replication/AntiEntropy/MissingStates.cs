@@ -6,30 +6,25 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Fetches single states from the other sites while this site's store is known to lack some, because it is new, was emptied, or went back
-/// in time: a grain that is loaded before the comparison has come to it would seem empty, and a removal would take nothing. With a site
-/// that is away nothing can be done, and what is here is served. Safe for concurrent use.
+/// Fetches individual states from the other sites while the local store is known to lack some (it is new, emptied or rolled back).
+/// Otherwise a grain loaded before the comparison reaches it would seem empty, and a removal would remove nothing. If a site is down, the
+/// local state is served. Thread-safe.
 /// </summary>
 internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger logger)
 {
     private const string ComesWithRequest = "aa.state";
     private const int MostAttempts = 3;
 
-    /// <summary>Callers wait for it, at each attempt.</summary>
+    /// <summary>Callers wait this long on each attempt.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// How long they wait for a connection the first time: silos that have just started are still connecting, and a store that was lost
-    /// comes back with them.
-    /// </summary>
+    /// <summary>The first wait for a connection: newly started silos are still connecting, and a lost store comes back with them.</summary>
     private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a site that did not come back while a caller waited is not waited for again.</summary>
+    /// <summary>How long to skip a site that did not come back while a caller waited.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// How long a site may be connected and not answer, its store being away for instance, until it counts as away itself.
-    /// </summary>
+    /// <summary>How long a connected site may fail to answer (e.g. its store is down) before it counts as down.</summary>
     private static readonly TimeSpan LongestRefusal = TimeSpan.FromSeconds(10);
 
     /// <summary>Incarnation of the store under which a partition was received whole.</summary>
@@ -39,30 +34,29 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     private readonly ConcurrentDictionary<SiteId, (long First, long Last)> _failing = new();
 
     /// <summary>
-    /// Sends what another site has of a state ahead of the next call to it, to be there before anybody reads the grain that the call may
-    /// load.
+    /// Attaches another site's copy of a state to the next call, so that it is there before anybody reads the grain that the call may load.
     /// </summary>
     /// <param name="state">Its key in the store.</param>
-    /// <param name="theirs">All of it that the other site has.</param>
+    /// <param name="theirs">The other site's full copy.</param>
     public static void SendWithCall(string state, EncodedDelta theirs) => RequestContext.Set(ComesWithRequest, (state, theirs));
 
-    /// <summary>What came with the call that loads a state, so that nobody need be asked; null when nothing did.</summary>
+    /// <summary>The copy attached to the call that loads a state, which saves asking for it; null if none.</summary>
     /// <param name="state">Its key in the store.</param>
     public static EncodedDelta? CameWithCall(string state) =>
         RequestContext.Get(ComesWithRequest) is ValueTuple<string, EncodedDelta> came && came.Item1 == state ? came.Item2 : null;
 
-    /// <summary>What the other sites have of a state, if this site's store may lack it.</summary>
+    /// <summary>The other sites' copies of a state, if the local store may lack it.</summary>
     /// <param name="partition">The grain's partition.</param>
     /// <param name="state">Its key in the store.</param>
-    /// <param name="isThere">Whether the store has something of it. If not, the store itself is asked whether it is complete: it may have
-    /// lost everything a moment ago, and nobody have noticed.</param>
-    /// <param name="incarnation">The store's incarnation, as far as is known.</param>
+    /// <param name="isThere">Whether the store has any of it. If not, the store is asked whether it is complete: it may just have lost
+    /// everything, unnoticed.</param>
+    /// <param name="incarnation">The store's last known incarnation.</param>
     /// <exception cref="Store.StoreException">The store did not say whether it lacks something.</exception>
-    /// <exception cref="SiteUnavailableException">It may, and another site that is connected did not answer: what is here would be a lie,
-    /// and soon it will answer or be away.</exception>
+    /// <exception cref="SiteUnavailableException">It may, and a connected site did not answer. The local state would be misleading, and
+    /// that site will soon answer or count as down.</exception>
     public async ValueTask<IReadOnlyList<EncodedDelta>> FetchAsync(int partition, string state, bool isThere, string incarnation)
     {
-        // Without the site link the hubs alone bring what is missing.
+        // Without the site link, missing data arrives only through the hubs.
         if (!runtime.Link.IsEnabled) return [];
         List<EncodedDelta>? found = null;
         foreach (var peer in runtime.Peers)
@@ -75,10 +69,10 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         return found ?? [];
     }
 
-    /// <summary>What the other sites have of a state that is damaged here.</summary>
+    /// <summary>The other sites' copies of a state that is damaged here.</summary>
     /// <param name="partition">The grain's partition.</param>
     /// <param name="state">Its key in the store.</param>
-    /// <returns>What they have, and the sites that did not say.</returns>
+    /// <returns>Their copies, and the sites that did not answer.</returns>
     public async Task<(IReadOnlyList<EncodedDelta> States, IReadOnlyList<SiteId> Silent)> FetchAllAsync(int partition, string state)
     {
         var (found, silent) = (new List<EncodedDelta>(), new List<SiteId>());
@@ -98,7 +92,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         return (found, silent);
     }
 
-    /// <returns>What it has, of schema 0 when that is nothing; null when it is away.</returns>
+    /// <returns>Its copy, with schema 0 if it has none; null if the site is down.</returns>
     private async Task<EncodedDelta?> AskAsync(SiteId peer, int partition, string state)
     {
         try
@@ -107,7 +101,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         }
         catch (OperationCanceledException) when (runtime.Stopping.IsCancellationRequested)
         {
-            // Nobody's mistake: taken for one of the grain's own code, it would put the event aside that is being merged.
+            // Not a bug: if mistaken for an error in the grain's own code, it would park the event being merged.
             throw new SiteUnavailableException($"a silo of site {runtime.Site} stops, and did not wait for what site {peer} has of this grain.");
         }
     }
@@ -155,7 +149,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     {
         var wasAway = _awaySince.TryGetValue(link.Site, out var since);
         if (wasAway && runtime.Time.GetElapsedTime(since) < Pause) return false;
-        // Later on one caller looks for all; at first everybody waits, for what is here may be nothing.
+        // Later, one caller checks for all; at first all wait, since the local state may be empty.
         if (wasAway) _awaySince[link.Site] = runtime.Time.GetTimestamp();
         using var patience = new CancellationTokenSource(wasAway ? Patience : FirstPatience, runtime.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, runtime.Stopping);

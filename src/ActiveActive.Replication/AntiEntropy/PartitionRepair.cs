@@ -7,13 +7,13 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Carries out one <see cref="PartitionComparison"/>: reads the own store, asks the other site over the site link, and merges through the
-/// grains, as what the log brings.
+/// Runs one <see cref="PartitionComparison"/>: reads the local store, queries the other site over the site link, and merges through the
+/// grains, like events from the log.
 /// </summary>
 internal sealed class PartitionRepair(
     ReplicationRuntime runtime, RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected = null)
 {
-    /// <summary>Reading a state costs as much as comparing so many.</summary>
+    /// <summary>Reading one state costs as much as this many comparisons.</summary>
     private const int ComparedPerRead = 4;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
@@ -22,7 +22,7 @@ internal sealed class PartitionRepair(
         scope, ComparisonLimits.Default, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), inspected);
     private readonly ConcurrentDictionary<string, bool> _damaged = new(StringComparer.Ordinal);
 
-    /// <summary>Incarnation of the own store under which all is compared and merged.</summary>
+    /// <summary>The local store incarnation under which everything is compared and merged.</summary>
     private readonly string _incarnation = runtime.Store.Incarnation.Value;
 
     private long _grainsThere;
@@ -31,20 +31,18 @@ internal sealed class PartitionRepair(
 
     public string Incarnation => _incarnation;
 
-    /// <summary>Bytes that crossed, in both directions.</summary>
+    /// <summary>Bytes transferred, in both directions.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>States sent and received.</summary>
     public long Exchanged => _comparison.Pushed + _comparison.Pulled;
 
-    /// <summary>
-    /// Grains that are still to be looked at or exchanged, as far as can be told; null before the other site has said how many it has.
-    /// </summary>
+    /// <summary>Estimated grains still to check or exchange; null until the other site has reported its count.</summary>
     public long? Left => _grainsThere == 0 ? null : (long)(_comparison.Left.Unseen * _grainsThere) + _comparison.Left.Waiting;
 
     /// <summary>Compares, and repairs what differs.</summary>
-    /// <exception cref="SiteLinkException">The other site did not answer. What was repaired stays so; begin anew.</exception>
-    /// <exception cref="ActiveActiveException">Nor did a store, a grain, or the other site refused.</exception>
+    /// <exception cref="SiteLinkException">The other site did not answer. Completed repairs are kept; start over.</exception>
+    /// <exception cref="ActiveActiveException">A store or grain did not answer, or the other site refused.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await pace.EnterAsync(cancellationToken);
@@ -151,7 +149,7 @@ internal sealed class PartitionRepair(
     private async Task PullAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken) =>
         _comparison.OnPulled(await FetchAsync(grains, cancellationToken));
 
-    /// <summary>Fetches and merges the states of the first of some grains, at least one.</summary>
+    /// <summary>Fetches and merges the states of the first few grains, at least one.</summary>
     public async Task<PullOutcome[]> FetchAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
     {
         var bytes = await CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [.. grains]), cancellationToken);
@@ -178,7 +176,7 @@ internal sealed class PartitionRepair(
         };
     }
 
-    /// <summary>Others compare meanwhile.</summary>
+    /// <summary>Lets other comparisons run meanwhile.</summary>
     private async Task WaitAsync(CancellationToken cancellationToken)
     {
         pace.Leave();
@@ -188,7 +186,7 @@ internal sealed class PartitionRepair(
         }
         finally
         {
-            // RunAsync always leaves, also when cancelled, so the place has to be taken again.
+            // RunAsync always releases the slot, even when cancelled, so it must be reacquired.
             await pace.EnterAsync(CancellationToken.None);
         }
 
@@ -206,12 +204,12 @@ internal sealed class PartitionRepair(
     }
 }
 
-/// <summary>What the comparisons of one silo share: places, and the budget of grains and bytes. Safe for concurrent use.</summary>
+/// <summary>What one silo's comparisons share: concurrency slots, and the budget of grains and bytes. Thread-safe.</summary>
 internal sealed class RepairPace(AntiEntropyOptions options, TimeProvider time) : IDisposable
 {
     private const int ComparedPerExchanged = 16;
 
-    /// <summary>Less is not waited for: it is owed, and paid with what comes next.</summary>
+    /// <summary>Shorter waits are carried over to the next one.</summary>
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(10);
 
     private readonly SemaphoreSlim _places = new(options.PartitionsAtOnce, options.PartitionsAtOnce);
@@ -223,7 +221,7 @@ internal sealed class RepairPace(AntiEntropyOptions options, TimeProvider time) 
 
     public void Leave() => _places.Release();
 
-    /// <summary>Waits for as long as what was done costs.</summary>
+    /// <summary>Waits long enough to pay for the work done.</summary>
     public Task SpendAsync(int compared, int exchanged, long bytes, CancellationToken cancellationToken)
     {
         TimeSpan wait;
@@ -234,26 +232,26 @@ internal sealed class RepairPace(AntiEntropyOptions options, TimeProvider time) 
     public void Dispose() => _places.Dispose();
 }
 
-/// <summary>How the sites are compared and what differs is repaired.</summary>
+/// <summary>How the sites are compared and differences are repaired.</summary>
 public sealed class AntiEntropyOptions
 {
-    /// <summary>How often each partition is compared with each other site without any cause. Default 1 min; 1 s to 1 day.</summary>
-    /// <remarks>Costs 16 bytes per partition while nothing is written. What is known to be missing is never waited for.</remarks>
+    /// <summary>How often each partition is routinely compared with each other site. Default 1 min; 1 s to 1 day.</summary>
+    /// <remarks>Costs 16 bytes per partition while nothing is written. Data known to be missing never waits for this period.</remarks>
     public TimeSpan Period { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// What differs in the same way for this long is no write that is under way. Default 5 s; 100 ms to 10 min. Longer than writes take to
-    /// cross under load.
+    /// A difference that persists this long is not a write in flight. Default 5 s; 100 ms to 10 min. Should exceed the lag under load.
     /// </summary>
     public TimeSpan SettleTime { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Partitions one silo compares at once. Default 4; 1 to 64.</summary>
     public int PartitionsAtOnce { get; set; } = 4;
 
-    /// <summary>Most grains one silo exchanges in a second. Default 5,000; 1 to 1,000,000.</summary>
-    /// <remarks>More fills an empty site sooner and leaves less for callers. A grain that is only compared counts a sixteenth.</remarks>
+    /// <summary>Maximum grains one silo exchanges per second. Default 5,000; 1 to 1,000,000.</summary>
+    /// <remarks>A higher rate fills an empty site sooner but leaves less for callers. A grain that is only compared counts as
+    /// 1/16.</remarks>
     public int GrainsPerSecond { get; set; } = 5_000;
 
-    /// <summary>Most bytes one silo exchanges in a second. Default 16 MiB; 64 KiB to 1 GiB.</summary>
+    /// <summary>Maximum bytes one silo exchanges per second. Default 16 MiB; 64 KiB to 1 GiB.</summary>
     public long BytesPerSecond { get; set; } = 16 << 20;
 }

@@ -5,14 +5,13 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Gives another site the states of some grains, in the order asked for: as many as fit one answer, at least one. One that is not here has
-/// schema 0.
+/// Sends grain states to another site, in the requested order: as many as fit in one reply, at least one. A missing state has schema 0.
 /// </summary>
 internal sealed class PullHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.pull";
 
-    /// <summary>Most bytes of states in one message, unless one alone has more.</summary>
+    /// <summary>Maximum state bytes per message, unless a single state has more.</summary>
     public const int PageBytes = 384 << 10;
 
     /// <summary>Most grains in one message.</summary>
@@ -37,7 +36,7 @@ internal sealed class PullHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     public static EncodedDelta[] ReadAnswer(ReadOnlyMemory<byte> answer) =>
         RepairMessage.Read(answer, reader => reader.ReadMany(2, static r => new EncodedDelta(r.Read7BitEncodedInt(), r.ReadBlock())));
 
-    /// <summary>States from the front that fit one message.</summary>
+    /// <summary>How many of the leading states fit in one message.</summary>
     public static int Fitting(IReadOnlyList<GrainRecord> records)
     {
         var (bytes, count) = (0L, 0);
@@ -54,7 +53,7 @@ internal sealed class PullHandler(ReplicationRuntime runtime) : ISiteLinkHandler
         response.Write(WriteAnswer(records[..Fitting(records)]));
     }
 
-    /// <summary>One that is damaged is as if it were not here: merged elsewhere it would spread.</summary>
+    /// <summary>A damaged state is treated as missing, so that the damage does not spread.</summary>
     private async Task<GrainRecord> ReadAsync(string key, CancellationToken cancellationToken) =>
         await runtime.Store.Digests.ReadCheckedAsync(key, cancellationToken) is (var record, true) ? record : GrainRecord.None;
 }

@@ -42,7 +42,7 @@ internal sealed class PushHandler(ReplicationRuntime runtime) : ISiteLinkHandler
         var (partition, incarnation, states) = ReadRequest(request.Payload);
         var merged = await Task.WhenAll(
             states.Select(state => MergeAsync(runtime.Keys.FromShortName(partition, state.Name), state.State, cancellationToken)));
-        // The other site may have lost these states since, and compared without them: then it has to ask again.
+        // The other site may since have lost these states and compared without them; then it must request again.
         await runtime.Store.Inbox.NoteLateAsync(partition, request.From, incarnation, cancellationToken);
         response.Write(WriteAnswer(merged));
     }

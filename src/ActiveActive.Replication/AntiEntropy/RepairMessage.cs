@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActiveActive.Replication;
 
-/// <summary>How the messages of comparisons travel: numbers little endian, counts and lengths in as few bytes as will do.</summary>
+/// <summary>Wire format of comparison messages: little-endian numbers, variable-length counts and lengths.</summary>
 internal static class RepairMessage
 {
     public static byte[] Write(Action<BinaryWriter> write)
@@ -15,7 +15,7 @@ internal static class RepairMessage
     }
 
     /// <summary>Reads a whole message.</summary>
-    /// <exception cref="InvalidRequestException">These bytes are none.</exception>
+    /// <exception cref="InvalidRequestException">The bytes are not a message.</exception>
     public static T Read<T>(ReadOnlyMemory<byte> bytes, Func<BinaryReader, T> read)
     {
         using var stream = new MemoryStream(bytes.ToArray(), writable: false);
@@ -32,8 +32,8 @@ internal static class RepairMessage
     }
 
     /// <summary>
-    /// Reads so many things, each of which has at least so many bytes: a count that promises more than there is, is refused before anything
-    /// is allocated for it.
+    /// Reads a counted list of items with a minimum size. A count that exceeds the remaining bytes is rejected before anything is
+    /// allocated.
     /// </summary>
     public static T[] ReadMany<T>(this BinaryReader reader, int leastBytes, Func<BinaryReader, T> read)
     {

@@ -7,14 +7,14 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Tells another site how much of a partition is in this site's hub. Whoever receives the whole state afterwards has all of that, although no event brought it. Asked with the
-/// partition; answers with the number, little endian, and the incarnation of the store that it was given under.
+/// Tells another site how much of a partition is in this site's hub. A full state received afterwards includes all of that, even without
+/// the events. Request: the partition. Reply: the number (little-endian) and the store incarnation it was issued under.
 /// </summary>
 internal sealed class ShippedHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.shipped";
 
-    /// <exception cref="FormatException">It is no answer of a site.</exception>
+    /// <exception cref="FormatException">It is not a valid reply.</exception>
     public static ShipChain Read(ReadOnlySpan<byte> answer) => answer.Length > sizeof(long)
         ? new ShipChain(Encoding.UTF8.GetString(answer[sizeof(long)..]), BinaryPrimitives.ReadInt64LittleEndian(answer))
         : throw new FormatException($"{answer.Length} bytes do not say what was shipped.");

@@ -3,15 +3,15 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Fetches a partition's tombstones from another site, after a <see cref="PartitionRepair"/> has fetched everything else. No digest
-/// covers them, and without them an older event would bring removed data back. They can come last because until then a grain is loaded
-/// with the help of the other site, which knows of the removal.
+/// Fetches a partition's tombstones from another site, after a <see cref="PartitionRepair"/> has fetched everything else. No digest covers
+/// them, and without them an older event would resurrect removed data. They can come last because until then grains are loaded with the
+/// help of the other site, which knows of the removal.
 /// </summary>
 internal sealed class TombstoneTransfer(ReplicationRuntime runtime, RepairPace pace, int partition, PartitionRepair repair)
 {
     /// <summary>Fetches and merges those that differ.</summary>
-    /// <exception cref="SiteLinkException">The other site did not answer. What was received stays so; begin anew.</exception>
-    /// <exception cref="ActiveActiveException">Nor did a store or a grain.</exception>
+    /// <exception cref="SiteLinkException">The other site did not answer. What was received is kept; start over.</exception>
+    /// <exception cref="ActiveActiveException">A store or grain did not answer.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await pace.EnterAsync(cancellationToken);
@@ -23,7 +23,7 @@ internal sealed class TombstoneTransfer(ReplicationRuntime runtime, RepairPace p
         }
         catch (SiteLinkException error) when (error.Error == SiteLinkError.UnknownHandler)
         {
-            // Older code there: what it removed comes with its events, as it does among older sites.
+            // The other site runs older code: its removals arrive with its events, as between older sites.
         }
         finally
         {

@@ -4,16 +4,16 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Copies all replicated state of a site into a backup, while silos go on writing.</summary>
+/// <summary>Copies all of a site's replicated state into a backup while silos keep writing.</summary>
 /// <remarks>
-/// <para>A grain is one hash and is read at one moment. Grains are read at different moments, as another site would receive them: every
-/// such copy is a state that a site may be in (G4).</para>
-/// <para>What is to be shipped is left out, and so is the grain life of this site's writes. A restored store begins others (G5), and the
-/// other site is filled by comparison.</para>
+/// <para>Each grain is one hash and is read atomically. Different grains are read at different times, as another site would receive them,
+/// so every such copy is a valid state of a site (G4).</para>
+/// <para>Pending deltas and the grain life of this site's writes are left out. A restored store begins new lives (G5), and the other site
+/// is filled by comparison.</para>
 /// </remarks>
 public static class ReplicatedBackup
 {
-    /// <summary>What a partition's retired lives are called in a backup, and its parked events. No grain is called so.</summary>
+    /// <summary>Backup names of a partition's retired lives and parked events. No grain has such a name.</summary>
     internal const string Lives = "/lives";
 
     /// <inheritdoc cref="Lives"/>
@@ -25,9 +25,9 @@ public static class ReplicatedBackup
     /// <summary>Copies.</summary>
     /// <param name="store">The site's store; nothing is written to it.</param>
     /// <param name="serviceId">Constant for the life of the data.</param>
-    /// <param name="backup">Where it goes.</param>
+    /// <param name="backup">The destination.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Hashes of states that the store has damaged: they are not in the backup. The other site has them.</returns>
+    /// <returns>Hashes of states that are damaged in the store and so left out. The other site has them.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public static async Task<IReadOnlyList<string>> SaveAsync(
         ScriptedStore store, string serviceId, BackupWriter backup, CancellationToken cancellationToken = default)

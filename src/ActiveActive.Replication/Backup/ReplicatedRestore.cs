@@ -8,14 +8,14 @@ namespace ActiveActive.Replication;
 
 /// <summary>Writes the replicated state of a backup into an empty store.</summary>
 /// <remarks>
-/// <para>Grains are written as merges of what another site sent: that makes the indexes and digests, and leaves nothing to be shipped. The
-/// store gets an incarnation of its own, so no write ever has a name that the other copy of the history has given (G5).</para>
-/// <para>From the first moment to <see cref="FinishAsync"/> the store refuses silos. A restore that was interrupted may be made again from
-/// the same backup. Not for concurrent use.</para>
+/// <para>Grains are written as merges from another site, which builds the indexes and digests and leaves nothing to ship. The store gets a
+/// new incarnation, so no write reuses a dot from the other copy of the history (G5).</para>
+/// <para>The store refuses silos from the start until <see cref="FinishAsync"/>. An interrupted restore can be rerun from the same backup.
+/// Not thread-safe.</para>
 /// </remarks>
 public sealed class ReplicatedRestore : IAsyncDisposable
 {
-    /// <summary>A server bounds how many fields a script may write at once; a grain may remember many more operations.</summary>
+    /// <summary>A server limits the fields a script can write at once; a grain may remember many more operations.</summary>
     private const int OperationsAtOnce = 200;
 
     private const int WritesAtOnce = 256;
@@ -30,7 +30,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
     /// <summary>Connects, and marks the store as being restored.</summary>
     /// <param name="options">Where and how.</param>
     /// <param name="backup">Id of the backup.</param>
-    /// <param name="mint">Draws the name of the store's incarnation, as for <see cref="ReplicatedStore.ConnectAsync"/>.</param>
+    /// <param name="mint">Generates the store incarnation's name, as for <see cref="ReplicatedStore.ConnectAsync"/>.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">Admissions and refusals.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -45,15 +45,15 @@ public sealed class ReplicatedRestore : IAsyncDisposable
             await ReplicatedStore.ConnectAsync(options, backup, mint, time, logger, cancellationToken).ConfigureAwait(false));
     }
 
-    /// <summary>Writes a record, at once or with later ones.</summary>
-    /// <exception cref="StoreException">The store did not carry it out. Begin again.</exception>
+    /// <summary>Writes a record, now or in a later batch.</summary>
+    /// <exception cref="StoreException">The store call failed. Start over.</exception>
     public async ValueTask WriteAsync(BackupRecord record, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(record);
         switch (record.Name)
         {
             case ReplicatedBackup.Lives:
-                // As if a silo had been late in telling its grains: some may remember lives that were retired while they were copied.
+                // Treated like a silo that was late to tell its grains: some may remember lives that were retired during the copy.
                 var lives = LifeSet.Decode(record.Find("rl") ?? default, TombstoneStore.AllLives);
                 if (await _store.Tombstones.RetireAsync(
                         record.Section, _store.Incarnation.Value, RetiredLives.None, lives, areUntold: true, cancellationToken)
@@ -73,8 +73,8 @@ public sealed class ReplicatedRestore : IAsyncDisposable
         }
     }
 
-    /// <summary>Writes what waits, and lets silos in.</summary>
-    /// <exception cref="StoreException">The store did not carry it out. Begin again.</exception>
+    /// <summary>Flushes buffered records and lets silos in.</summary>
+    /// <exception cref="StoreException">The store call failed. Start over.</exception>
     public async Task FinishAsync(CancellationToken cancellationToken = default)
     {
         await FlushAsync().ConfigureAwait(false);
@@ -106,7 +106,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
                 Conflicts = version == 0 && grain.Conflicts.Count > 0
                     ? new ConflictEntries([.. grain.Conflicts.Select(AtItsTime)], grain.ConflictCount, 0, []) : null,
             }).ConfigureAwait(false);
-            // A later version is there already when an interrupted restore is made again.
+            // A later version already exists when an interrupted restore is rerun.
             if (commit.Status != GrainCommitStatus.Committed && (commit.Status != GrainCommitStatus.Conflict || commit.Version <= version))
                 throw Refused($"a state ({commit.Status})");
         }

@@ -5,12 +5,11 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Makes a delta of an object that is older than everything: what has been written since stays as it is, and two sites that import the same
-/// come to the same.
+/// Turns an object into a delta older than any write: later writes are kept, and two sites that import the same object converge.
 /// </summary>
 internal static class MergeImport
 {
-    /// <summary>The delta of what is not there yet of a whole state.</summary>
+    /// <summary>The delta for the missing parts of a whole state.</summary>
     public static MergedValue WriteState(MergeShape shape, MergedValue now, JsonElement former, MutationContext mutation)
     {
         return shape.Kind switch
@@ -29,17 +28,17 @@ internal static class MergeImport
             {
                 var there = now.Parts.TryGet(part.Name, out var found) ? found : MergedValue.Empty;
                 var delta = Write(part.Shape, there, part.Former, mutation);
-                // An entry without anything in it is there as well, and one of a list has its place.
+                // An empty entry still exists, and a list entry has its position.
                 var isMarked = part.Place switch { null => false, "" => there.IsEmpty && delta.IsEmpty, _ => there.Assigned is null };
                 return KeyValuePair.Create(part.Name, isMarked ? MergedValue.Begin(mutation, part.Place!, isMark: true).And(delta) : delta);
             })]);
     }
 
-    /// <summary>The delta of what is not there yet of a part.</summary>
+    /// <summary>The delta for what is missing in one part.</summary>
     public static MergedValue Write(MergeShape shape, MergedValue now, JsonElement former, MutationContext mutation)
     {
         if (former.ValueKind == JsonValueKind.Undefined) return MergedValue.Empty;
-        // What was added since counts from there.
+        // Later additions count on top of it.
         if (shape.Kind is MergeKind.Value or MergeKind.Sum || former.ValueKind == JsonValueKind.Null)
             return now.Assigned is null && (shape.Kind == MergeKind.Sum || now.IsEmpty) ? MergedValue.Begin(mutation, former.GetRawText()) : MergedValue.Empty;
         var parts = WriteState(shape, now, former, mutation);

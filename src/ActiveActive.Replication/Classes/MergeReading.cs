@@ -66,13 +66,11 @@ internal static class MergeReading
         return Math.Clamp(CounterSums.Sum(begins, value.Added ?? 0), shape.Least, shape.Most);
     }
 
-    /// <summary>The place of an entry in its list; null when it has none.</summary>
+    /// <summary>An entry's position in its list; null if it has none.</summary>
     public static decimal? PlaceOf(MergedValue entry) =>
         entry.Assigned is { IsMark: true } mark && TryNumber(mark.Text, out var place) ? place : null;
 
-    /// <summary>
-    /// Whether there is a value of this form. A member that was of another form before begins anew, as one that is new does.
-    /// </summary>
+    /// <summary>Whether there is a value of this shape. A member whose shape changed starts over, like a new one.</summary>
     private static bool Says(MergeShape shape, MergedValue value) => shape.Kind switch
     {
         MergeKind.Value => value.Assigned is { IsMark: false } || value.Added is not null,

@@ -5,10 +5,10 @@ namespace ActiveActive.Replication;
 /// <summary>How a value of a state class merges.</summary>
 internal enum MergeKind
 {
-    /// <summary>As a whole: the later one is kept.</summary>
+    /// <summary>As a whole: last writer wins.</summary>
     Value = 0,
 
-    /// <summary>What is added and taken adds up.</summary>
+    /// <summary>Increments and decrements add up.</summary>
     Sum,
 
     /// <summary>An object, member by member.</summary>
@@ -17,7 +17,7 @@ internal enum MergeKind
     /// <summary>A dictionary, entry by entry.</summary>
     Entries,
 
-    /// <summary>A set: each item is there or not.</summary>
+    /// <summary>A set: each item is present or absent.</summary>
     Items,
 
     /// <summary>A list whose entries have a key, entry by entry and in order.</summary>
@@ -47,13 +47,13 @@ internal sealed class MergeShape(MergeKind kind)
     /// <summary>The members by their names in the store.</summary>
     public IReadOnlyList<KeyValuePair<string, MergeShape>> Members => _members?.Value ?? [];
 
-    /// <summary>What a collection holds. Classes may hold themselves, so it is looked at when it is needed.</summary>
+    /// <summary>A collection's element shape. Resolved lazily, because classes may be recursive.</summary>
     public MergeShape Entry => _entry?.Value ?? Value;
 
-    /// <summary>Name, in the store, of the member by which entries of a list are told apart.</summary>
+    /// <summary>Stored name of the member that identifies a list's entries.</summary>
     public string Key { get; init; } = "";
 
-    /// <summary>What a sum is in a new object.</summary>
+    /// <summary>A sum's value in a new object.</summary>
     public decimal Initial { get; init; }
 
     /// <summary>Largest number that a sum's member holds; the smallest is <see cref="Least"/>.</summary>

@@ -8,7 +8,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Finds out how state classes merge, from their contract in the store. Safe for concurrent use.</summary>
+/// <summary>Derives how state classes merge from their storage contract. Thread-safe.</summary>
 internal sealed class MergeShapes(JsonSerializerOptions json)
 {
     private readonly ConcurrentDictionary<Type, MergeShape> _known = new();
@@ -16,7 +16,7 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
     /// <summary>How a class merges.</summary>
     public MergeShape Of(Type type) => _known.GetOrAdd(type, Find);
 
-    /// <summary>What of a state class cannot merge: each member with the reason and the remedy.</summary>
+    /// <summary>The members of a state class that cannot merge, each with reason and remedy.</summary>
     public IReadOnlyList<string> Problems(Type type)
     {
         var problems = new List<string>();
@@ -33,7 +33,7 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         return problems;
     }
 
-    /// <summary>Each site would add a new object's initial entries again, and so bring back what the other removed.</summary>
+    /// <summary>Each site would add a new object's initial entries again, resurrecting what the other removed.</summary>
     private static void LookAtBeginning(MergeShape shape, JsonElement initial, string at, List<string> problems)
     {
         if (shape.Kind == MergeKind.Members && initial.ValueKind == JsonValueKind.Object)
@@ -56,7 +56,7 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         if (shape.Kind is MergeKind.Entries or MergeKind.List) Look(shape.Entry, $"{at}[]", seen, problems);
     }
 
-    /// <summary>A parameter without which no object can be made.</summary>
+    /// <summary>A parameter required to construct the object.</summary>
     private string? ConstructedOf(Type type) =>
         json.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } info
             ? info.Properties.Select(p => p.AssociatedParameter).FirstOrDefault(p => p is { HasDefaultValue: false, IsNullable: false })?.Name

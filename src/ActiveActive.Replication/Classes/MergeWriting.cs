@@ -10,8 +10,8 @@ namespace ActiveActive.Replication;
 internal sealed class MergeWriting(MutationContext mutation)
 {
     /// <summary>
-    /// Values that are rewritten along with a change. If the other site removes the entry concurrently, it survives whole, and not with
-    /// the changed member alone.
+    /// Values rewritten along with a change. If the other site removes the entry concurrently, the whole entry survives, not just the
+    /// changed member.
     /// </summary>
     private enum Again
     {
@@ -28,7 +28,7 @@ internal sealed class MergeWriting(MutationContext mutation)
     /// <summary>The delta of a change of a whole state.</summary>
     /// <param name="shape">How it merges.</param>
     /// <param name="state">The state, before and after the change.</param>
-    /// <exception cref="StateNotKeptException">Entries of a list have no key, or the same.</exception>
+    /// <exception cref="StateNotKeptException">List entries have missing or duplicate keys.</exception>
     public MergedValue Write(MergeShape shape, MergePart state) =>
         shape.Kind == MergeKind.Members ? Members(shape, state, Again.Nothing) : Of(shape, state, Again.Nothing);
 
@@ -51,7 +51,7 @@ internal sealed class MergeWriting(MutationContext mutation)
                 return now.Assign(mutation, Text(part.After));
             case var _ when !MergePart.IsThere(part.After):
                 return part.IsSame ? now.CarryAssigned(mutation) : now.Assign(mutation, Text(part.After));
-            // A collection that the other site has begun meanwhile goes on with what is in it.
+            // A collection that the other site created meanwhile keeps its contents.
             case var _ when !MergePart.IsThere(part.Before) && (shape.Kind == MergeKind.Members || !MergePart.IsThere(part.Shown)):
                 ReplaceRest(part);
                 return New(shape, part.After, default);
@@ -71,21 +71,21 @@ internal sealed class MergeWriting(MutationContext mutation)
     private MergedValue Members(MergeShape shape, MergePart part, Again again)
     {
         var deltas = new List<KeyValuePair<string, MergedValue>>();
-        // One that its owner begins with: its own class does not know what is in it, and so all of it has to be told.
+        // An object initialized by its owner: its own class does not know its contents, so all of them must be written.
         var isBegun = again != Again.Nothing && part.Now.Parts.IsEmpty;
         foreach (var (name, member) in shape.Members)
         {
             var of = part.Member(name);
             var delta = Of(member, of, again);
             if (isBegun && (delta.IsEmpty || member.Kind == MergeKind.Sum))
-                // A sum is what is left of it by now: the other site may have cleared it.
+                // A sum uses its current value: the other site may have cleared it.
                 delta = delta.And(MergeImport.Write(member, MergedValue.Empty, member.Kind == MergeKind.Sum ? of.Shown : of.Before, mutation));
             deltas.Add(new(name, delta));
         }
 
         if (again != Again.Nothing)
         {
-            // Members that only newer code has belong to it, too.
+            // Includes members that only newer code has.
             var known = shape.Members.Select(member => member.Key).ToHashSet(StringComparer.Ordinal);
             foreach (var name in part.Now.Parts.Keys.Where(name => !known.Contains(name)))
             {
@@ -159,7 +159,7 @@ internal sealed class MergeWriting(MutationContext mutation)
     }
 
     /// <summary>The entries of a list by their keys.</summary>
-    /// <exception cref="StateNotKeptException">Some have no key, or the same.</exception>
+    /// <exception cref="StateNotKeptException">Keys are missing or duplicated.</exception>
     public static OrderedDictionary<string, JsonElement> Keyed(MergeShape shape, JsonElement list)
     {
         var entries = new OrderedDictionary<string, JsonElement>(StringComparer.Ordinal);
@@ -177,13 +177,13 @@ internal sealed class MergeWriting(MutationContext mutation)
             ? again == Again.Everything ? entry.Now.Carry(mutation) : MergedValue.Empty
             : Of(shape, entry, Again.Everything);
 
-    /// <summary>The delta of a collection: what becomes of its entries, and the removal of those that are not there any more.</summary>
+    /// <summary>The delta of a collection: changes to its entries, and removal of those that are gone.</summary>
     /// <param name="shape">How it merges.</param>
     /// <param name="part">The collection.</param>
-    /// <param name="deltas">What becomes of each entry that is there.</param>
+    /// <param name="deltas">The delta of each remaining entry.</param>
     /// <param name="before">The entries before the change.</param>
-    /// <param name="shown">Those that the object shows of what there is now.</param>
-    /// <param name="again">What is written again.</param>
+    /// <param name="shown">The current entries that the object exposes.</param>
+    /// <param name="again">What to rewrite.</param>
     private MergedValue Collection(
         MergeShape shape, MergePart part, IReadOnlyCollection<KeyValuePair<string, MergedValue>> deltas,
         IEnumerable<KeyValuePair<string, MergePart>> before, IEnumerable<string> shown, Again again)
@@ -198,8 +198,8 @@ internal sealed class MergeWriting(MutationContext mutation)
             all.TryAdd(key, MergedValue.Empty);
         }
 
-        // Two sites may have written one entry in two ways, such as "Tea" and "tea" where case does not count. The object shows one of them,
-        // and what it does not show must not come forth when that is removed.
+        // Two sites may have spelled one entry differently, such as "Tea" and "tea" with a case-insensitive comparer. The object exposes
+        // one; the hidden one must not surface when that is removed.
         var seen = shown.ToHashSet(StringComparer.Ordinal);
         if (seen.Count > 0)
             foreach (var key in part.Now.Parts.Keys.Where(key => !MergedClass.IsNote(key) && !seen.Contains(key) && !all.ContainsKey(key)))
@@ -209,7 +209,7 @@ internal sealed class MergeWriting(MutationContext mutation)
         return mark.And(MergedValue.OfParts(all));
     }
 
-    /// <summary>An entry that is there from now on.</summary>
+    /// <summary>A newly added entry.</summary>
     private MergedValue NewEntry(MergeShape shape, MergePart entry)
     {
         ReplaceRest(entry);
@@ -218,7 +218,7 @@ internal sealed class MergeWriting(MutationContext mutation)
     }
 
     /// <summary>
-    /// Removes what is left of an earlier entry, of which a concurrent change kept a part. What the other site has written under the same key
+    /// Removes the remains of an earlier entry that a concurrent change partly kept. Anything the other site wrote under the same key
     /// meanwhile is an entry like this one, and merges with it.
     /// </summary>
     private void ReplaceRest(MergePart entry)
@@ -229,7 +229,8 @@ internal sealed class MergeWriting(MutationContext mutation)
     /// <summary>The delta of a value where there is none.</summary>
     /// <param name="shape">How it merges.</param>
     /// <param name="value">The value.</param>
-    /// <param name="before">What it was when the change was begun, if the other site has removed it since: of a sum only the difference counts.</param>
+    /// <param name="before">Its value when the change began, if the other site has removed it since: for a sum, only the difference
+    /// counts.</param>
     private MergedValue New(MergeShape shape, JsonElement value, JsonElement before)
     {
         var none = MergedValue.Empty;
@@ -256,11 +257,11 @@ internal sealed class MergeWriting(MutationContext mutation)
     }
 }
 
-/// <summary>A part of a state while a change of it is looked at.</summary>
-/// <param name="Now">What there is of it.</param>
-/// <param name="Shown">The same as the object shows it.</param>
-/// <param name="Before">As it was when the change was begun: the same, unless something has been merged since.</param>
-/// <param name="After">As the change left it.</param>
+/// <summary>A part of a state while a change to it is diffed.</summary>
+/// <param name="Now">Its current merged value.</param>
+/// <param name="Shown">The same, as the object exposes it.</param>
+/// <param name="Before">Its value when the change began: the same, unless something was merged since.</param>
+/// <param name="After">Its value after the change.</param>
 internal readonly record struct MergePart(MergedValue Now, JsonElement Shown, JsonElement Before, JsonElement After)
 {
     /// <summary>Whether the change left it as it was.</summary>
@@ -275,13 +276,13 @@ internal readonly record struct MergePart(MergedValue Now, JsonElement Shown, Js
     /// <summary>Whether the other site has written to an entry since the change was begun.</summary>
     public bool IsWrittenSince => IsThere(Shown) && IsThere(Before) && !IsEqual(Shown, Before);
 
-    /// <summary>Whether there is a value and not null.</summary>
+    /// <summary>Whether there is a non-null value.</summary>
     public static bool IsThere(JsonElement json) => json.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
 
-    /// <summary>A member or an entry, by the name that it has in the object as well.</summary>
+    /// <summary>A member or entry, by its name in the object.</summary>
     public MergePart Member(string name) => new(Part(name), Find(Shown, name), Find(Before, name), Find(After, name));
 
-    /// <summary>What there is of a part.</summary>
+    /// <summary>A part's current value.</summary>
     public MergedValue Part(string name) => Now.Parts.TryGet(name, out var part) ? part : MergedValue.Empty;
 
     private static bool IsEqual(JsonElement left, JsonElement right) => IsThere(left) && IsThere(right)
@@ -292,10 +293,10 @@ internal readonly record struct MergePart(MergedValue Now, JsonElement Shown, Js
         of.ValueKind == JsonValueKind.Object && of.TryGetProperty(name, out var member) ? member : default;
 }
 
-/// <summary>Gives the entries of a list places that rise, and leaves those alone that do already.</summary>
+/// <summary>Gives list entries ascending positions, keeping those already in order.</summary>
 internal static class MergePlaces
 {
-    /// <summary>The places of all entries.</summary>
+    /// <summary>The positions of all entries.</summary>
     /// <param name="known">Where each was before; null for a new one.</param>
     public static decimal[] Of(IReadOnlyList<decimal?> known)
     {

@@ -8,18 +8,18 @@ namespace ActiveActive.Replication;
 /// <summary>
 /// Makes an ordinary class mergeable: it is stored and sent as a <see cref="MergedValue"/>, and a change is the difference it made.
 /// </summary>
-/// <remarks>Safe for concurrent use.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class MergedClass(StateCodec states)
 {
-    /// <summary>Part that says from which sites a state was imported. No member has such a name.</summary>
+    /// <summary>The part that records which sites a state was imported from. No member has this name.</summary>
     public const string Former = "\0former";
 
-    /// <summary>Part that says that a state was written, whatever is in it.</summary>
+    /// <summary>The part that marks a state as written, whatever its content.</summary>
     private const string There = "\0there";
 
     private readonly MergeShapes _shapes = new(states.Json);
 
-    /// <summary>Whether a part is no member or entry, but said of the state.</summary>
+    /// <summary>Whether a part is state metadata rather than a member or entry.</summary>
     public static bool IsNote(string part) => part.StartsWith('\0');
 
     /// <summary>Whether a state was written since it was cleared.</summary>
@@ -29,12 +29,12 @@ internal sealed class MergedClass(StateCodec states)
     public static bool MergesItself(Type type) =>
         type.GetInterfaces().Any(i => i.IsGenericType && i.GetGenericTypeDefinition() == typeof(IDotStore<>));
 
-    /// <summary>Each member that cannot be kept or cannot merge, with the remedy.</summary>
+    /// <summary>Each member that cannot be stored or merged, with the remedy.</summary>
     public IReadOnlyList<string> Problems(Type type) =>
         type.ContainsGenericParameters ? [] : states.Problems(type) is { Count: > 0 } problems ? problems : _shapes.Problems(type);
 
-    /// <summary>The object that a state stands for.</summary>
-    /// <exception cref="StateUnreadableException">The class has no room for what is stored.</exception>
+    /// <summary>Builds the object from a state.</summary>
+    /// <exception cref="StateUnreadableException">The stored data does not fit the class.</exception>
     public T Read<T>(MergedValue value) where T : class
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -53,7 +53,7 @@ internal sealed class MergedClass(StateCodec states)
 
     /// <summary>The delta of a change of the object.</summary>
     /// <param name="now">The state.</param>
-    /// <param name="change">Gets an object of its own, and returns what is to be instead: that one changed, or another.</param>
+    /// <param name="change">Gets a private copy and returns the new value: that copy changed, or another object.</param>
     /// <param name="mutation">Names the write.</param>
     /// <exception cref="StateNotKeptException">The new object cannot be stored.</exception>
     public MergedValue Change<T>(MergedValue now, Func<T, T> change, MutationContext mutation) where T : class
@@ -65,7 +65,7 @@ internal sealed class MergedClass(StateCodec states)
         return before.AsSpan().SequenceEqual(after) ? MergedValue.Empty : Difference<T>(now, before, before, after, mutation);
     }
 
-    /// <summary>The delta of what is different between two objects as they are stored.</summary>
+    /// <summary>The delta between the stored forms of two objects.</summary>
     /// <param name="now">The state, which may have changed since.</param>
     /// <param name="before">The object before.</param>
     /// <param name="after">The object afterwards.</param>
@@ -73,14 +73,14 @@ internal sealed class MergedClass(StateCodec states)
     public MergedValue Change<T>(MergedValue now, byte[] before, byte[] after, MutationContext mutation) where T : class =>
         before.AsSpan().SequenceEqual(after) ? MergedValue.Empty : Difference<T>(now, Encode(Read<T>(now)), before, after, mutation);
 
-    /// <summary>As <see cref="Change{T}(MergedValue, byte[], byte[], MutationContext)"/>, and says that there is a state now.</summary>
+    /// <summary>Like <see cref="Change{T}(MergedValue, byte[], byte[], MutationContext)"/>, and marks the state as existing.</summary>
     public MergedValue Write<T>(MergedValue now, byte[] before, byte[] after, MutationContext mutation) where T : class
     {
         var delta = Change<T>(now, before, after, mutation);
         return now.Parts.ContainsKey(There) ? delta : delta.And(Note(There, mutation));
     }
 
-    /// <summary>The delta that leaves a new state. What was imported is remembered, or it would come again.</summary>
+    /// <summary>The delta that resets the state. Import marks are kept, or the data would be imported again.</summary>
     public static MergedValue Clear(MergedValue now, MutationContext mutation)
     {
         foreach (var name in now.Parts.Keys)
@@ -93,17 +93,17 @@ internal sealed class MergedClass(StateCodec states)
         states.Json.GetTypeInfo(typeof(T)).Properties.Where(member => member is { IsExtensionData: false, Get: not null, PropertyType.IsValueType: false })
             .Select(member => member.Get!(value)).Where(member => member is not null and not string)!;
 
-    /// <summary>An object as it is stored.</summary>
-    /// <exception cref="StateNotKeptException">It cannot be.</exception>
+    /// <summary>An object's stored form.</summary>
+    /// <exception cref="StateNotKeptException">It cannot be stored.</exception>
     public byte[] Encode<T>(T value) where T : class => states.Write(value);
 
-    /// <summary>The object that is stored so.</summary>
+    /// <summary>Decodes a stored form.</summary>
     public T Decode<T>(byte[] bytes) where T : class => states.Read<T>(bytes)!;
 
-    /// <summary>Whether a state has what a site had of it before the application moved in.</summary>
+    /// <summary>Whether a state includes a site's data from before the migration.</summary>
     public static bool IsImported(MergedValue now, SiteId from) => now.Parts.TryGet(Former, out var sites) && sites.Parts.ContainsKey(from.Value);
 
-    /// <summary>The delta of what a site had of a state: all that nobody has written since.</summary>
+    /// <summary>The delta that imports a site's former state: everything not written since.</summary>
     /// <param name="now">The state.</param>
     /// <param name="from">The site.</param>
     /// <param name="former">What it had; null when it had nothing.</param>

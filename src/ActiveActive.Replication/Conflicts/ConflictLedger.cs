@@ -7,15 +7,14 @@ using Orleans.Concurrency;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The conflicts of a site, as its store has them: lists them and writes discarded values again. The records themselves are written with
-/// the merges they are about.
+/// A site's stored conflicts: lists them and replays discarded values. The records themselves are written with their merges.
 /// </summary>
 internal sealed class ConflictLedger(ReplicationRuntime runtime)
 {
-    /// <summary>Marks read of each partition for a page of everything.</summary>
+    /// <summary>Marks read per partition for an unfiltered page.</summary>
     private const int Portion = 32;
 
-    /// <summary>Marks read of each partition when most of them may not be wanted.</summary>
+    /// <summary>Marks read per partition when a filter may drop most of them.</summary>
     private const int FilteredPortion = 512;
 
     /// <summary>Lists a page.</summary>
@@ -62,7 +61,7 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
 
     private static string NameOf(string grain, string state, string id) => $"{id}/{state}/{grain}";
 
-    /// <summary>The index may name a record whose write never came.</summary>
+    /// <summary>The index may name a record that was never written.</summary>
     private async Task<ConflictEntry?> ReadAsync(ConflictMark mark, IReadOnlyDictionary<string, DateTimeOffset> replays)
     {
         if (!ConflictMarks.TryParse(mark.Name, out var slot, out var key) || !runtime.Keys.TryParse(key, out var grain, out var state)
@@ -78,13 +77,13 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
     }
 }
 
-/// <summary>One entry of a partition's index of conflicts, and a place in the listing of all of them.</summary>
+/// <summary>An entry in a partition's conflict index, and a cursor in the listing of all conflicts.</summary>
 /// <param name="At">When it was recorded, in ms of Unix time.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Name">Slot and grain, as <see cref="ConflictMarks.NameOf"/> writes them.</param>
 internal readonly record struct ConflictMark(long At, int Partition, string Name) : IComparable<ConflictMark>
 {
-    /// <summary>Newest first; of one moment by partition, and then as the store lists a sorted set backwards.</summary>
+    /// <summary>Newest first; ties by partition, then in the store's reverse sorted-set order.</summary>
     public int CompareTo(ConflictMark other)
     {
         var order = other.At.CompareTo(At);
@@ -92,10 +91,10 @@ internal readonly record struct ConflictMark(long At, int Partition, string Name
         return order != 0 ? order : Encoding.UTF8.GetBytes(other.Name).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(Name));
     }
 
-    /// <summary>The place as text.</summary>
+    /// <summary>The cursor as text.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{At}:{Partition}:{Name}");
 
-    /// <summary>Reads a place; false for any other text.</summary>
+    /// <summary>Parses a cursor; false for any other text.</summary>
     public static bool TryParse(string text, out ConflictMark mark)
     {
         mark = default;
@@ -112,11 +111,11 @@ internal readonly record struct ConflictMark(long At, int Partition, string Name
 /// <summary>Merges the newest conflicts of several partitions into one sorted list. Pure.</summary>
 internal static class ConflictSelection
 {
-    /// <summary>Chooses the newest that are wanted.</summary>
+    /// <summary>Picks the newest matching conflicts.</summary>
     /// <param name="portions">What was read of each partition's index, newest first, and whether that was all.</param>
-    /// <param name="isWanted">Whether a conflict is asked for.</param>
-    /// <param name="most">Most to choose; at least 1.</param>
-    /// <returns>The chosen ones in order, and the place up to which everything has been looked at; null when nothing is left.</returns>
+    /// <param name="isWanted">The filter.</param>
+    /// <param name="most">Maximum to pick; at least 1.</param>
+    /// <returns>The picked marks in order, and the cursor up to which all were examined; null if none are left.</returns>
     public static (IReadOnlyList<ConflictMark> Chosen, ConflictMark? Next) Choose(
         IReadOnlyCollection<(IReadOnlyList<ConflictMark> Marks, bool IsAll)> portions, Func<ConflictMark, bool> isWanted, int most)
     {
@@ -141,7 +140,7 @@ internal static class ConflictSelection
 [StatelessWorker(1), GrainType("aa.conflicts")]
 internal sealed class ConflictGrain(IServiceProvider services) : Grain, IConflictGrain, IIncomingGrainCallFilter
 {
-    /// <summary>Not a parameter: this class is known to every silo that has the library, also to one that does not use it.</summary>
+    /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
 
     private ConflictLedger Ledger =>

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Replication;
 
-/// <summary>What a commit adds to the partitions' indexes of conflicts: of each record its time, slot and grain.</summary>
+/// <summary>What a commit adds to the partitions' conflict indexes: each record's time, slot and grain.</summary>
 internal sealed class ConflictMarks
 {
     private readonly List<(int Partition, List<(long At, string Name)> Marks)> _partitions = [];
@@ -32,7 +32,7 @@ internal sealed class ConflictMarks
         return marks;
     }
 
-    /// <summary>Name of a record in the index: a record that takes the place of another one takes its name.</summary>
+    /// <summary>A record's name in the index: a record that replaces another takes its name.</summary>
     public static string NameOf(int slot, string grain) => string.Create(CultureInfo.InvariantCulture, $"{slot}:{grain}");
 
     /// <summary>Slot and grain of a name; false for any other text.</summary>
@@ -44,7 +44,7 @@ internal sealed class ConflictMarks
             && slot < Protocol.Replication.ConflictRules.MostPerGrain;
     }
 
-    /// <summary>Writes them behind the keys and arguments of the grains.</summary>
+    /// <summary>Appends them after the grains' keys and arguments.</summary>
     public void Append(Span<RedisKey> keys, Span<RedisValue> arguments, ReplicatedKeys names, int most)
     {
         var at = 0;
@@ -72,7 +72,7 @@ internal static class ConflictMetrics
         Meter, "activeactive.replication.conflicts.lost", "{conflict}",
         "Records that fell out of the conflict ledger, or cannot be replayed for the length of their value.");
 
-    /// <summary>Has what is lost exported from the beginning.</summary>
+    /// <summary>Exports the loss metric from the start.</summary>
     public static void Expect()
     {
         Lost.Expect(Partition);
@@ -81,7 +81,7 @@ internal static class ConflictMetrics
 
     /// <summary>Counts what a commit recorded.</summary>
     /// <param name="batch">The writes.</param>
-    /// <param name="commits">What became of each.</param>
+    /// <param name="commits">The outcome of each.</param>
     /// <param name="fallen">Records that the partitions' indexes had no room for.</param>
     public static void Committed(IReadOnlyList<WriteRequest> batch, GrainCommit[] commits, long fallen)
     {

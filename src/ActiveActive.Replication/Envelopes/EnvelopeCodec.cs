@@ -9,22 +9,22 @@ namespace ActiveActive.Replication;
 /// <summary>
 /// The bytes of an event: format, key id, fields, delta, and an HMAC-SHA256 over all of them and the hub's name (X1). No type names (X2).
 /// </summary>
-/// <remarks>Little endian; texts as UTF-8 with a 16-bit length. Safe for concurrent use.</remarks>
+/// <remarks>Little endian; texts as UTF-8 with a 16-bit length. Thread-safe.</remarks>
 public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
 {
     /// <summary>First byte of every envelope.</summary>
     public const byte Format = 1;
 
-    /// <summary>Longest text within an envelope, in bytes: a grain's id, for one.</summary>
+    /// <summary>Longest string in an envelope, such as a grain id, in bytes.</summary>
     public const int MaxText = 1024;
 
     private const int TagBytes = HMACSHA256.HashSizeInBytes;
     private static readonly UTF8Encoding Utf8 = new(false, throwOnInvalidBytes: true);
 
-    /// <summary>Most bytes an envelope takes beyond its delta.</summary>
+    /// <summary>Maximum envelope size on top of its delta.</summary>
     public const int Overhead = 1 + 8 + 6 * (2 + MaxText) + 7 * 8 + 2 * 4 + TagBytes;
 
-    /// <summary>Refuses a grain that no event could name: what is written to it would never leave the site.</summary>
+    /// <summary>Rejects a grain whose id fits in no event: its writes would never leave the site.</summary>
     /// <param name="grain">Grain type and key.</param>
     /// <exception cref="InvalidRequestException">Its id is longer than <see cref="MaxText"/> bytes.</exception>
     public static void RequireName(ReadOnlySpan<char> grain)
@@ -36,9 +36,9 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
     }
 
     /// <summary>Writes and signs.</summary>
-    /// <param name="delta">What to say.</param>
+    /// <param name="delta">The content.</param>
     /// <param name="hub">Name of the hub it is for.</param>
-    /// <exception cref="ArgumentException">One of its texts is longer than <see cref="MaxText"/> bytes, or no text.</exception>
+    /// <exception cref="ArgumentException">One of its strings is longer than <see cref="MaxText"/> bytes, or invalid.</exception>
     public byte[] Write(ShippedDelta delta, string hub)
     {
         ArgumentNullException.ThrowIfNull(delta);
@@ -68,10 +68,10 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         return bytes;
     }
 
-    /// <summary>Reads and verifies; arbitrary bytes are survived.</summary>
+    /// <summary>Reads and verifies; safe on arbitrary bytes.</summary>
     /// <param name="bytes">The event. The delta read is a view on it.</param>
     /// <param name="hub">Name of the hub it was read from.</param>
-    /// <param name="delta">What it says; null unless <see cref="EnvelopeStatus.Read"/>.</param>
+    /// <param name="delta">The content; null unless <see cref="EnvelopeStatus.Read"/>.</param>
     public EnvelopeStatus TryRead(ReadOnlyMemory<byte> bytes, string hub, out ShippedDelta? delta)
     {
         delta = null;
@@ -166,18 +166,18 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
     }
 }
 
-/// <summary>What became of reading an event.</summary>
+/// <summary>Outcome of reading an event.</summary>
 public enum EnvelopeStatus
 {
     /// <summary>It was read and is authentic.</summary>
     Read = 0,
 
-    /// <summary>It is no envelope this version understands.</summary>
+    /// <summary>It is not an envelope this version understands.</summary>
     Malformed = 1,
 
     /// <summary>It was signed with a key that is not known here.</summary>
     UnknownKey = 2,
 
-    /// <summary>It was not signed by who it says, or was changed on the way, or belongs to another hub.</summary>
+    /// <summary>It was not signed by the claimed sender, was altered in transit, or belongs to another hub.</summary>
     Forged = 3,
 }

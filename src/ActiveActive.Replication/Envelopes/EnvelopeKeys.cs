@@ -5,8 +5,8 @@ using ActiveActive.Security;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The keys that prove where an event comes from. One signs; up to two verify, so that the sites can change keys one after the other: first
-/// give every silo the new key as the previous one, then as the current one, then drop the old one.
+/// The keys that authenticate events. One signs; up to two verify, so that sites can rotate keys one at a time: first give every silo the
+/// new key as the previous one, then as the current one, then drop the old one.
 /// </summary>
 public sealed class EnvelopeKeys
 {
@@ -18,7 +18,7 @@ public sealed class EnvelopeKeys
     /// <summary>Takes keys.</summary>
     /// <param name="current">Signs and verifies; at least <see cref="MinBytes"/> of random data.</param>
     /// <param name="other">Verifies too; null when there is none.</param>
-    /// <exception cref="ArgumentException">A key is too short or has no entropy to speak of.</exception>
+    /// <exception cref="ArgumentException">A key is too short or has almost no entropy.</exception>
     public EnvelopeKeys(byte[] current, byte[]? other = null)
     {
         ArgumentNullException.ThrowIfNull(current);
@@ -28,13 +28,13 @@ public sealed class EnvelopeKeys
 
     private EnvelopeKeys(WatchedFiles<SigningKey[]> files) => _keys = () => files.Current;
 
-    /// <summary>Identifies the signing key without telling it.</summary>
+    /// <summary>Identifies the signing key without revealing it.</summary>
     public ulong CurrentId => Signing.Id;
 
-    /// <summary>The key that signs now. An event takes its id and its tag from one reading.</summary>
+    /// <summary>The current signing key. An event takes its key id and tag from a single read.</summary>
     internal SigningKey Signing => _keys()[0];
 
-    /// <summary>Reads keys from files of base64 text, and follows the files when they change.</summary>
+    /// <summary>Reads keys from base64 files, and reloads them when the files change.</summary>
     /// <param name="file">The current key's file.</param>
     /// <param name="otherFile">Another key's file; null or empty when there is none.</param>
     /// <exception cref="IOException">A file cannot be read.</exception>
@@ -88,8 +88,8 @@ public sealed class EnvelopeKeys
     }
 
     /// <summary>
-    /// A key with the hashes that are prepared for it: preparing one costs about as much as hashing a short event. As many as threads that
-    /// sign at once.
+    /// A key with a pool of prepared hashes, one per concurrently signing thread: preparing one costs about as much as hashing a short
+    /// event.
     /// </summary>
     internal sealed class SigningKey(ulong id, byte[] key)
     {
@@ -106,7 +106,7 @@ public sealed class EnvelopeKeys
             hash.AppendData(context);
             hash.AppendData(content);
             hash.GetHashAndReset(tag);
-            // One that failed half-way is not used again.
+            // A hash that failed halfway is not reused.
             _hashes.Add(hash);
         }
     }

@@ -3,27 +3,27 @@ using System.Buffers.Binary;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Several envelopes in one message of a hub: what a message costs on its way, from the producer's queue to the delivery at the other site,
-/// is paid once for all of them. Each keeps its own signature, so that it can be parked and replayed alone. A byte 2, then each with its
-/// length before it, 32 bits little endian; one alone travels as it is.
+/// Packs several envelopes into one hub message, so the per-message cost, from the producer's queue to delivery at the other site, is paid
+/// once. Each keeps its signature, so it can be parked and replayed alone. Format: the byte 2, then each envelope prefixed with its 32-bit
+/// little-endian length. A single envelope is sent as is.
 /// </summary>
 public static class EnvelopePack
 {
     /// <summary>First byte of every pack; an envelope begins with <see cref="EnvelopeCodec.Format"/>.</summary>
     public const byte Format = 2;
 
-    /// <summary>Most bytes of a pack. Small enough for every broker, and for a reader's cache to hold many.</summary>
+    /// <summary>Maximum bytes per pack. Small enough for every broker, and for a reader's cache to hold many.</summary>
     public const int MostBytes = 256 << 10;
 
-    /// <summary>Most envelopes of a pack.</summary>
+    /// <summary>Maximum envelopes per pack.</summary>
     public const int MostEnvelopes = 1024;
 
     /// <summary>Packs envelopes, in order.</summary>
     /// <param name="envelopes">The envelopes.</param>
-    /// <returns>As few messages as hold them.</returns>
+    /// <returns>As few messages as possible.</returns>
     public static IReadOnlyList<byte[]> Pack(IReadOnlyList<byte[]> envelopes) => Pack(envelopes, MostBytes);
 
-    /// <summary>Packs envelopes, in order, into messages of so many bytes at most; one that has more goes alone.</summary>
+    /// <summary>Packs envelopes, in order, into messages up to a given size; a larger envelope goes alone.</summary>
     internal static IReadOnlyList<byte[]> Pack(IReadOnlyList<byte[]> envelopes, int mostBytes)
     {
         ArgumentNullException.ThrowIfNull(envelopes);
@@ -42,7 +42,7 @@ public static class EnvelopePack
     }
 
     /// <summary>Takes a message apart.</summary>
-    /// <returns>Views on the envelopes, in order; the whole message when it is no pack, or a damaged one.</returns>
+    /// <returns>Views of the envelopes, in order; the whole message if it is not a valid pack.</returns>
     public static IReadOnlyList<ReadOnlyMemory<byte>> Unpack(byte[] message)
     {
         ArgumentNullException.ThrowIfNull(message);

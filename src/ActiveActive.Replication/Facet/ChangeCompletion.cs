@@ -13,7 +13,7 @@ internal sealed class ChangeCompletion() : TaskCompletionSource<ChangeOutcome>(T
         else TrySetException(Describe(outcome, error));
     }
 
-    /// <summary>What a caller is told: unknown stays unknown, whatever the store's client called it.</summary>
+    /// <summary>The caller's error: unknown stays unknown, whatever the store's client reported.</summary>
     private static Exception Describe(ChangeOutcome outcome, Exception error) =>
         outcome == ChangeOutcome.Unknown && error is not ActiveActiveException { Outcome: CallOutcome.Unknown }
             ? new OutcomeUnknownException($"what became of the write is unknown: {error.Message}", error)
@@ -22,7 +22,7 @@ internal sealed class ChangeCompletion() : TaskCompletionSource<ChangeOutcome>(T
                 : error;
 }
 
-/// <summary>A write of this site.</summary>
+/// <summary>A local write.</summary>
 internal sealed class AwaitedWrite<T>(Func<T, MutationContext, T> mutate, UInt128? operation, ulong fingerprint)
     : LocalChange<T>(mutate, operation, fingerprint) where T : class, IDotStore<T>
 {

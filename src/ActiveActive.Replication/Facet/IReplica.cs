@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Replication;
 
-/// <summary>One activation's replicated state, without its type: what extension, relay and directory need of it.</summary>
+/// <summary>An untyped view of one activation's replicated state, for the extension, relay and directory.</summary>
 internal interface IReplica
 {
     /// <summary>The activation.</summary>
@@ -23,41 +23,41 @@ internal interface IReplica
     /// <summary>The next shipment; null when there is none. Any thread.</summary>
     PendingShipment? Pending { get; }
 
-    /// <summary>Everything of a life up to a dot is being sent to the hub. Any thread.</summary>
+    /// <summary>A life's dots up to the given one are being sent to the hub. Any thread.</summary>
     void OnShipping(string life, long to);
 
-    /// <summary>Everything of a life up to a dot is in the hub. Any thread.</summary>
+    /// <summary>A life's dots up to the given one are in the hub. Any thread.</summary>
     void OnShipped(string life, long to);
 
     /// <summary>Whether its activation takes calls. Any thread.</summary>
     bool IsActive { get; }
 
-    /// <summary>What is remembered may be behind the store: the next call compares it first. Any thread.</summary>
+    /// <summary>Memory may be stale: the next call compares it with the store first. Any thread.</summary>
     void Doubt();
 
     /// <summary>Merges what another site wrote, in order. On the grain's scheduler.</summary>
     /// <param name="deltas">The deltas.</param>
-    /// <param name="incarnation">Incarnation of the own store they are to be durable under; null for any.</param>
-    /// <exception cref="Store.StoreException">The store is another incarnation, or did not take them.</exception>
+    /// <param name="incarnation">The local store incarnation they must be durable under; null for any.</param>
+    /// <exception cref="Store.StoreException">The store has another incarnation, or did not accept them.</exception>
     Task<MergeAnswer[]> MergeAsync(EncodedDelta[] deltas, string? incarnation);
 
-    /// <summary>Writes a value again that a merge discarded; false when it is shown already. On the grain's scheduler.</summary>
+    /// <summary>Rewrites a value that a merge discarded; false if it is already visible. On the grain's scheduler.</summary>
     Task<bool> RestoreAsync(int schema, ReadOnlyMemory<byte> replay);
 
     /// <summary>Buries the state if it is a tombstone (<see cref="BurialChange{T}"/>). On the grain's scheduler.</summary>
-    /// <param name="incarnation">Incarnation of the own store it is to be durable under.</param>
-    /// <param name="retired">Least version of the partition's retired lives it is to know.</param>
+    /// <param name="incarnation">The local store incarnation it must be durable under.</param>
+    /// <param name="retired">Minimum version of the partition's retired lives it must know.</param>
     Task<BuriedGrain?> BuryAsync(string incarnation, long retired);
 
-    /// <summary>Forgets what it remembers of retired lives (<see cref="ForgettingChange{T}"/>). On the grain's scheduler.</summary>
-    /// <param name="incarnation">Incarnation of the own store it is to be durable under.</param>
-    /// <param name="retired">Least version of the partition's retired lives it is to know.</param>
+    /// <summary>Forgets retired lives (<see cref="ForgettingChange{T}"/>). On the grain's scheduler.</summary>
+    /// <param name="incarnation">The local store incarnation it must be durable under.</param>
+    /// <param name="retired">Minimum version of the partition's retired lives it must know.</param>
     Task ForgetAsync(string incarnation, long retired);
 
-    /// <summary>Waits until nothing is under way, before its activation ends. On the grain's scheduler.</summary>
+    /// <summary>Waits until nothing is in flight, before deactivation. On the grain's scheduler.</summary>
     Task RestAsync(CancellationToken cancellationToken);
 
-    /// <summary>Does so on the grain's scheduler, between its turns, without a message. Any thread.</summary>
-    /// <returns>What became of each; null when the grain is not active yet or not any more, and has to be called.</returns>
+    /// <summary>Merges on the grain's scheduler, between turns, without a message. Any thread.</summary>
+    /// <returns>The outcome of each; null if the grain is not active and must be called instead.</returns>
     Task<MergeAnswer[]>? TryMergeAsync(EncodedDelta[] deltas);
 }

@@ -4,8 +4,8 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Confirms the memory of grains in use with the store, in batches and ahead of their calls. So calls find it recent enough (G8) and need
-/// no comparison of their own. If the store does not answer in time, the calls compare by themselves.
+/// Revalidates the memory of grains in use against the store, in batches and ahead of their calls, so calls find it fresh enough (G8) and
+/// need no comparison of their own. If the store does not answer in time, the calls compare by themselves.
 /// </summary>
 /// <remarks><see cref="TryKeep"/> may be called from any thread.</remarks>
 internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
@@ -18,11 +18,11 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
     private readonly WakeSignal _signal = new();
     private int _count;
 
-    /// <summary>States that are kept young now.</summary>
+    /// <summary>States currently kept fresh.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Looks after a state from now on, until it <see cref="IKeptMemory.Leave"/>s.</summary>
-    /// <returns>False when there are as many as may be: its calls look after it then.</returns>
+    /// <summary>Keeps a state fresh until it <see cref="IKeptMemory.Leave"/>s.</summary>
+    /// <returns>False if the limit is reached; its calls then check it themselves.</returns>
     public bool TryKeep(IKeptMemory memory)
     {
         if (Interlocked.Increment(ref _count) > runtime.Options.MaxGrainsKeptRecent)
@@ -53,12 +53,12 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
             }
             catch (Exception)
             {
-                // Calls that need the answer ask for it themselves, and are told why there is none.
+                // Calls that need the answer ask themselves, and get the error.
             }
         }
     }
 
-    /// <summary>Asks about what is growing old, once.</summary>
+    /// <summary>Revalidates aging states, once.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task TurnAsync()
     {
@@ -77,10 +77,10 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
             if (runtime.Memory.IsAging(memory.ConfirmedAt, now)) aging.Add(memory);
             return false;
         });
-        // No more at once than may wait for one partition: the store sheds the rest.
+        // No more at once than one partition's queue holds: the store sheds the rest.
         foreach (var together in aging.Chunk(runtime.Options.Store.QueueLength))
         {
-            // It is as old as the question, and of the store that was known when it was asked.
+            // The answer is as old as the request, and belongs to the store known at that time.
             var (sent, incarnation) = (runtime.Time.GetTimestamp(), runtime.Store.Incarnation.Value);
             var found = await Task.WhenAll(together.Select(memory => runtime.Store.LookAsync(memory.Partition, memory.Key)));
             for (var i = 0; i < together.Length; i++) together[i].OnFound(found[i], incarnation, sent);
@@ -90,7 +90,7 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
     public void Dispose() => _signal.Dispose();
 }
 
-/// <summary>What an activation remembers of its store, as <see cref="MemoryKeeper"/> sees it. Safe for concurrent use.</summary>
+/// <summary>An activation's copy of the stored state, as <see cref="MemoryKeeper"/> sees it. Thread-safe.</summary>
 internal interface IKeptMemory
 {
     /// <summary>Whether the activation takes calls.</summary>
@@ -100,18 +100,18 @@ internal interface IKeptMemory
 
     string Key { get; }
 
-    /// <summary>When a call began last.</summary>
+    /// <summary>When the last call began.</summary>
     long CalledAt { get; }
 
-    /// <summary>Before the question was sent by whose answer the store last confirmed it.</summary>
+    /// <summary>Just before the request that last confirmed it was sent.</summary>
     long ConfirmedAt { get; }
 
-    /// <summary>What the store has of the grain.</summary>
+    /// <summary>Reports the stored grain.</summary>
     /// <param name="found">Version, name of the last write and digest; null when they are damaged.</param>
     /// <param name="incarnation">The store's incarnation, as known before it was asked.</param>
-    /// <param name="sent">Before the question was sent.</param>
+    /// <param name="sent">Just before the request was sent.</param>
     void OnFound(GrainRecord? found, string incarnation, long sent);
 
-    /// <summary>It is not kept any more; its next call may ask for it again.</summary>
+    /// <summary>It is no longer kept fresh; its next call may request that again.</summary>
     void Leave();
 }

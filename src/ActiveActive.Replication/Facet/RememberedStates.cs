@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ActiveActive.Replication;
 
-/// <summary>The replicated states of the activations in this silo, by activation. Safe for concurrent use.</summary>
+/// <summary>The replicated states of the activations in this silo, by activation. Thread-safe.</summary>
 internal sealed class RememberedStates
 {
     private readonly ConcurrentDictionary<IGrainContext, IRememberedState> _first = new(new ByIdentity());
@@ -21,7 +21,7 @@ internal sealed class RememberedStates
     public IRememberedState? Find(IGrainContext activation) => _first.GetValueOrDefault(activation);
 
     /// <summary>
-    /// By the grain's hash, which is kept in its id: one of the object itself would be kept beside its lock, which makes locking it dear.
+    /// Uses the hash cached in the grain's id: the object's own hash would be stored with its lock, which makes locking expensive.
     /// </summary>
     private sealed class ByIdentity : IEqualityComparer<IGrainContext>
     {
@@ -31,23 +31,23 @@ internal sealed class RememberedStates
     }
 }
 
-/// <summary>What an activation remembers of its store, as <see cref="RememberedStateFilter"/> sees it. On the grain's scheduler.</summary>
+/// <summary>An activation's copy of the stored state, as <see cref="RememberedStateFilter"/> sees it. On the grain's scheduler.</summary>
 internal interface IRememberedState
 {
-    /// <summary>The next state of the same activation; null behind the last.</summary>
+    /// <summary>The next state of the same activation; null after the last.</summary>
     IRememberedState? Next { get; set; }
 
-    /// <summary>A call begins that may be shown it: the grain is in use.</summary>
+    /// <summary>A call that may read it begins: the grain is in use.</summary>
     void OnCalled();
 
-    /// <summary>Whether a call may begin and nothing need be done.</summary>
+    /// <summary>Whether a call may begin without a check.</summary>
     bool IsRecent { get; }
 
-    /// <summary>Whether it is young enough for a call that says how old it may be.</summary>
+    /// <summary>Whether it is fresh enough for a call with its own age limit.</summary>
     bool IsWithin(TimeSpan age);
 
-    /// <summary>Has it compared with the store, and waits for that if it is too old to be shown.</summary>
-    /// <param name="bound">How old it may be for this call; null: as for all.</param>
+    /// <summary>Starts a comparison with the store, and waits for it if the state is too stale.</summary>
+    /// <param name="bound">Maximum age for this call; null for the default.</param>
     /// <exception cref="SiteUnavailableException">The store did not answer; nothing was done.</exception>
     ValueTask ConfirmAsync(TimeSpan? bound);
 }
@@ -63,7 +63,7 @@ internal sealed class RememberedStateFilter(RememberedStates states) : IIncoming
     {
         var first = context.TargetContext is { } activation ? states.Find(activation) : null;
         if (first is null) return context.Invoke();
-        // Merges and the like show nothing, and what they answer is confirmed by itself.
+        // Merges and similar calls expose no state, and their results are confirmed anyway.
         if (context.Request.GetTarget() is ReplicaExtension) return Told(context.Invoke());
         var bound = RequestContext.Get(ReplicatedCalls.MaxMemoryAge) as TimeSpan?;
         var isRecent = true;
@@ -89,7 +89,7 @@ internal sealed class RememberedStateFilter(RememberedStates states) : IIncoming
             }
             catch (SiteUnavailableException) when (context.Request.GetTarget() is IGrainExtension || context.Request is not IRequest)
             {
-                // Orleans' own messages, such as a cancellation, must not be lost. And it rearms a timer only after its tick has run.
+                // Orleans' own messages, such as cancellations, must not be lost. Also, it rearms a timer only after its tick has run.
             }
         }
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Merges another site's delta into an activation's state, and turns each way that can fail into an answer.</summary>
+/// <summary>Merges another site's delta into an activation's state, and maps each kind of failure to an answer.</summary>
 internal static partial class RemoteMerges
 {
     public static async Task<MergeAnswer> MergeAsync<T>(ReplicatedStateFacet<T> facet, int schema, ReadOnlyMemory<byte> delta)
@@ -51,7 +51,7 @@ internal static partial class RemoteMerges
         catch (Exception error)
             when (error is not (StoreException or SiteUnavailableException or OutcomeUnknownException or OverloadedException))
         {
-            // Thrown by the state's own type. Failures of the store pass, so they are thrown on and retried.
+            // Thrown by the state's own type. Store failures are transient, so they propagate and are retried.
             LogMergeFailed(facet.Logger, error, facet.Context.GrainId, facet.Name);
             return MergeAnswer.MergeFailed;
         }
@@ -84,7 +84,7 @@ internal static partial class RemoteMerges
 }
 
 /// <summary>
-/// What became of a delta at its grain. Anything but the first two means that it cannot be applied now, however often it is tried.
+/// Outcome of a delta at its grain. All but the first two mean that it cannot be applied now, however often it is retried.
 /// </summary>
 [GenerateSerializer]
 public enum MergeAnswer
@@ -95,10 +95,10 @@ public enum MergeAnswer
     /// <summary>It was part of the durable state already.</summary>
     AlreadyApplied = 1,
 
-    /// <summary>Its bytes are no delta of this state.</summary>
+    /// <summary>Its bytes are not a delta of this state.</summary>
     Undecodable = 2,
 
-    /// <summary>It carries a stamp too far ahead of this site's clock; it may be tried again when the clock has come near.</summary>
+    /// <summary>Its stamp is too far ahead of this site's clock; it can be retried once the clock catches up.</summary>
     FarFuture = 3,
 
     /// <summary>It was written by newer code.</summary>
@@ -107,7 +107,7 @@ public enum MergeAnswer
     /// <summary>The grain has no such state, or there is no such grain.</summary>
     NoSuchState = 5,
 
-    /// <summary>The merged state would be too large, or miss too many dots.</summary>
+    /// <summary>The merged state would be too large, or have too many gaps.</summary>
     TooLarge = 6,
 
     /// <summary>Merging it threw.</summary>

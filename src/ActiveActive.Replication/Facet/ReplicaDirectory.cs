@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ActiveActive.Replication;
 
-/// <summary>The replicated states active in this silo. Safe for concurrent use.</summary>
+/// <summary>The replicated states active in this silo. Thread-safe.</summary>
 internal sealed class ReplicaDirectory
 {
     private readonly ConcurrentDictionary<string, IReplica> _replicas;

@@ -27,8 +27,8 @@ internal sealed class ReplicaExtension(IGrainContextAccessor accessor, ReplicaDi
 }
 
 /// <summary>
-/// How deltas of other sites reach a grain. Interleaves with the grain's calls: a call that waits for another site must not hold up what
-/// that site waits for.
+/// Delivers other sites' deltas to a grain. Interleaves with the grain's calls: a call waiting for another site must not block what that
+/// site is waiting for.
 /// </summary>
 [Alias("aa.IReplicaExtension")]
 public interface IReplicaExtension : IGrainExtension
@@ -36,38 +36,38 @@ public interface IReplicaExtension : IGrainExtension
     /// <summary>Merges deltas of one state, in order; completes when all are durable or refused.</summary>
     /// <param name="state">Name of the state within the grain.</param>
     /// <param name="deltas">Schema and encoded delta of each.</param>
-    /// <param name="incarnation">Incarnation of the own store they are to be durable under; null for any. An activation that knows another
-    /// one reads the store again first.</param>
-    /// <returns>What became of each.</returns>
-    /// <exception cref="ActiveActiveException">The store did not take them, or it is unknown: to be tried again.</exception>
+    /// <param name="incarnation">The local store incarnation they must be durable under; null for any. An activation that knows another one
+    /// rereads the store first.</param>
+    /// <returns>The outcome of each.</returns>
+    /// <exception cref="ActiveActiveException">The store did not accept them, or the outcome is unknown; retry.</exception>
     [AlwaysInterleave, Alias("Merge")]
     Task<MergeAnswer[]> Merge(string state, EncodedDelta[] deltas, string? incarnation);
 
-    /// <summary>Writes a value again that a merge discarded.</summary>
+    /// <summary>Rewrites a value that a merge discarded.</summary>
     /// <param name="state">Name of the state within the grain.</param>
     /// <param name="replay">Schema, and what the conflict ledger keeps of the value.</param>
-    /// <returns>False when the value is shown already: nothing was written.</returns>
-    /// <exception cref="ActiveActiveException">There is no such state, its schema is another one, or the store did not take the
+    /// <returns>False if the value is already visible; nothing was written.</returns>
+    /// <exception cref="ActiveActiveException">There is no such state, its schema differs, or the store did not accept the
     /// write.</exception>
     [AlwaysInterleave, Alias("Restore")]
     Task<bool> Restore(string state, EncodedDelta replay);
 
     /// <summary>Buries a state if it is a tombstone.</summary>
     /// <param name="state">Name of the state within the grain.</param>
-    /// <param name="incarnation">Incarnation of the own store it is to be durable under.</param>
-    /// <param name="retired">Least version of the partition's retired lives it is to know.</param>
-    /// <returns>What came of it; null when the grain has no such state.</returns>
-    /// <exception cref="ActiveActiveException">The store did not answer: to be tried again.</exception>
+    /// <param name="incarnation">The local store incarnation it must be durable under.</param>
+    /// <param name="retired">Minimum version of the partition's retired lives it must know.</param>
+    /// <returns>The result; null if the grain has no such state.</returns>
+    /// <exception cref="ActiveActiveException">The store did not answer; retry.</exception>
     [AlwaysInterleave, Alias("Bury")]
     Task<BuriedGrain?> Bury(string state, string incarnation, long retired);
 
-    /// <summary>Lets a state forget what it remembers of retired lives; one of which nothing is left is removed.</summary>
+    /// <summary>Makes a state forget retired lives; if nothing is left, it is removed.</summary>
     /// <inheritdoc cref="Bury"/>
     [AlwaysInterleave, Alias("Forget")]
     Task Forget(string state, string incarnation, long retired);
 }
 
-/// <summary>A delta as it travels.</summary>
+/// <summary>A delta in wire form.</summary>
 /// <param name="Schema">Schema its bytes are in.</param>
 /// <param name="Bytes">The bytes.</param>
 [GenerateSerializer, Immutable, Alias("aa.EncodedDelta")]

@@ -66,21 +66,21 @@ internal sealed class ReplicatedClassState<T>(
     /// <summary>The objects that a value has as members.</summary>
     public IEnumerable<object> MembersOf(T value) => classes.MembersOf(value);
 
-    /// <summary>A value as it is stored.</summary>
+    /// <summary>A value's stored form.</summary>
     public byte[] Encode(T value) => classes.Encode(value);
 
-    /// <summary>The value that is stored so.</summary>
+    /// <summary>Decodes a stored form.</summary>
     public T Decode(byte[] bytes) => classes.Decode<T>(bytes);
 
-    /// <summary>Writes the difference between two stored values, whatever the state is by now.</summary>
+    /// <summary>Writes the difference between two stored values, regardless of the current state.</summary>
     /// <param name="before">What was read.</param>
-    /// <param name="after">What became of it.</param>
+    /// <param name="after">The changed value.</param>
     public Task WriteAsync(byte[] before, byte[] after) => ApplyAsync((now, m) => classes.Write<T>(now, before, after, m));
 
-    /// <summary>Leaves a new state.</summary>
+    /// <summary>Resets the state.</summary>
     public Task ClearAsync() => ApplyAsync(MergedClass.Clear);
 
-    /// <summary>Ends the activation when its calls are done, so that the next ones begin with what is stored.</summary>
+    /// <summary>Deactivates once the current calls finish, so that later calls start from the stored state.</summary>
     public void End() => context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "a write of its state has failed"));
 
     /// <inheritdoc/>
@@ -92,7 +92,7 @@ internal sealed class ReplicatedClassState<T>(
         }
         catch (ActiveActiveException error)
         {
-            // Thrown from here it would reach callers as a failed activation, without saying that nothing was applied.
+            // If thrown here, callers would see a failed activation and not learn that nothing was applied.
             _refusal = error;
         }
     }
@@ -108,7 +108,7 @@ internal sealed class ReplicatedClassState<T>(
         if (_refusal is null) return;
         // The next call gets a new activation, which tries again.
         context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "its former state could not be read"));
-        // Another site could read it no better.
+        // Another site could not read it either.
         throw _refusal is StateNotKeptException or StateUnreadableException
             ? new StateUnreadableException(_refusal.Message) : new SiteUnavailableException(_refusal.Message);
     }
@@ -117,13 +117,13 @@ internal sealed class ReplicatedClassState<T>(
         _handlers?.Invoke(new StateMerged<T>(classes.Read<T>(merge.Before), classes.Read<T>(merge.Now)));
 }
 
-/// <summary>A state that may have been elsewhere before.</summary>
+/// <summary>A state that may need importing.</summary>
 internal interface IImportingState
 {
-    /// <summary>Reads it there, unless that was done. Before the grain takes calls.</summary>
+    /// <summary>Imports it, unless already done. Runs before the grain takes calls.</summary>
     Task ImportAsync(IFormerStates former, IImportedState from);
 
     /// <summary>Whether it was written since it was cleared.</summary>
-    /// <exception cref="ActiveActiveException">What there was could not be read.</exception>
+    /// <exception cref="ActiveActiveException">The former state could not be read.</exception>
     bool IsThere { get; }
 }

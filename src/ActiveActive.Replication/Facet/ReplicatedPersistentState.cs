@@ -13,7 +13,7 @@ namespace ActiveActive.Replication;
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
 internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state) : IPersistentState<T> where T : class
 {
-    /// <summary>Of the objects that the grain got earlier, how many are kept although it may have let go of them.</summary>
+    /// <summary>How many earlier objects are kept alive, even if the grain may have dropped them.</summary>
     private const int MostKept = 4;
 
     /// <summary>Keeps an object for as long as the grain has one of its members.</summary>
@@ -70,23 +70,23 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
     }
 
     /// <inheritdoc/>
-    /// <remarks>After a write has failed, all further writes of the activation fail until the state is read again: the object holds
-    /// changes that callers were told had failed, and may have retried in another site.</remarks>
+    /// <remarks>After a failed write, all further writes of the activation fail until the state is reread: the object holds changes that
+    /// were reported as failed, and that callers may have retried in another site.</remarks>
     public async Task WriteStateAsync()
     {
-        // One after the other: each tells its caller what became of all that was changed until its turn.
+        // One at a time: each reports the outcome of all changes made before its turn.
         var (before, turn) = (_writing, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         _writing = turn.Task;
         await before;
         try
         {
             _failure?.Throw();
-            // An object that the grain still has from before counts as well: what it did not touch stays.
+            // Earlier objects that the grain still holds count too; what it did not touch stays.
             foreach (var held in _earlier.ToArray())
                 if (held.Copy.TryGetTarget(out var copy)) await WriteAsync(held, copy);
             var current = State;
             await WriteAsync(_current!, current);
-            // Unless something else has been merged, the grain goes on with the same object.
+            // Unless something else was merged, the grain keeps the same object.
             if (ReferenceEquals(_copy, current) && !IsChanged(_current!, state.Value)) _of = state.Value;
         }
         catch (Exception error)
@@ -134,12 +134,12 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
         foreach (var member in state.MembersOf(_copy)) _owners.AddOrUpdate(member, _copy);
     }
 
-    /// <summary>An object that the grain has got.</summary>
+    /// <summary>An object handed to the grain.</summary>
     private sealed class Held(WeakReference<T> copy, byte[] read)
     {
         public WeakReference<T> Copy => copy;
 
-        /// <summary>As it is in the store, as far as it was written.</summary>
+        /// <summary>Its stored form, as last written.</summary>
         public byte[] Read { get; set; } = read;
     }
 }

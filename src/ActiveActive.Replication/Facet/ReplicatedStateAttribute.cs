@@ -4,8 +4,8 @@ namespace ActiveActive.Replication;
 /// Marks a constructor parameter of type <see cref="IReplicatedState{T}"/>, or Orleans' <see cref="IPersistentState{TState}"/>: state that both
 /// sites write and that merges.
 /// </summary>
-/// <param name="name">Name of the state within the grain: 1 to 64 letters of the alphabet, digits, <c>-</c> and <c>_</c>. Part of the
-/// stored key: never change it.</param>
+/// <param name="name">Name of the state within the grain: 1 to 64 ASCII letters, digits, <c>-</c> and <c>_</c>. Part of the stored key:
+/// never change it.</param>
 [AttributeUsage(AttributeTargets.Parameter)]
 public sealed class ReplicatedStateAttribute(string name) : Attribute, IFacetMetadata, IImportedState
 {
@@ -16,27 +16,27 @@ public sealed class ReplicatedStateAttribute(string name) : Attribute, IFacetMet
     public string Name { get; } = name;
 
     /// <summary>
-    /// Version of the stored form, at least 1. Raise it with every change of the state's type that older code cannot read: older code then
-    /// leaves state and events alone instead of reading them wrongly. Newer code reads what older code wrote as long as fields were only
-    /// added behind the others, as <see cref="Crdts.Fields{T1,T2}"/> does.
+    /// Version of the stored form, at least 1. Raise it whenever the state's type changes in a way older code cannot read; older code then
+    /// leaves the state and its events alone instead of misreading them. Newer code reads older data as long as fields were only appended,
+    /// as with <see cref="Crdts.Fields{T1,T2}"/>.
     /// </summary>
     public int Schema { get; init; } = 1;
 
     /// <summary>
-    /// Names of the state's fields in the conflict ledger, in the order of its type: those of <c>Fields</c>, nested ones and the values of
-    /// maps counted through. Fields without a name are numbered.
+    /// Names of the state's fields in the conflict ledger, in type order: those of <c>Fields</c>, counting through nested ones and map
+    /// values. Unnamed fields are numbered.
     /// </summary>
     public string[] FieldNames { get; init; } = [];
 
     /// <summary>
-    /// Name of the Orleans storage that had the state before the application moved in. The silo needs it as it was, <c>silo.Add…GrainStorage(name,
-    /// …)</c>, and only reads it: once for each grain, when it is used for the first time. Both sites have to answer then.
+    /// Name of the Orleans storage provider that held the state before migration. Keep it registered unchanged,
+    /// <c>silo.Add…GrainStorage(name, …)</c>. It is only read, once per grain, on first use; both sites must answer at that time.
     /// </summary>
     public string? ImportFrom { get; init; }
 
     /// <summary>
-    /// Name that the state had in <see cref="ImportFrom"/>, if it was another: that of <c>[PersistentState]</c>; of a <c>Grain&lt;TState&gt;</c>
-    /// it is <c>state</c>, and before Orleans 7 the full name of its class.
+    /// The state's name in <see cref="ImportFrom"/>, if different: the name in <c>[PersistentState]</c>; for a <c>Grain&lt;TState&gt;</c>
+    /// it is <c>state</c>, or before Orleans 7 the full name of its class.
     /// </summary>
     public string? ImportState { get; init; }
 }

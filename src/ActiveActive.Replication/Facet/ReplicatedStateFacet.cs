@@ -71,7 +71,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     /// <summary>Whether the first load is over.</summary>
     public bool IsStarted { get; private set; }
 
-    /// <summary>Whether the write under way has applied a merge, so that <see cref="Merged"/> is due.</summary>
+    /// <summary>Whether the write in flight has applied a merge, so <see cref="Merged"/> is due.</summary>
     public bool HasMerged { get; set; }
 
     public PendingShipment? Pending => _replica.Pending;
@@ -210,7 +210,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         }
         catch (ActiveActiveException error)
         {
-            // Thrown from here it would reach callers as a failed activation, without saying that nothing was applied.
+            // If thrown here, callers would see a failed activation and not learn that nothing was applied.
             Loader.Failure = error;
         }
 
@@ -239,7 +239,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         _ = RunAsync();
     }
 
-    /// <summary>Carries out the replica's steps until none is left, unless that is under way already.</summary>
+    /// <summary>Runs the replica's steps until none is left, unless already running.</summary>
     public Task RunAsync()
     {
         if (_pump is { IsCompleted: false } running) return running;

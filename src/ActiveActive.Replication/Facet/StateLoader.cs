@@ -5,12 +5,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Replication;
 
-/// <summary>
-/// Loads one activation's state from the store, also while the store lacks some of it or has damaged it. On the grain's scheduler.
-/// </summary>
+/// <summary>Loads one activation's state from the store, even if it is incomplete or damaged there. On the grain's scheduler.</summary>
 /// <remarks>
-/// A damaged state is rebuilt from the copies that can be trusted and merged into an empty one, so that the next write replaces the
-/// damaged bytes. That begins a new life, because only the state could tell which dots were used.
+/// A damaged state is rebuilt from trusted copies and merged into an empty one, so the next write replaces the damaged bytes. This begins a
+/// new life, because only the state knew which dots were used.
 /// </remarks>
 internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) where T : class, IDotStore<T>
 {
@@ -32,7 +30,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     /// <summary>What callers see, unless there is a <see cref="Failure"/>.</summary>
     public Causal<T> Shown => _shown ?? facet.Replica.State;
 
-    /// <summary>Makes sure that what comes next is carried out on a state that was read under this incarnation.</summary>
+    /// <summary>Ensures that what follows runs on a state read under this incarnation.</summary>
     public async Task ExpectAsync(string incarnation)
     {
         await facet.Runtime.Store.ExpectAsync(incarnation);
@@ -74,8 +72,8 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             // Retired lives first, then the grain: if it is missing then, it was removed under lives that are known.
             retired = await facet.Runtime.Retired.GetAsync(facet.Partition);
             record = await ReadStoredAsync();
-            // The read may find that the incarnation has changed. Mistaken for the old one, an emptied store would say that there is no
-            // such grain, and nobody would ask the other site for it.
+            // The read may find that the incarnation has changed. An emptied store mistaken for the old one would report no such grain, and
+            // nobody would ask the other site for it.
         }
         while (facet.Runtime.Store.Incarnation.Value != incarnation);
         var isDamaged = IsDamaged(record);
@@ -103,7 +101,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         (_isIncomplete, _shown) = (false, null);
         if (restored is not null) Complete(restored, known);
         foreach (var state in missing) Complete(state, known);
-        // As long as it is not complete and nothing was known before, there is nothing to show.
+        // While it is incomplete and nothing was known before, there is nothing to show.
         if (!_isIncomplete || _shown is not null) Failure = null;
         EndReading();
     }
@@ -111,7 +109,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     /// <summary>A step failed. The replica tells the callers; this notes only what the replica cannot know.</summary>
     public void OnStoreFailed(ReplicaStep step, Exception error, bool unknown)
     {
-        // What was read before stays valid while the outcome of a write is being found out.
+        // The earlier read stays valid while a write's outcome is being determined.
         if (step.Kind == ReplicaStepKind.Read && !facet.Replica.IsLoaded) Failure = error;
         // Without the other site's part the grain would show a wrong state, so it counts as unreadable.
         if (_isIncomplete && !unknown && step.Kind == ReplicaStepKind.Write && facet.Replica.TryAbandon(error))
@@ -155,7 +153,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         _reading = null;
     }
 
-    /// <summary>Reads the state again, whatever is known of it, and returns when the store has what it lacked.</summary>
+    /// <summary>Rereads the state unconditionally, and returns once the store has what it lacked.</summary>
     private async Task ReadAgainAsync()
     {
         // No incarnation has this name, so it forces a read.
@@ -178,7 +176,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     }
 
     /// <summary>Gives a record to the replica.</summary>
-    /// <exception cref="SiteUnavailableException">It is what was written, and this code cannot read it.</exception>
+    /// <exception cref="SiteUnavailableException">The record is intact, but this code cannot read it.</exception>
     private void Take(GrainRecord record, string incarnation, RetiredLives retired)
     {
         try
@@ -200,7 +198,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     /// <param name="record">What is stored.</param>
     /// <param name="known">What this activation knew before it read.</param>
     /// <param name="came">What other sites are known to have already.</param>
-    /// <returns>The record without what is damaged, and what is to be merged into it.</returns>
+    /// <returns>The record without its damaged parts, and what to merge into it.</returns>
     /// <exception cref="SiteUnavailableException">There is no other copy now.</exception>
     private async Task<(GrainRecord Record, Restored Restored)> RestoreAsync(
         GrainRecord record, Causal<T> known, IReadOnlyList<EncodedDelta> came)
@@ -273,7 +271,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         protected internal override void Complete(ChangeOutcome outcome, Exception? error) => loader.OnMerged(outcome, error);
     }
 
-    /// <summary>What takes the place of a damaged state.</summary>
+    /// <summary>The replacement for a damaged state.</summary>
     private sealed class Restored(Causal<T> whole, ReplicatedStateFacet<T> facet, long lost) : MergeChange<T>(whole)
     {
         protected internal override void Complete(ChangeOutcome outcome, Exception? error)

@@ -9,15 +9,15 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
     /// <summary>When the request was sent whose answer last confirmed the state.</summary>
     private long _confirmedAt;
 
-    /// <summary>When the store was last written without this activation: earlier requests confirm nothing.</summary>
+    /// <summary>When the store was last written bypassing this activation: earlier requests confirm nothing.</summary>
     private long _doubtedAt;
 
-    /// <summary>Gets null at the next confirmation, or why there is none; null while nobody waits for it.</summary>
+    /// <summary>Completes with null at the next confirmation, or with the error; null while nobody waits.</summary>
     private TaskCompletionSource<Exception?>? _confirming;
 
     /// <summary>
-    /// Until when calls fail at once: after a comparison has failed, for as long again as it took. Calls of a grain take turns, so each
-    /// would otherwise wait for a timeout of its own.
+    /// Calls fail fast until then: after a failed comparison, for as long as it took. A grain's calls take turns, so each would otherwise
+    /// wait for its own timeout.
     /// </summary>
     private long _silentUntil;
 
@@ -74,7 +74,7 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
         // The next answer may belong to a request that is too old; then the one after it counts.
         while (!memory.MayBeShown(ConfirmedAt, began) && facet.Loader.Failure is null)
         {
-            // Whoever comes meanwhile waits for the same.
+            // Callers that arrive meanwhile share the wait.
             var confirming = _confirming ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
             Compare();
             if (await confirming.Task is { } error && facet.Loader.Failure is null)
@@ -113,8 +113,8 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
     }
 
     /// <summary>
-    /// Fails the calls that wait for a confirmation, if the failed step was to bring it. After a failed write a read follows, which
-    /// brings it instead.
+    /// Fails the calls waiting for a confirmation, if the failed step should have provided it. A failed write is followed by a read, which
+    /// provides it instead.
     /// </summary>
     public void OnNotConfirmed(ReplicaStep step, long sent, Exception error)
     {
@@ -139,7 +139,7 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
         }
         else
         {
-            // A comparison of its own finds out what is wrong.
+            // A separate comparison finds out what is wrong.
             Compare();
         }
     }
@@ -150,20 +150,20 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
         _confirming = null;
     }
 
-    /// <summary>What the store was found to have when <see cref="MemoryKeeper"/> asked about many grains.</summary>
+    /// <summary>What the store returned to a batch query of <see cref="MemoryKeeper"/>.</summary>
     private sealed class StoreLook(StateMemory<T> memory, GrainRecord? found, string incarnation, long sent)
     {
         public void Tell() => memory.OnLooked(found, incarnation, sent);
     }
 }
 
-/// <summary>What came of comparing what a grain remembers with its store.</summary>
+/// <summary>Result of comparing a grain's memory with its store.</summary>
 internal enum MemoryComparison
 {
-    /// <summary>The store has it like that.</summary>
+    /// <summary>The store matches.</summary>
     Same = 0,
 
-    /// <summary>The store has something else, which is read then.</summary>
+    /// <summary>The store differs, and is reread.</summary>
     Behind,
 
     /// <summary>The store did not answer.</summary>

@@ -39,7 +39,7 @@ internal static class ToldFailures
         }
     }
 
-    /// <summary>Waits for what an operator has asked for. The store's client is not quoted: its words are for the log.</summary>
+    /// <summary>Waits for an operator's request. The store client's message goes only to the log.</summary>
     public static async Task TellOperatorAsync(Task call)
     {
         try

@@ -3,7 +3,7 @@ using ActiveActive.Crdts;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Numbers for grain lives, reserved in blocks: one round trip per block and not per new grain. Safe for concurrent use.</summary>
+/// <summary>Grain life numbers, reserved in blocks: one round trip per block, not per new grain. Thread-safe.</summary>
 internal sealed class LifeNumbers(Func<ReplicatedStore> store, SiteId site) : IDisposable
 {
     private const int Block = 64;

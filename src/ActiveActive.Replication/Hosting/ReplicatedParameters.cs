@@ -13,7 +13,7 @@ namespace ActiveActive.Replication;
 /// <summary>Finds the constructor parameters that ask for replicated state, and what is wrong with them.</summary>
 internal static class ReplicatedParameters
 {
-    /// <summary>Looks at state classes; makes none, and so no references to grains in them.</summary>
+    /// <summary>Only inspects state classes; creates no instances, and so no grain references.</summary>
     private static readonly MergedClass Classes = new(
         new StateCodec(() => throw new InvalidOperationException("classes are looked at without a silo.")));
 
@@ -86,7 +86,7 @@ internal static class ReplicatedParameters
                 $"{parameter.Member.DeclaringType}: parameter '{parameter.Name}' has [ReplicatedState] and must be an "
                 + $"IReplicatedState<T>.");
 
-    /// <summary>Whether a parameter wants its state in Orleans' own words.</summary>
+    /// <summary>Whether a parameter uses Orleans' own state interface.</summary>
     public static bool IsPersistent(ParameterInfo parameter) =>
         parameter.ParameterType.IsGenericType && parameter.ParameterType.GetGenericTypeDefinition() == typeof(IPersistentState<>);
 
@@ -99,7 +99,7 @@ internal static class ReplicatedParameters
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
 }
 
-/// <summary>Refuses to start a silo with a grain class that asks for replicated state in a way that cannot work.</summary>
+/// <summary>Fails silo startup if a grain class asks for replicated state in a way that cannot work.</summary>
 internal sealed class ReplicatedGrainsCheck(
     IOptions<GrainTypeOptions> grains, IOptions<ReplicationOptions> options) : IConfigurationValidator
 {
@@ -145,7 +145,7 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
     {
         var services = context.ActivationServices;
         ImportedStates.Note(context, () => state.IsThere);
-        // After the state is read, and before the grain hears of its activation.
+        // After the state is read, and before the grain's activation callback.
         context.ObservableLifecycle.Subscribe(
             nameof(IImportingState), GrainLifecycleStage.SetupState + 1,
             _ => state.ImportAsync(services.GetRequiredService<IFormerStates>(), from));
@@ -158,7 +158,7 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
         return context => Make(make, services, context, metadata, schema);
     }
 
-    /// <summary>A class says its own version, as that of strong state does.</summary>
+    /// <summary>A class declares its own version, as with strong state.</summary>
     private static int SchemaOf(ParameterInfo parameter, ReplicatedStateAttribute metadata) =>
         Math.Max(metadata.Schema, ReplicatedParameters.StateOf(parameter).GetCustomAttribute<StateSchemaAttribute>()?.Version ?? 1);
 

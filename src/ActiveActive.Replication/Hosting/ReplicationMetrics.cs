@@ -3,13 +3,13 @@ using System.Diagnostics.Metrics;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Meter <c>ActiveActive.Replication</c>: what is shipped and applied, how late, and what could not be.</summary>
+/// <summary>Meter <c>ActiveActive.Replication</c>: what is shipped and applied, the lag, and what failed.</summary>
 internal sealed class ReplicationMetrics : IDisposable
 {
     /// <summary>Name of the meter.</summary>
     public const string MeterName = "ActiveActive.Replication";
 
-    /// <summary>Reason of an event that is authentic, and lies where it does not belong.</summary>
+    /// <summary>Reason for an event that is authentic but in the wrong place.</summary>
     public const string Misplaced = "misplaced";
 
     private static readonly string[] RefusalReasons = [nameof(EnvelopeStatus.UnknownKey), nameof(EnvelopeStatus.Forged), Misplaced];
@@ -118,7 +118,7 @@ internal sealed class ReplicationMetrics : IDisposable
     public void Replayed(string outcome) => _replayed.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
     /// <summary>
-    /// Counts by outcome. Observed, so that each outcome is there from the beginning: the first failure is a rise only from something.
+    /// Counts by outcome. Observable, so that each series exists from the start: the first failure needs a baseline to show as a rise.
     /// </summary>
     private void Observe(string name, long[] counts, string[] outcomes, string unit, string description) => _meter.CreateObservableCounter(
         name, () => outcomes.Select(
@@ -126,8 +126,8 @@ internal sealed class ReplicationMetrics : IDisposable
             unit, description);
 
     /// <summary>
-    /// Shows how the partitions this silo ships stand. Summed over the silos of a site they are the site's, but for the oldest and the
-    /// fullest, which are its highest.
+    /// Publishes the status of the partitions this silo ships. For site totals, sum over its silos; for the oldest and the fullest, take
+    /// the maximum.
     /// </summary>
     public void Observe(ReplicationRuntime runtime)
     {
@@ -237,7 +237,7 @@ internal sealed class ReplicationMetrics : IDisposable
     private static KeyValuePair<string, object?> Peer(SiteId peer) => new("peer", peer.Value);
 }
 
-/// <summary>Finds the type in a grain's name, for figures by type.</summary>
+/// <summary>Extracts the type from a grain's name, for per-type metrics.</summary>
 internal static class GrainTypes
 {
     /// <summary>More types than any cluster has; those beyond are not remembered.</summary>

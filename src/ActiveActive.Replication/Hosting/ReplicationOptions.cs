@@ -5,14 +5,14 @@ using Microsoft.Extensions.Options;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Settings of replicated state in one silo. All silos of a site use the same; the sites agree on service id, keys, hubs and
+/// Settings of replicated state in one silo. They must match across a site's silos; sites must agree on service id, keys, hubs and
 /// <see cref="MaxStateBytes"/>.
 /// </summary>
 public sealed class ReplicationOptions
 {
     /// <summary>
-    /// Partitions of a hub that names no other number. Each costs every site a reader and a grain that applies what it carries, so few are
-    /// cheap; a hub cannot get more later, and one carries about a megabyte a second on Azure Event Hubs.
+    /// Default partition count of a hub. Each costs every site a reader and an applier grain, so fewer are cheaper; but a hub cannot get
+    /// more later, and each carries about 1 MB/s on Azure Event Hubs.
     /// </summary>
     public const int DefaultHubPartitions = 8;
 
@@ -22,7 +22,7 @@ public sealed class ReplicationOptions
     /// <summary>Keys that sign and verify events. Required; there is no default key.</summary>
     public EnvelopeKeys? Keys { get; set; }
 
-    /// <summary>How to reach the own site's hub: what this site writes is shipped to it. Required.</summary>
+    /// <summary>How to reach this site's hub, to which its writes are shipped. Required.</summary>
     public Action<EventHubStreamOptions>? Hub { get; set; }
 
     /// <summary>How to reach the hubs of the other sites, by site.</summary>
@@ -35,15 +35,15 @@ public sealed class ReplicationOptions
     public int MaxStateBytes { get; set; } = 512 << 10;
 
     /// <summary>
-    /// How far ahead of the wall clock a stamp of another site may be; beyond it the event is quarantined until the clock has come near.
-    /// Default 1 min; 1 s to 1 h. Must exceed the skew expected between the sites.
+    /// How far ahead of the wall clock another site's stamp may be; beyond that, the event is quarantined until the clock catches up.
+    /// Default 1 min; 1 s to 1 h. Must exceed the expected skew between sites.
     /// </summary>
     public TimeSpan MaxClockAhead { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Most grains shipped together. Default 256; 1 to 1,000.</summary>
+    /// <summary>Maximum grains per shipment. Default 256; 1 to 1,000.</summary>
     public int ShipBatchSize { get; set; } = 256;
 
-    /// <summary>Most bytes shipped together, unless one grain alone has more. Default 4 MiB; 64 KiB to 64 MiB.</summary>
+    /// <summary>Maximum bytes per shipment, unless a single grain has more. Default 4 MiB; 64 KiB to 64 MiB.</summary>
     public int ShipBatchBytes { get; set; } = 4 << 20;
 
     /// <summary>
@@ -52,51 +52,48 @@ public sealed class ReplicationOptions
     /// </summary>
     public TimeSpan ShipInterval { get; set; }
 
-    /// <summary>How the sites are compared, and what differs is repaired.</summary>
+    /// <summary>How the sites are compared and differences are repaired.</summary>
     public AntiEntropyOptions AntiEntropy { get; set; } = new();
 
     /// <summary>
-    /// How often what was left behind is looked for: grains whose silo died before they were shipped, partitions of which something is
-    /// known to be missing. Default 2 s; 100 ms to 1 min. Nothing else waits for it.
+    /// How often to sweep for leftovers: grains whose silo died before shipping them, and partitions known to be missing data. Default 2 s;
+    /// 100 ms to 1 min. Nothing else waits for it.
     /// </summary>
     public TimeSpan SweepPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// How long a grain that was emptied is remembered at least, before it is forgotten in all sites. Default 24 h; 100 ms to 365 days.
-    /// </summary>
-    /// <remarks>A grain that was forgotten has forgotten its operations, too: a value below 24 h shortens how long a retry of one has no
-    /// second effect (<see cref="ReplicatedWrite"/>), but only for grains that stayed empty. And what a store lost that may lose
-    /// acknowledged writes, and the other site had not received by then, stays lost.</remarks>
+    /// <summary>Minimum time an emptied grain is remembered before all sites forget it. Default 24 h; 100 ms to 365 days.</summary>
+    /// <remarks>A forgotten grain also forgets its operations: a value below 24 h shortens the window in which retries are deduplicated
+    /// (<see cref="ReplicatedWrite"/>), but only for grains that stayed empty. Also, if a store that can lose acknowledged writes did so,
+    /// those the other site had not received by then stay lost.</remarks>
     public TimeSpan TombstoneAge { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>Most emptied grains of one partition that are forgotten in one <see cref="SweepPeriod"/>. Default 16; 1 to 256.</summary>
+    /// <summary>Maximum emptied grains forgotten per partition and <see cref="SweepPeriod"/>. Default 16; 1 to 256.</summary>
     public int TombstoneBatchSize { get; set; } = 16;
 
     /// <summary>
-    /// How old what a grain remembers of its store may be when a call begins (G8); older, it is compared first, which costs a small read of
-    /// the store. Default 5 s; 100 ms to 1 min.
+    /// How stale a grain's in-memory state may be when a call begins (G8). Older state is first compared with the store, which costs a
+    /// small read. Default 5 s; 100 ms to 1 min.
     /// </summary>
-    /// <remarks>Shorter shows sooner what another activation of the grain wrote, and costs each grain in use a read that much more often.
-    /// Without an answer from the store a call fails as not applied once the memory is this old: a longer time bridges longer
-    /// outages.</remarks>
+    /// <remarks>A shorter age reveals another activation's writes sooner, but each grain in use reads proportionally more often. If the
+    /// store does not answer, calls fail as not applied once the memory is this old, so a longer age rides out longer outages.</remarks>
     public TimeSpan MaxMemoryAge { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Most grains of a silo whose memory is compared ahead of their calls, many at once, so that no call waits for it: those that were
-    /// called within six times <see cref="MaxMemoryAge"/>. Default 10,000; 0, for none, to 1,000,000.
+    /// Maximum grains per silo whose memory is revalidated in batches ahead of their calls, so that no call waits. Applies to grains called
+    /// within six times <see cref="MaxMemoryAge"/>. Default 10,000; 0 (none) to 1,000,000.
     /// </summary>
     public int MaxGrainsKeptRecent { get; set; } = 10_000;
 
     /// <summary>
-    /// How long a silo that joins others takes to get its part of the grains with replicated state; by then it has compiled what their
-    /// calls need. Default 15 s; 0, for at once, to 10 min.
+    /// How long a joining silo takes to ramp up to its share of the replicated grains; by then it has compiled the code their calls need.
+    /// Default 15 s; 0 (at once) to 10 min.
     /// </summary>
     public TimeSpan SlowStart { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>How long <see cref="Ack.Remote"/> waits for the other sites. Default 3 s; 10 ms to 1 min.</summary>
     public TimeSpan RemoteAckTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Most changes of one grain that may wait. Default 4,096; 1 to 100,000.</summary>
+    /// <summary>Maximum queued changes per grain. Default 4,096; 1 to 100,000.</summary>
     public int MaxChangesPerGrain { get; set; } = 4096;
 
     /// <summary>What the conflict ledger keeps of each grain.</summary>
@@ -106,7 +103,7 @@ public sealed class ReplicationOptions
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromMinutes(1);
 }
 
-/// <summary>What the options may be, for the validator and for hosts that read them from a configuration of their own.</summary>
+/// <summary>Valid ranges of the options, for the validator and for hosts with their own configuration.</summary>
 public static class ReplicationBounds
 {
     /// <summary>Of <see cref="ReplicationOptions.MaxStateBytes"/>: an event must fit into a hub.</summary>
@@ -158,7 +155,7 @@ public static class ReplicationBounds
     public static (TimeSpan Least, TimeSpan Most) SettleTime => (TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10));
 }
 
-/// <summary>Judges <see cref="ReplicationOptions"/>, all at once.</summary>
+/// <summary>Validates <see cref="ReplicationOptions"/>, all at once.</summary>
 internal sealed class ReplicationOptionsValidator(ISiteIdentity site) : IValidateOptions<ReplicationOptions>
 {
     public ValidateOptionsResult Validate(string? name, ReplicationOptions options)

@@ -9,14 +9,14 @@ using Microsoft.Extensions.Options;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// What replicated state shares within one silo. Life: connects to the store before the first grain is activated; follows membership and
-/// ships from when the silo is active until it stops.
+/// Services that replicated state shares within one silo. Connects to the store before the first grain activates; follows membership and
+/// ships while the silo is active.
 /// </summary>
 internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Above the time that silos take to hear of each other.</summary>
+    /// <summary>Longer than silos take to learn of each other.</summary>
     private static readonly TimeSpan MembershipSpread = TimeSpan.FromSeconds(15);
 
     private readonly ReplicationOptions _options;
@@ -76,7 +76,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public SiteId Site { get; }
     public SiloAddress Silo { get; }
 
-    /// <summary>Found when it is first used: it holds the handlers, which hold this.</summary>
+    /// <summary>Resolved lazily: it holds the handlers, which hold this.</summary>
     public ISiteLink Link => _link.Value;
 
     public IGrainFactory Grains { get; }
@@ -113,8 +113,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public PartitionMap Map => _map;
 
     /// <summary>
-    /// Whether all silos activate the grains of a partition in this one. They come to that by themselves, after silos came or went, and may
-    /// disagree for a while.
+    /// Whether all silos place a partition's grains on this one. Each decides independently after membership changes, so they may briefly
+    /// disagree.
     /// </summary>
     public bool IsPlacedHere(int partition) =>
         Silo.Equals(_map.OwnerOf(partition)) && Time.GetElapsedTime(Volatile.Read(ref _dealtAt)) > _options.SlowStart + MembershipSpread;
@@ -141,7 +141,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     /// <summary>Number of partitions of a site's hub.</summary>
     public int HubPartitions(SiteId site) => _hubs[site].Partitions;
 
-    /// <summary>Brings a state to the other sites now and waits until they have it.</summary>
+    /// <summary>Pushes a state to the other sites now and waits until they have it.</summary>
     /// <exception cref="RemoteAcknowledgementException">One did not confirm in time.</exception>
     public async Task ConfirmRemotelyAsync<T>(
         GrainId grain, string state, int schema, Crdts.Causal<T> value, CancellationToken cancellationToken)
@@ -180,7 +180,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         {
             var response = new System.Buffers.ArrayBufferWriter<byte>(8);
             var link = Link.GetPeer(peer);
-            // One that is just being made anew is worth waiting for; the call itself says what is wrong with it otherwise.
+            // A connection being reopened is worth waiting for; the call itself reports any other problem.
             await link.WaitForConnectionAsync(cancellationToken).WaitAsync(_options.RemoteAckTimeout, Time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             cancellationToken.ThrowIfCancellationRequested();
@@ -210,7 +210,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             }
             catch (StoreException error) when (error.InnerException is not null && Time.GetElapsedTime(started) < _options.StartTimeout)
             {
-                // Not there yet; one that is there and must not be used is refused at once.
+                // The store is not up yet; one that is up but unusable is refused at once.
                 LogStoreAway(logger, Site, error.Message);
                 await Task.Delay(RetryPause, Time, cancellationToken);
             }

@@ -1,6 +1,6 @@
 namespace ActiveActive.Replication;
 
-/// <summary>Wakes one loop that has nothing to do. Several wakings before it looks are one. Safe for concurrent use.</summary>
+/// <summary>Wakes one idle loop. Signals that arrive before it runs are coalesced. Thread-safe.</summary>
 internal sealed class WakeSignal : IDisposable
 {
     private readonly SemaphoreSlim _signal = new(0, 1);
@@ -14,7 +14,7 @@ internal sealed class WakeSignal : IDisposable
         }
         catch (SemaphoreFullException)
         {
-            // Another one has woken it just now.
+            // Another caller just woke it.
         }
     }
 

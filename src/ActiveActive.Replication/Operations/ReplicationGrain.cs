@@ -13,10 +13,10 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
     private const int ReadAtOnce = 16;
     private const int PageBytes = 8 << 20;
 
-    /// <summary>Stands for a state that is damaged in this site's store: no state has this hash, nor has another site.</summary>
+    /// <summary>Placeholder for a state damaged in this site's store; matches no real hash and no other site's placeholder.</summary>
     private string DamagedHash => $"damaged at {Runtime.Site}";
 
-    /// <summary>Not a parameter: this class is known to every silo that has the library, also to one that does not use it.</summary>
+    /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
 
     private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
@@ -32,7 +32,7 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
         var keys = await Runtime.Store.ListGrainsAsync(partition, after, PageGrains);
         var items = new List<StateDigest>(keys.Count);
         var (taken, bytes) = (0, 0L);
-        // States may be large: few are held at once, and a page ends where it has cost enough.
+        // States may be large: hold few at once, and end a page when its budget is spent.
         while (taken < keys.Count && bytes < PageBytes)
         {
             var portion = keys.Skip(taken).Take(ReadAtOnce).ToArray();
@@ -40,7 +40,7 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
             foreach (var (key, (record, isSound)) in portion.Zip(records))
             {
                 bytes += record.State.Length;
-                // The index may name a state whose first write never came.
+                // The index may name a state that was never written.
                 if ((record.Version > 0 || !isSound) && Runtime.Keys.TryParse(key, out var grain, out var state))
                     items.Add(new StateDigest(
                         grain, state, isSound ? Convert.ToHexStringLower(SHA256.HashData(record.State.Span)) : DamagedHash));

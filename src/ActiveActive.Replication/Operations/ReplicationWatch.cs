@@ -7,9 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Knows how the partitions this silo ships stand: asks the other sites once a second how far they are with what was shipped, in one call
-/// for all partitions and only while something is not confirmed; and counts, each <see cref="ReplicationOptions.SweepPeriod"/>, what waits
-/// in the store. While the link is away nothing is confirmed, and the count grows.
+/// Tracks the partitions this silo ships. While anything is unconfirmed, it asks the other sites for their progress once a second, in one
+/// call for all partitions. Each <see cref="ReplicationOptions.SweepPeriod"/> it counts what waits in the store. While the link is down
+/// nothing is confirmed, and the count grows.
 /// </summary>
 internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogger logger)
 {
@@ -21,10 +21,10 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
     private volatile IReadOnlyList<PartitionCounts> _counts = [];
     private long _counted;
 
-    /// <summary>What the partitions this silo ships held when they were counted last.</summary>
+    /// <summary>The latest counts of the partitions this silo ships.</summary>
     public IReadOnlyList<PartitionCounts> Counts => _counts;
 
-    /// <summary>What the store's acknowledged writes survive; null before the first counting.</summary>
+    /// <summary>What the store's acknowledged writes survive; null before the first count.</summary>
     public StoreDurability? Durability => _counts.Count == 0 ? null : runtime.Store.Durability;
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -47,7 +47,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
             }
             catch (Exception error)
             {
-                // Without this loop the figures would stand still and nobody would know.
+                // If this loop ended, the figures would silently freeze.
                 LogFailed(logger, error);
                 await Task.Delay(Period, runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -99,7 +99,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
 
     private async Task ConfirmAsync(SiteId peer, CancellationToken cancellationToken)
     {
-        // Numbers are counted by incarnation of the store; but for the time after a store lost something all partitions are under one.
+        // Numbers are per store incarnation; all partitions share one, except just after a store lost data.
         var asked = runtime.Relay.Owned.Where(r => r.Unconfirmed.NeedsConfirmation)
             .GroupBy(r => r.Head.Incarnation is { Length: > 0 } incarnation ? incarnation : runtime.Store.Incarnation.Value,
                 StringComparer.Ordinal);

@@ -2,16 +2,16 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Puts what the store and the silos say together to one report. Pure.</summary>
+/// <summary>Combines the store's and the silos' figures into one report. Pure.</summary>
 internal static class ReportComposer
 {
-    /// <summary>Name under which waiting grains are counted that were not looked at one by one.</summary>
+    /// <summary>The name for waiting grains that were not examined individually.</summary>
     public const string Uncounted = "(more)";
 
-    /// <summary>What is lost with the site: outbox and unconfirmed shipments.</summary>
+    /// <summary>What would be lost with the site: outbox and unconfirmed shipments.</summary>
     /// <param name="outbox">Grains that wait, by type; every one is counted, if only under <see cref="Uncounted"/>.</param>
-    /// <param name="silos">What the silos say.</param>
-    /// <param name="everyoneAnswered">Whether all partitions are among what they say.</param>
+    /// <param name="silos">The silos' figures.</param>
+    /// <param name="everyoneAnswered">Whether they cover all partitions.</param>
     /// <param name="durability">What the store's acknowledged writes survive.</param>
     public static LossFigures Loss(
         IReadOnlyDictionary<string, long> outbox, IReadOnlyCollection<SiloFigures> silos, bool everyoneAnswered, StoreDurability durability)
@@ -65,7 +65,7 @@ internal static class ReportComposer
             type.Sum(a => a.Conflicts));
     }
 
-    /// <summary>Nearest rank of sorted values; 0 of none.</summary>
+    /// <summary>Nearest-rank percentile; 0 if empty.</summary>
     private static long Percentile(long[] sorted, double share) =>
         sorted.Length == 0 ? 0 : sorted[(int)Math.Ceiling(sorted.Length * share) - 1];
 

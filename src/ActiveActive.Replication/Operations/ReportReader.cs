@@ -4,12 +4,11 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Reports of the whole site, for whoever asks one of its silos; the sources are asked at most once per <see cref="MaxAge"/>, however many
-/// ask.
+/// Site-wide reports, served by any silo. The sources are queried at most once per <see cref="MaxAge"/>, however many callers ask.
 /// </summary>
 internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails silo, IServiceProvider services) : IDisposable
 {
-    /// <summary>Age up to which a report is given again.</summary>
+    /// <summary>How long a report is reused.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromMilliseconds(900);
 
     private const int SampledGrains = 256;
@@ -90,7 +89,7 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
         }
     }
 
-    /// <summary>What waits, by type: the oldest of each partition are looked at, the rest is counted.</summary>
+    /// <summary>Waiting grains by type: each partition's oldest are examined, the rest only counted.</summary>
     private async Task<Dictionary<string, long>> OutboxAsync(IReadOnlyList<PartitionCounts> counts)
     {
         var waiting = counts.Where(c => c.Dirty > 0).ToArray();

@@ -8,15 +8,15 @@ using Orleans.Concurrency;
 namespace ActiveActive.Replication;
 
 /// <inheritdoc cref="ISettledGrain"/>
-/// <remarks>While a partition changes its silo, an event that the former one still ships may be counted as applied before it is: for as long
-/// as it takes to get there.</remarks>
+/// <remarks>While a partition moves to another silo, an event that the old silo is still shipping may count as applied early, until it
+/// arrives.</remarks>
 [GrainType("aa.settled"), Reentrant]
 internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledGrain
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
     private static readonly int[] Partitions = [.. Enumerable.Range(0, ReplicatedKeys.Partitions)];
 
-    /// <summary>Not a parameter: this class is known to every silo that has the library, also to one that does not use it.</summary>
+    /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
     private readonly SettledHistory _history = new();
     private Task<DateTimeOffset?> _asking = Task.FromResult<DateTimeOffset?>(null);
@@ -26,7 +26,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     /// <summary>Concurrent callers share one request.</summary>
     public async Task<SettledTime?> GetAsync()
     {
-        // Nothing is replicated: no state is stale by that, and what was written here is nowhere else.
+        // Nothing is replicated: no state is stale from lag, and local writes exist nowhere else.
         if (_runtime is null) return new SettledTime(DateTimeOffset.MinValue, TimeSpan.Zero);
         var asked = _runtime.Time.GetUtcNow();
         if (await (_asking.IsCompleted ? _asking = AskAsync() : _asking) is not { } until) return null;
@@ -51,7 +51,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
         }
     }
 
-    /// <summary>A silo that does not answer leaves something waiting that is not, and no more.</summary>
+    /// <summary>If a silo does not answer, the only effect is that shipped writes still count as waiting.</summary>
     private async Task RecordAsync(SiloAddress silo)
     {
         var recording = silo.Equals(Runtime.Silo) ? Runtime.Relay.RecordAllAsync()
@@ -69,8 +69,8 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
 }
 
 /// <summary>
-/// What a site had shipped at the last looks, so that an answer of the others tells how far they are although the site goes on writing. Pure;
-/// not for concurrent use.
+/// Recent snapshots of what a site had shipped, so that the other sites' answers show their progress even while the site keeps writing.
+/// Pure; not thread-safe.
 /// </summary>
 internal sealed class SettledHistory
 {
@@ -78,21 +78,21 @@ internal sealed class SettledHistory
 
     private readonly Queue<(DateTimeOffset Until, long[] Shipped)> _seen = new();
 
-    /// <summary>A look at the store.</summary>
-    /// <param name="at">When it was begun.</param>
-    /// <param name="waiting">When the oldest write of each partition was made that waits, in ms of Unix time; 0 for none.</param>
+    /// <summary>Records a snapshot.</summary>
+    /// <param name="at">When it began.</param>
+    /// <param name="waiting">Time of each partition's oldest waiting write, in ms of Unix time; 0 for none.</param>
     /// <param name="shipped">Last ship number of each partition that is in the hub.</param>
     public void Saw(DateTimeOffset at, IEnumerable<long> waiting, long[] shipped)
     {
         var oldest = waiting.Where(w => w > 0).DefaultIfEmpty().Min();
-        // The partitions are counted one after the other: of a write that came meanwhile only a later look knows.
+        // Partitions are counted one at a time, so only a later snapshot covers a write made meanwhile.
         var isClean = oldest == 0 || oldest > at.ToUnixTimeMilliseconds();
         _seen.Enqueue((isClean ? at : DateTimeOffset.FromUnixTimeMilliseconds(oldest - 1), shipped));
         if (_seen.Count > Looks) _seen.Dequeue();
     }
 
-    /// <summary>Up to when everything is applied elsewhere; null when that is not known.</summary>
-    /// <param name="applied">For each other site the last number that it has applied, of each partition.</param>
+    /// <summary>The time up to which everything is applied elsewhere; null if unknown.</summary>
+    /// <param name="applied">The last number each other site has applied, per partition.</param>
     public DateTimeOffset? Until(IReadOnlyCollection<long[]> applied)
     {
         var reached = _seen.Where(look => applied.All(site => site.Zip(look.Shipped, (has, shipped) => has >= shipped).All(has => has))).ToArray();

@@ -15,7 +15,7 @@ internal sealed record SiloFigures
     [Id(2)]
     public required Dictionary<SiteId, long> Gaps { get; init; }
 
-    /// <summary>Partitions it ships whose state is to be received, by origin.</summary>
+    /// <summary>Partitions it ships that still await a state transfer, by origin.</summary>
     [Id(3)]
     public required Dictionary<SiteId, int> StatePending { get; init; }
 
@@ -23,11 +23,11 @@ internal sealed record SiloFigures
     [Id(4)]
     public required Dictionary<string, long> Unconfirmed { get; init; }
 
-    /// <summary>Whether <see cref="Unconfirmed"/> is all of it.</summary>
+    /// <summary>Whether <see cref="Unconfirmed"/> is complete.</summary>
     [Id(5)]
     public required bool IsComplete { get; init; }
 
-    /// <summary>How long ago the other sites last said how far they are, in ms; null when nothing is to be confirmed.</summary>
+    /// <summary>Time since the other sites last reported progress, in ms; null if nothing awaits confirmation.</summary>
     [Id(6)]
     public required long? ConfirmedAgo { get; init; }
 
@@ -35,16 +35,16 @@ internal sealed record SiloFigures
     [Id(7)]
     public required int[] Owned { get; init; }
 
-    /// <summary>How far it is with receiving what is missing, by origin.</summary>
+    /// <summary>Progress of receiving missing data, by origin.</summary>
     [Id(8)]
     public required Dictionary<SiteId, RepairProgress> Repairs { get; init; }
 
-    /// <summary>Grains that do not take what another site wrote.</summary>
+    /// <summary>Grains that do not accept another site's writes.</summary>
     [Id(9)]
     public string[] SilentGrains { get; init; } = [];
 }
 
-/// <summary>What one silo has shipped, by grain type, since it started. Safe for concurrent use.</summary>
+/// <summary>What one silo has shipped, by grain type, since it started. Thread-safe.</summary>
 internal sealed class ShippedTotals
 {
     private readonly ConcurrentDictionary<string, (long Events, long Bytes)> _types = new(StringComparer.Ordinal);

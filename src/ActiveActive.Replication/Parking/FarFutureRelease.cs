@@ -27,7 +27,7 @@ internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime
     {
         try
         {
-            // Whatever else it is refused for now is for an operator to look at; the next silo to own the partition may try once more.
+            // Any other reason for refusal is left to an operator; the partition's next owner may try once more.
             if ((await runtime.Parked.ReplayAsync(partition, id, cancellationToken)).Fate == ParkedFate.Parked)
                 _schedule.Refused(id, runtime.Time.GetUtcNow());
         }
@@ -43,7 +43,7 @@ internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime
         if (parked?.Reason != nameof(MergeAnswer.FarFuture) || !SiteId.TryParse(parked.Origin, out var origin)
             || !runtime.Peers.Contains(origin)) return null;
         if (runtime.Codec.TryRead(parked.Event, runtime.HubName(origin), out var delta) != EnvelopeStatus.Read) return null;
-        // A stamp of any age is legal in an envelope; one beyond the calendar comes never.
+        // An envelope may carry any stamp; one beyond the calendar is never due.
         var due = delta!.Since - (long)runtime.Options.MaxClockAhead.TotalMilliseconds;
         return due > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, due));
     }
@@ -53,18 +53,17 @@ internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime
 }
 
 /// <summary>
-/// Which parked events of a partition are tried again by themselves, and when: those whose stamps were too far ahead of this site's clock,
-/// once it has come near. Pure.
+/// Schedules automatic retries for a partition's parked events whose stamps were too far ahead of this site's clock, once it catches up.
+/// Pure.
 /// </summary>
-/// <remarks>An event's stamp is at or after its oldest write, so it cannot be accepted before the clock is within the limit of that; when
-/// it is refused then all the same, the next try is twice as far away as the last. Holds one small entry per parked event. Not for
-/// concurrent use.</remarks>
+/// <remarks>An event's stamp is at or after its oldest write, so it cannot be accepted until the clock is within the limit of that. If it
+/// is still refused then, retries back off by doubling. Holds one small entry per parked event. Not thread-safe.</remarks>
 internal sealed class FarFutureSchedule(TimeSpan firstPause, TimeSpan longestPause)
 {
     private readonly Dictionary<string, Entry> _known = new(StringComparer.Ordinal);
 
-    /// <summary>These are parked now: forgets all others.</summary>
-    /// <returns>Those that were not looked at yet.</returns>
+    /// <summary>Sets the parked events; forgets all others.</summary>
+    /// <returns>Those not yet examined.</returns>
     public IReadOnlyList<string> Sync(IReadOnlyCollection<string> parked)
     {
         if (_known.Count > 0)
@@ -76,15 +75,15 @@ internal sealed class FarFutureSchedule(TimeSpan firstPause, TimeSpan longestPau
         return [.. parked.Where(id => !_known.ContainsKey(id))];
     }
 
-    /// <summary>Notes when an event may first be accepted; null for one that is not to be tried by itself.</summary>
+    /// <summary>Records when an event may first be accepted; null for no automatic retry.</summary>
     public void Learn(string id, DateTimeOffset? due) => _known[id] = new Entry(due, firstPause);
 
-    /// <summary>Those that are to be tried now, the longest due first.</summary>
+    /// <summary>The events due now, most overdue first.</summary>
     public IReadOnlyList<string> Due(DateTimeOffset now, int most) =>
         [.. _known.Where(e => e.Value.Due <= now).OrderBy(e => e.Value.Due).ThenBy(e => e.Key, StringComparer.Ordinal).Take(most)
             .Select(e => e.Key)];
 
-    /// <summary>An event was tried and its stamp is too far ahead still.</summary>
+    /// <summary>An event was retried and its stamp is still too far ahead.</summary>
     public void Refused(string id, DateTimeOffset now)
     {
         if (!_known.TryGetValue(id, out var entry)) return;

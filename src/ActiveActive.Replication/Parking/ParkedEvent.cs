@@ -34,7 +34,7 @@ public sealed record ParkedEvent
     /// <summary>The stored form.</summary>
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, ParkedEventJson.Default.ParkedEvent);
 
-    /// <summary>Reads the stored form; null when it is none.</summary>
+    /// <summary>Reads the stored form; null if it is invalid.</summary>
     public static ParkedEvent? Decode(ReadOnlySpan<byte> bytes)
     {
         try

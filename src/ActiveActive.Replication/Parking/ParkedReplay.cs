@@ -11,8 +11,8 @@ namespace ActiveActive.Replication;
 internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger logger)
 {
     /// <summary>Tries one.</summary>
-    /// <exception cref="ActiveActiveException">The store or the grain did not answer; the event is parked still, or applied and parked
-    /// still.</exception>
+    /// <exception cref="ActiveActiveException">The store or the grain did not answer; the event is still parked, and may have been
+    /// applied.</exception>
     public async Task<ParkedResult> ReplayAsync(int partition, string id, CancellationToken cancellationToken = default)
     {
         if (await runtime.Store.Parking.ReadAsync(partition, id, cancellationToken) is not { } content)
@@ -59,7 +59,7 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     }
 
     /// <summary>
-    /// The origin may have lost this write since, and fetched this site's state without it: then it has to ask again. Noted before the
+    /// The origin may since have lost this write and fetched this site's state without it; then it must request again. Recorded before the
     /// event is unparked.
     /// </summary>
     private async Task NoteLateAsync(int partition, ShippedDelta delta)

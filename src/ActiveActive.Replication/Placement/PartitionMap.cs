@@ -4,9 +4,9 @@ namespace ActiveActive.Replication;
 /// Which silo ships each partition and hosts its grains. Every silo computes the same answer by itself. A silo gets whole partitions of
 /// the hub, so that it ships few, large events; the silos' shares differ by at most one. Immutable.
 /// </summary>
-/// <remarks>By highest random weight (Thaler, Ravishankar, "Using name-based mappings to increase hit rates", IEEE/ACM ToN 6(1), 1998)
-/// among the silos that may have more: one that comes or goes moves little but its own part. Two silos may disagree for the time it takes
-/// membership to spread; then both ship, which is harmless.</remarks>
+/// <remarks>Uses highest random weight (Thaler, Ravishankar, "Using name-based mappings to increase hit rates", IEEE/ACM ToN 6(1), 1998)
+/// among the silos with room for more, so a silo that joins or leaves moves little beyond its own share. Two silos may disagree until
+/// membership spreads; then both ship, which is harmless.</remarks>
 internal sealed class PartitionMap
 {
     private readonly SiloAddress?[] _owners;
@@ -15,10 +15,10 @@ internal sealed class PartitionMap
 
     public static PartitionMap Empty { get; } = new(new SiloAddress?[ReplicatedKeys.Partitions]);
 
-    /// <summary>Deals the partitions out.</summary>
+    /// <summary>Assigns the partitions.</summary>
     /// <param name="active">The silos.</param>
     /// <param name="hubPartitions">Partitions of the hub that is shipped to.</param>
-    /// <param name="shareOf">How much a silo has of those that will be its own; what it has not yet stays with the others.</param>
+    /// <param name="shareOf">The fraction of its eventual share that a silo has now; the rest stays with the others.</param>
     public static PartitionMap Of(IReadOnlyCollection<SiloAddress> active, int hubPartitions, Func<SiloAddress, double> shareOf)
     {
         if (active.Count == 0) return Empty;
@@ -43,7 +43,7 @@ internal sealed class PartitionMap
 
     private static SiloAddress[] Deal(IReadOnlyCollection<SiloAddress> active, int hubPartitions)
     {
-        // With many silos a partition of the hub is shared, or some would have nothing.
+        // With many silos, a hub partition is shared; otherwise some would get nothing.
         var hands = Math.Min(hubPartitions, ReplicatedKeys.Partitions);
         while (hands < 2 * active.Count && 2 * hands <= ReplicatedKeys.Partitions) hands *= 2;
         var (least, more) = Math.DivRem(hands, active.Count);

@@ -5,8 +5,8 @@ using Orleans.Runtime.Placement;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Places grains at the silo that ships their partition: their writes commit in groups, and what is shipped never leaves the silo's memory
-/// before it goes to the hub. What the other site sends them is read there too. A hint for speed; nothing depends on it.
+/// Places grains on the silo that ships their partition: their writes commit in groups, and deltas go to the hub straight from that silo's
+/// memory. The other site's events for them are read there too. Only a performance hint; nothing depends on it.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("aa.PartitionPlacement")]
 internal sealed class PartitionPlacement : PlacementStrategy
@@ -30,8 +30,8 @@ internal sealed class PartitionPlacementDirector(ReplicationRuntime runtime) : I
 }
 
 /// <summary>
-/// Gives every grain class that asks for replicated state, and says nothing else about its placement, <see cref="PartitionPlacement"/>,
-/// and so the grains that read the hubs.
+/// Applies <see cref="PartitionPlacement"/> to every grain class that has replicated state and no explicit placement, and to the grains
+/// that read the hubs.
 /// </summary>
 internal sealed class PartitionPlacementProperties : IGrainPropertiesProvider
 {

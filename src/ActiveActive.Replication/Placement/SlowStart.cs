@@ -1,12 +1,10 @@
 namespace ActiveActive.Replication;
 
-/// <summary>
-/// How much a silo takes on that has just joined others: little at first, since its first calls wait until it has compiled what they need.
-/// </summary>
+/// <summary>How much load a newly joined silo takes: little at first, since its first calls wait for their code to be compiled.</summary>
 /// <remarks>Each silo counts from when it saw the other join. While two disagree both ship some partitions, which is harmless.</remarks>
 internal sealed class SlowStart(SiloAddress self, TimeSpan lasts)
 {
-    /// <summary>Up to which part of the time a silo has how much of its partitions.</summary>
+    /// <summary>A silo's share of its partitions, by fraction of the time elapsed.</summary>
     private static readonly (double Until, double Share)[] Steps = [(1 / 3d, 0), (2 / 3d, 1 / 16d), (1, 1 / 4d)];
 
     private readonly Dictionary<SiloAddress, TimeSpan> _joined = [];
@@ -16,7 +14,7 @@ internal sealed class SlowStart(SiloAddress self, TimeSpan lasts)
     public void Follow(IReadOnlyCollection<SiloAddress> active, TimeSpan now)
     {
         foreach (var gone in _joined.Keys.Except(active).ToArray()) _joined.Remove(gone);
-        // Those that were there before this one have long begun.
+        // Silos that were there before this one count as warmed up.
         foreach (var silo in active)
             if (!_known.Contains(silo) && (_known.Count > 0 || silo.Equals(self))) _joined[silo] = now;
         // Somebody has to take it all.
@@ -24,7 +22,7 @@ internal sealed class SlowStart(SiloAddress self, TimeSpan lasts)
         _known = [.. active];
     }
 
-    /// <summary>How much a silo has of the partitions that will be its own.</summary>
+    /// <summary>The fraction of its eventual partitions that a silo has now.</summary>
     public double ShareOf(SiloAddress silo, TimeSpan now)
     {
         if (!_joined.TryGetValue(silo, out var joined)) return 1;
@@ -33,7 +31,7 @@ internal sealed class SlowStart(SiloAddress self, TimeSpan lasts)
         return 1;
     }
 
-    /// <summary>Time until a silo has more; null when all have all.</summary>
+    /// <summary>Time until a share grows; null when all are full.</summary>
     public TimeSpan? UntilNextStep(TimeSpan now)
     {
         var steps = from joined in _joined.Values

@@ -5,8 +5,8 @@ namespace ActiveActive.Replication;
 
 /// <summary>
 /// How far one partition of another site's hub is applied here: which events of each of our partitions were seen, and up to which offset.
-/// Kept in memory and stored a few times a second; after a crash the rest is delivered again, which is harmless. The offset is stored
-/// after the events seen up to it, so that none looks missing.
+/// Kept in memory and stored a few times a second; after a crash the rest is redelivered, which is harmless. The offset is stored after the
+/// events seen up to it, so that none looks missing.
 /// </summary>
 /// <remarks>Used on the applier's scheduler only.</remarks>
 internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
@@ -24,14 +24,14 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
     private (HubPartition Partition, long Offset)? _reached;
     private string _incarnation = "";
 
-    /// <summary>Whether the store has something to be told.</summary>
+    /// <summary>Whether there is progress to store.</summary>
     public bool IsBehind => _reached is not null;
 
     /// <summary>
-    /// Meets events of a partition. When some before them are missing, its state is asked for, which is durable before the checkpoint
-    /// passes the event that showed it.
+    /// Records a partition's events. If earlier ones are missing, requests its state; that request is durable before the checkpoint passes
+    /// the event that revealed the gap.
     /// </summary>
-    /// <returns>Whether it was asked for now.</returns>
+    /// <returns>Whether this call requested it.</returns>
     /// <exception cref="Store.StoreException">The store did not answer.</exception>
     public async ValueTask<bool> MeetAsync(int partition, ApplyBatch.Section section)
     {
@@ -86,8 +86,8 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
         _reached = (hubPartition, offset);
     }
 
-    /// <summary>Tells the store.</summary>
-    /// <exception cref="Store.StoreException">The store did not carry it out, or it is unknown: to be tried again.</exception>
+    /// <summary>Stores progress.</summary>
+    /// <exception cref="Store.StoreException">The call failed or its outcome is unknown; retry.</exception>
     public async Task RecordAsync()
     {
         if (_reached is not { } reached) return;
@@ -95,7 +95,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
         _unrecorded = [];
         try
         {
-            // Refused when this store became another incarnation: then the state of the partitions is asked for as a whole.
+            // Refused if this store has a new incarnation; the partitions' full state is requested then.
             await Task.WhenAll(
                 sending.Where(s => _applied.ContainsKey(s.Key)).Select(
                     s => runtime.Store.Inbox.AdvanceAsync(s.Key, origin, _applied[s.Key], incarnation, s.Value)));
@@ -117,9 +117,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
     }
 }
 
-/// <summary>
-/// Says where in a peer's hub to go on: behind what <see cref="AppliedProgress"/> has written to the own store as applied.
-/// </summary>
+/// <summary>Where to resume in a peer's hub: after what <see cref="AppliedProgress"/> has recorded as applied in the local store.</summary>
 internal sealed class InboxCheckpoints(ReplicationRuntime runtime, SiteId origin) : ICheckpointStore
 {
     public async ValueTask<long?> ReadAsync(HubPartition partition, CancellationToken cancellationToken) =>

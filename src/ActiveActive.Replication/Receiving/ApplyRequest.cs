@@ -7,7 +7,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-/// <summary>A grain's state or delta as it travels over the site link: lengths and bytes, little endian.</summary>
+/// <summary>Wire format of a grain's state or delta on the site link: lengths and bytes, little endian.</summary>
 internal static class ApplyRequest
 {
     public static byte[] Write(string grain, string state, EncodedDelta delta)
@@ -22,7 +22,7 @@ internal static class ApplyRequest
         return bytes;
     }
 
-    /// <summary>Reads one and moves behind it; false when the bytes are none.</summary>
+    /// <summary>Reads one and advances past it; false if the bytes are invalid.</summary>
     public static bool TryRead(ref ReadOnlyMemory<byte> at, out string grain, out string state, out EncodedDelta delta)
     {
         (grain, state, delta) = ("", "", default);
@@ -31,7 +31,7 @@ internal static class ApplyRequest
         at = at[4..];
         if (!TryTake(ref at, out var content)) return false;
         (grain, state) = (Encoding.UTF8.GetString(grainBytes.Span), Encoding.UTF8.GetString(stateBytes.Span));
-        // The link's buffers are used again; what is kept beyond the call is copied.
+        // The link reuses its buffers, so copy what outlives the call.
         delta = new EncodedDelta(schema, content.ToArray());
         return true;
     }
@@ -63,7 +63,7 @@ internal sealed class ApplyBatch
 
     public IReadOnlyDictionary<(string Grain, string State), List<Item>> Grains => _grains;
 
-    /// <summary>What there is of each partition.</summary>
+    /// <summary>The events by partition.</summary>
     public IReadOnlyDictionary<int, Section> Partitions => _partitions;
 
     public List<(int Partition, ParkedEvent Event)> Parked { get; } = [];
@@ -83,19 +83,19 @@ internal sealed class ApplyBatch
     /// <summary>The events of one partition.</summary>
     public sealed class Section
     {
-        /// <summary>Their places, in order.</summary>
+        /// <summary>Their ship numbers, in order.</summary>
         public List<(string Incarnation, ShipNumber Number)> Numbers { get; } = [];
 
         /// <summary>
-        /// Incarnations of the origin's store under which they were shipped, and those under which what they say was written: an activation
-        /// may ship what its store has lost since.
+        /// The origin's store incarnations under which they were shipped or written: an activation may ship writes that its store has since
+        /// lost.
         /// </summary>
         public HashSet<string> Incarnations { get; } = new(StringComparer.Ordinal);
     }
 }
 
 /// <summary>
-/// Merges at once what another site wants to have confirmed (<see cref="Ack.Remote"/>). Answers with one byte, the
+/// Immediately merges a write that another site wants confirmed (<see cref="Ack.Remote"/>). Replies with one byte, the
 /// <see cref="MergeAnswer"/>.
 /// </summary>
 internal sealed class ApplyHandler(ReplicationRuntime runtime) : ISiteLinkHandler

@@ -4,8 +4,8 @@ using Orleans.Metadata;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Brings what other sites wrote to the states of grains. A grain that is active in this silo takes it without a message; how all others are
-/// reached is <see cref="GrainReach"/>'s affair.
+/// Delivers other sites' writes to grain states. A grain active in this silo gets them without a message; <see cref="GrainReach"/> handles
+/// all others.
 /// </summary>
 internal sealed class GrainMerger(ReplicationRuntime runtime, IServiceProvider services)
 {
@@ -15,10 +15,10 @@ internal sealed class GrainMerger(ReplicationRuntime runtime, IServiceProvider s
     /// <param name="grain">Type and key.</param>
     /// <param name="state">Name of the state.</param>
     /// <param name="deltas">The deltas.</param>
-    /// <param name="incarnation">Incarnation of the own store they are to be durable under; null for any.</param>
-    /// <param name="isWhole">Whether it is one, and all that another site has of the state, so that it need not be asked again.</param>
-    /// <returns>What became of each.</returns>
-    /// <exception cref="Exception">The store did not answer: to be tried again.</exception>
+    /// <param name="incarnation">The local store incarnation they must be durable under; null for any.</param>
+    /// <param name="isWhole">Whether this is another site's full state in one delta, so it need not be asked again.</param>
+    /// <returns>The outcome of each.</returns>
+    /// <exception cref="Exception">The store did not answer; retry.</exception>
     public async Task<MergeAnswer[]> MergeAsync(
         string grain, string state, EncodedDelta[] deltas, string? incarnation = null, bool isWhole = false)
     {
@@ -33,8 +33,8 @@ internal sealed class GrainMerger(ReplicationRuntime runtime, IServiceProvider s
         return await reached.Merge(state, deltas, incarnation);
     }
 
-    /// <summary>Has a grain write a discarded value again.</summary>
-    /// <returns>False when the value is shown already.</returns>
+    /// <summary>Makes a grain rewrite a discarded value.</summary>
+    /// <returns>False if the value is already visible.</returns>
     /// <exception cref="NotFoundException">There is no such grain or state.</exception>
     public async Task<bool> RestoreAsync(string grain, string state, EncodedDelta replay)
     {

@@ -9,7 +9,7 @@ namespace ActiveActive.Replication;
 /// inactive grain stays inactive and a <see cref="StandIn"/> merges for it, so merges do not depend on whether the application can
 /// activate it (G7). The stand-in also takes over when an active grain does not answer, because its code blocks or its activation hangs.
 /// </summary>
-/// <remarks>Everything that is asked here may be done twice.</remarks>
+/// <remarks>Every request here is safe to repeat.</remarks>
 internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string grain) : IReplicaExtension
 {
     public Task<MergeAnswer[]> Merge(string state, EncodedDelta[] deltas, string? incarnation) =>
@@ -38,7 +38,7 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
     {
         // Its class is in other silos only.
         if (runtime.StandIns.KindOf(id.Type, state) is not { } kind) return await AskGrainAsync();
-        // New activations then come here, where they wait for the stand-in: it is enough to have looked for others once.
+        // New activations then land here and wait for the stand-in, so one check for others is enough.
         var comesHere = kind.IsPlaced && runtime.IsPlacedHere(ReplicatedKeys.PartitionOf(grain));
         if (!runtime.Silent.Has(grain) && !(comesHere && runtime.StandIns.Has(grain, state)) && await IsActiveAsync(state))
         {
@@ -84,34 +84,34 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
         }
         catch (ArgumentException)
         {
-            // Orleans looks up no generic grain. It is asked, and so activated if it was not.
+            // Orleans cannot look up a generic grain. Call it, which activates it if needed.
             return true;
         }
         catch (Exception error) when (error is OrleansException or TimeoutException)
         {
-            // Silos come and go just now. Should it be active, it finds out by itself, within the age that its memory may have.
+            // Membership is changing. If the grain is active, it finds out by itself within its maximum memory age.
             return false;
         }
     }
 
-    /// <summary>Whether a grain failed for a reason of its own. What its store did not do, a stand-in's would not either.</summary>
+    /// <summary>Whether the failure is the grain's own. A store failure would hit a stand-in too.</summary>
     private static bool IsApplicationsFault(Task asked) =>
         asked.Exception?.InnerException is { } error && error is not (ActiveActiveException or OperationCanceledException);
 }
 
 /// <summary>
-/// Active grains that did not take a merge: their code blocks, or their activation fails or hangs. They are passed over for half a minute,
-/// and merges reach them through the store. Safe for concurrent use.
+/// Active grains that did not take a merge: their code blocks, or their activation fails or hangs. They are skipped for 30 s, and merges
+/// reach them through the store. Thread-safe.
 /// </summary>
 internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics metrics, ILogger logger)
 {
-    /// <summary>Above what ever hangs at once; one more is waited for again and again.</summary>
+    /// <summary>More than ever hang at once; any beyond it are waited for every time.</summary>
     private const int Most = 10_000;
 
-    /// <summary>Most that are named in reports.</summary>
+    /// <summary>Maximum named in reports.</summary>
     public const int MostRead = 16;
 
-    /// <summary>How long a grain has at least. The others of a delivery wait for it meanwhile.</summary>
+    /// <summary>Minimum time a grain gets. The rest of the delivery waits meanwhile.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
@@ -120,10 +120,10 @@ internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics
     private volatile Limit? _limit;
     private int _count;
 
-    /// <summary>Whether a grain was silent lately.</summary>
+    /// <summary>Whether a grain was silent recently.</summary>
     public bool Has(string grain)
     {
-        // Each merge asks.
+        // Called for every merge.
         if (Volatile.Read(ref _count) == 0 || !_since.TryGetValue(grain, out var since)) return false;
         if (time.GetElapsedTime(since) < Memory) return true;
         if (_since.TryRemove(new(grain, since))) Interlocked.Decrement(ref _count);
@@ -142,7 +142,7 @@ internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics
     public string[] Read() => Volatile.Read(ref _count) == 0 ? [] : [.. _since.Keys.Where(Has).Take(MostRead)];
 
     /// <summary>Waits for an answer, for one to two seconds; one timer serves all who wait.</summary>
-    /// <returns>Whether there is one, also if it is a failure.</returns>
+    /// <returns>Whether it answered, even with a failure.</returns>
     public async ValueTask<bool> IsAnsweredAsync(Task asked)
     {
         if (asked.IsCompleted) return true;

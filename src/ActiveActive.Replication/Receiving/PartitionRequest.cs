@@ -24,8 +24,7 @@ internal static class PartitionRequest
 }
 
 /// <summary>
-/// Lets another site say that the state of a partition is worth asking for again: it has applied what this site shipped before its store
-/// lost something.
+/// Lets another site tell this one to request a partition's state again: it has applied what this site shipped before its store lost data.
 /// </summary>
 internal sealed class AskAgainHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {

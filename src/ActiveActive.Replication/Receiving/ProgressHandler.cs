@@ -6,8 +6,8 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Tells another site up to which of its ship numbers everything is applied or parked here: what it would not lose if it died. Asked with
-/// its store's incarnation and partitions; answers with one number per partition, <see cref="Unknown"/> for one whose state it waits for.
+/// Tells another site up to which of its ship numbers everything is applied or parked here, and so would survive its loss. Request: its
+/// store's incarnation and partitions. Reply: one number per partition, or <see cref="Unknown"/> if the partition's state is still awaited.
 /// </summary>
 internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
@@ -47,12 +47,12 @@ internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
         }
     }
 
-    /// <summary>Partitions of which something is kept here that callers do not see.</summary>
+    /// <summary>Partitions that hold data here that callers cannot see.</summary>
     protected virtual Task<IReadOnlySet<int>> HiddenAsync(int[] partitions, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlySet<int>>(new HashSet<int>());
 }
 
-/// <summary>The same for what callers see: a parked event is not lost, and not applied either.</summary>
+/// <summary>The same for what callers see: a parked event is neither lost nor applied.</summary>
 internal sealed class SettledHandler(ReplicationRuntime runtime) : ProgressHandler(runtime)
 {
     public new const string Name = "replication.settled";

@@ -9,9 +9,9 @@ using Orleans.Streams.Core;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Applies the events of one partition of another site's hub, which carries one or more of ours: groups them by grain, merges them there in
-/// parallel, parks what cannot be applied, and then goes on. Nothing is acknowledged to the stream before that, so an event is delivered
-/// again until it is applied or durably parked.
+/// Applies the events of one partition of another site's hub, which carries one or more of ours: groups them by grain, merges them in
+/// parallel, and parks what cannot be applied. Only then does it acknowledge to the stream, so an event is redelivered until it is applied
+/// or durably parked.
 /// </summary>
 /// <remarks>Two activations at once are harmless: merging is idempotent and the checkpoint only moves forward.</remarks>
 [GrainType(TypeName)]
@@ -22,20 +22,21 @@ internal sealed partial class ReplicationApplierGrain(
 {
     private const string TypeName = "aa.replication-applier";
 
-    /// <summary>Until the store hears how far the hub is applied. Longer saves writes, and delivers more twice after a silo died.</summary>
+    /// <summary>Delay before hub progress is stored. Longer saves writes, but redelivers more after a silo dies.</summary>
     private static readonly TimeSpan RecordPeriod = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a partition waits, once, for a key that has not reached this silo: whoever writes to the hub could hold it up for good.</summary>
+    /// <summary>
+    /// How long a partition waits, once, for a key this silo lacks. Bounded, or anyone who can write to the hub could block it forever.
+    /// </summary>
     private static readonly TimeSpan KeyPatience = TimeSpan.FromMinutes(10);
 
-    /// <summary>By how many merges those of one kind must exceed the others.</summary>
+    /// <summary>Margin by which one kind of merge must outnumber the other.</summary>
     private const int Clearly = 32;
 
     private readonly Dictionary<SiteId, AppliedProgress> _progress = [];
 
     /// <summary>
-    /// Ids of what was parked, by origin, since the last delivery that went well: dropped by then, it is not to be parked again when the
-    /// same is delivered again.
+    /// Ids parked since the last successful delivery, by origin: an event dropped meanwhile must not be parked again on redelivery.
     /// </summary>
     private readonly Dictionary<SiteId, HashSet<string>> _parked = [];
 
@@ -44,16 +45,14 @@ internal sealed partial class ReplicationApplierGrain(
     private int _hubPartition;
     private long? _keyMissingSince;
 
-    /// <summary>Merges into grains of other silos lately, less those into grains of this one.</summary>
+    /// <summary>Recent merges into other silos' grains, minus those into this silo's.</summary>
     private int _elsewhere;
 
     public static GrainType Type { get; } = GrainType.Create(TypeName);
 
     public IGrainContext GrainContext => context;
 
-    /// <summary>
-    /// The partition of the hubs that such a grain reads. The first of ours that it carries has the same number.
-    /// </summary>
+    /// <summary>The hub partition that such a grain reads. The first of ours that it carries has the same number.</summary>
     public static int PartitionOf(GrainId applier) => int.Parse(applier.Key.AsSpan(), CultureInfo.InvariantCulture);
 
     public Task OnActivateAsync(CancellationToken token)
@@ -76,9 +75,7 @@ internal sealed partial class ReplicationApplierGrain(
         await handleFactory.Create<byte[]>().ResumeAsync(new Observer(this, origin));
     }
 
-    /// <summary>
-    /// Applies a delivery. If one of its events cannot be parked, applies the messages before that event's, so that only the rest waits.
-    /// </summary>
+    /// <summary>Applies a delivery. If an event cannot be parked, applies the messages before it, so that only the rest waits.</summary>
     private async Task DeliverAsync(SiteId origin, IList<SequentialItem<byte[]>> items)
     {
         if (_parkedUnder != runtime.Store.Incarnation.Value)
@@ -94,7 +91,7 @@ internal sealed partial class ReplicationApplierGrain(
         }
         catch (PartitionFullException full)
         {
-            // Numbers are met anew: those behind the event that waits are not yet.
+            // Rebuild the seen numbers: those after the waiting event do not count yet.
             _progress[origin].Forget();
             SequentialItem<byte[]>[] front = [.. items.TakeWhile(i => OffsetOf(i) < full.Offset)];
             if (front.Length > 0) await ApplyAsync(origin, front);
@@ -102,7 +99,7 @@ internal sealed partial class ReplicationApplierGrain(
         }
 
         _parked.Remove(origin);
-        // Another silo has most of the grains by now, and merges into them without a message for each.
+        // Another silo now has most of the grains, and can merge into them without a message each.
         if (_elsewhere == Clearly && runtime.Map.OwnerOf(_hubPartition) is { } owner && !owner.Equals(runtime.Silo))
             this.DeactivateOnIdle();
     }
@@ -158,7 +155,7 @@ internal sealed partial class ReplicationApplierGrain(
                 Refuse(origin, offset, ReplicationMetrics.Misplaced);
                 break;
             case EnvelopeStatus.Malformed:
-                // Of any partition; the first that the hub's carries has the same number.
+                // Its partition is unknown; the hub partition's first has the same number.
                 batch.Parked.Add((_hubPartition, new ParkedEvent
                 {
                     Origin = origin.Value, Reason = nameof(EnvelopeStatus.Malformed), Offset = offset, At = runtime.Time.GetUtcNow(),
@@ -166,7 +163,7 @@ internal sealed partial class ReplicationApplierGrain(
                 }));
                 break;
             case EnvelopeStatus.UnknownKey:
-                // A key that has not reached this silo yet, most likely: the partition waits for it, loudly.
+                // Most likely a key that has not reached this silo yet: the partition waits, and reports it.
                 runtime.Metrics.Refused(origin, nameof(EnvelopeStatus.UnknownKey));
                 _keyMissingSince ??= runtime.Time.GetTimestamp();
                 if (runtime.Time.GetElapsedTime(_keyMissingSince.Value) < KeyPatience)
@@ -273,8 +270,8 @@ internal sealed partial class ReplicationApplierGrain(
 public interface IReplicationApplier : IGrainWithStringKey;
 
 /// <summary>
-/// An event that cannot be applied has nowhere to be parked: the partition has as many as may be. It waits, with what follows it, until
-/// some were replayed or dropped.
+/// An event can be neither applied nor parked: the partition is at its parking limit. It and all later events wait until some are replayed
+/// or dropped.
 /// </summary>
 internal sealed class PartitionFullException(int partition, long offset)
     : Exception($"partition {partition} has as many parked events as may be: replay or drop some (offset {offset} waits).")
@@ -283,7 +280,7 @@ internal sealed class PartitionFullException(int partition, long offset)
     public long Offset { get; } = offset;
 }
 
-/// <summary>An event was signed with a key this silo does not have. The partition waits until it has it.</summary>
+/// <summary>An event was signed with a key this silo lacks. The partition waits until the key arrives.</summary>
 [GenerateSerializer, Alias("aa.EnvelopeKeyMissing")]
 public sealed class EnvelopeKeyMissingException(SiteId origin, int partition, long offset) : ActiveActiveException(
     ErrorSlugs.SiteUnavailable, CallOutcome.NotApplied,

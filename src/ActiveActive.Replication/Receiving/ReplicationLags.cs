@@ -3,10 +3,9 @@ using System.Collections.Concurrent;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// What arrived, and how late the latest of it was, by origin and grain type: for a report; the meter has it for long. Safe for concurrent
-/// use.
+/// Arrivals and their recent lag, by origin and grain type. For reports; the meter keeps the long-term view. Thread-safe.
 /// </summary>
-/// <remarks>Only types that grains of this cluster have are recorded, so there are as many windows as types.</remarks>
+/// <remarks>Only this cluster's grain types are recorded, so there are as many windows as types.</remarks>
 internal sealed class ReplicationLags
 {
     private readonly ConcurrentDictionary<(SiteId Origin, string Type), Window> _windows = new();
@@ -15,7 +14,7 @@ internal sealed class ReplicationLags
     public void Record(SiteId origin, string type, bool duplicate, long lagMilliseconds, int bytes) =>
         _windows.GetOrAdd((origin, type), static _ => new Window()).Add(duplicate, lagMilliseconds, bytes);
 
-    /// <summary>A write of another site met one that it had not seen, and the merge did not keep both.</summary>
+    /// <summary>Another site's write met a concurrent one, and the merge did not keep both.</summary>
     public void Conflict(SiteId origin, string type) => _windows.GetOrAdd((origin, type), static _ => new Window()).Conflict();
 
     public void Gap(SiteId origin) => _gaps.AddOrUpdate(origin, 1, static (_, gaps) => gaps + 1);
@@ -55,14 +54,13 @@ internal sealed class ReplicationLags
     }
 }
 
-/// <summary>What arrived of one grain type from one site at one silo.</summary>
+/// <summary>Arrivals of one grain type from one site at one silo.</summary>
 /// <param name="Origin">The site.</param>
 /// <param name="Type">The grain type.</param>
-/// <param name="Applied">Events that brought news.</param>
-/// <param name="Duplicates">Events that did not.</param>
+/// <param name="Applied">Events that were new.</param>
+/// <param name="Duplicates">Events that were not.</param>
 /// <param name="Bytes">Bytes of all of them.</param>
-/// <param name="Lags">How late the latest of those that brought news were when they were durable, in ms by the origin's clock; in no
-/// order.</param>
+/// <param name="Lags">Lag until durable of the latest new events, in ms by the origin's clock; unordered.</param>
 /// <param name="Conflicts">Conflicts with what this site wrote.</param>
 [GenerateSerializer, Immutable, Alias("aa.ArrivedEvents")]
 internal sealed record ArrivedEvents(

@@ -12,13 +12,13 @@ public sealed class ReplicationStreams : IStreamNamespacePredicate
 {
     private const string Prefix = "replication/";
 
-    /// <summary>What all their namespaces match. Silos tell each other this, and not the name of a type.</summary>
+    /// <summary>The pattern all their namespaces match. Silos exchange this instead of a type name.</summary>
     internal const string Namespaces = $"^{Prefix}";
 
     /// <inheritdoc/>
     public string PredicatePattern => new RegexStreamNamespacePredicate(Namespaces).PredicatePattern;
 
-    /// <summary>Name of the stream provider that writes to the own hub.</summary>
+    /// <summary>Name of the stream provider that writes to this site's hub.</summary>
     public static string WriterName => "replication-out";
 
     /// <summary>Name of the stream provider that reads a peer's hub.</summary>

@@ -6,12 +6,12 @@ using Orleans.Metadata;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The <see cref="StandIn"/>s of this silo. Those that are asked again and again stay, and need not read their state each time; the others
-/// are let go after 15 to 30 s, or earlier when there are many. Safe for concurrent use.
+/// This silo's <see cref="StandIn"/>s. Frequently used ones stay, so they need not reread their state; the others are dropped after 15 to
+/// 30 s, or earlier if there are many. Thread-safe.
 /// </summary>
 internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider services)
 {
-    /// <summary>Each of the two generations has so many at most.</summary>
+    /// <summary>Maximum in each of the two generations.</summary>
     private const int Most = 5_000;
 
     private static readonly TimeSpan Generation = TimeSpan.FromSeconds(15);
@@ -33,7 +33,7 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
         }
     }
 
-    /// <summary>What there is to know of a state of a grain's type; null when no grain class of this silo has it.</summary>
+    /// <summary>Metadata of a grain type's state; null if no grain class in this silo has it.</summary>
     public Kind? KindOf(GrainType type, string state)
     {
         if (_kinds.TryGetValue((type, state), out var known)) return known;
@@ -54,7 +54,7 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
         lock (_gate) return _young.ContainsKey((grain, state)) || _old.ContainsKey((grain, state));
     }
 
-    /// <summary>The one of a grain's state, made if there is none.</summary>
+    /// <summary>Gets or creates the stand-in of a grain's state.</summary>
     public StandIn Get(GrainId id, string grain, string state, Kind kind)
     {
         lock (_gate)
@@ -67,7 +67,7 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
         }
     }
 
-    /// <summary>Lets one go that has failed: what it knows may be of no use.</summary>
+    /// <summary>Drops a failed one: its memory may be unusable.</summary>
     public void Drop(string grain, string state, StandIn standIn)
     {
         lock (_gate)
@@ -77,7 +77,7 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
         }
     }
 
-    /// <summary>A grain is being activated here: waits until what its stand-in has begun is in the store, or not.</summary>
+    /// <summary>A grain is activating here: waits until its stand-in's writes have succeeded or failed.</summary>
     public Task EndAsync(string grain, string state)
     {
         StandIn? found;
@@ -86,7 +86,7 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
         return found.EndAsync();
     }
 
-    /// <summary>Lets those go that were not used for a while. To be called now and then.</summary>
+    /// <summary>Drops those unused for a while. Call it periodically.</summary>
     public void Tidy()
     {
         lock (_gate)
@@ -122,9 +122,8 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
 /// Merges other sites' writes into one state of an inactive grain, and stores them. No application code runs except the merging of its
 /// types. Takes turns, as an activation does.
 /// </summary>
-/// <remarks>Life: made with the first request; ends when the grain is activated in this silo, when a request failed, or when it was not
-/// used for a while. Two of them at once, or one beside an activation, do no harm: the store refuses a write that was made from an older
-/// version.</remarks>
+/// <remarks>Created on the first request; ends when the grain activates in this silo, a request fails, or it has been idle for a while. Two
+/// at once, or one next to an activation, are harmless: the store rejects a write based on an older version.</remarks>
 internal sealed class StandIn
 {
     private readonly IdleContext _context;
@@ -141,8 +140,8 @@ internal sealed class StandIn
         _replica = make(_context);
     }
 
-    /// <summary>Has the state do something.</summary>
-    /// <returns>Whether it did. If not, the grain has been activated meanwhile.</returns>
+    /// <summary>Runs a request on the state.</summary>
+    /// <returns>Whether it ran. If not, the grain has been activated meanwhile.</returns>
     public Task<(bool IsDone, TAnswer Answer)> TryAskAsync<TAnswer>(Func<IReplica, Task<TAnswer>> ask) => _context.InTurn(async () =>
     {
         if (_isOver) return (false, default!);
@@ -157,7 +156,7 @@ internal sealed class StandIn
         }
     });
 
-    /// <summary>Takes no more requests, and completes when those are over that it has.</summary>
+    /// <summary>Stops taking requests, and completes when the current ones finish.</summary>
     public Task EndAsync() => _context.InTurn(async () =>
     {
         _isOver = true;
@@ -203,7 +202,7 @@ internal sealed class IdleContext(GrainId grain) : IGrainContext, IWorkItemSched
 
     public bool Equals(IGrainContext? other) => ReferenceEquals(this, other);
 
-    /// <summary>What cannot be read is known by its failure alone.</summary>
+    /// <summary>An unreadable state shows only through its failure.</summary>
     void IGrainContext.Deactivate(DeactivationReason deactivationReason, CancellationToken cancellationToken)
     {
     }

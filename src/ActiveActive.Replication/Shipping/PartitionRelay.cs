@@ -4,13 +4,13 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// What one partition has to ship: carries out what <see cref="PartitionOutbox"/> decides, for the <see cref="ShippingLane"/> that its
-/// events take. A delta is taken at the moment it is sent, from the memory of the activation if it lives here, else from the store. It
-/// leaves the outbox when the hub has acknowledged it; the store is told a moment later, for many grains at once and for a grain that was
-/// written again by that write. A death anywhere in between means that it is shipped again.
+/// Ships one partition: executes what <see cref="PartitionOutbox"/> decides, for the partition's <see cref="ShippingLane"/>. A delta is
+/// read at send time, from the activation's memory if it is local, otherwise from the store. It leaves the outbox when the hub acknowledges
+/// it. The store is updated shortly after, in a batch or by the grain's next write. After a crash at any point in between, it is shipped
+/// again.
 /// </summary>
-/// <remarks>Exists in every silo and has nothing to do while the partition is another's. Safe for concurrent use, but for one shipment
-/// under way at a time.</remarks>
+/// <remarks>Exists in every silo, and is idle while another owns the partition. Thread-safe, but only one shipment may be in
+/// flight.</remarks>
 internal sealed partial class PartitionRelay(int partition, ReplicationRuntime runtime, ILogger logger) : IDisposable
 {
     private const int NumberBlock = 1_000;
@@ -33,7 +33,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     /// <summary>Called when there is something to tell the store.</summary>
     public required Action Shipped { get; init; }
 
-    /// <summary>Incarnation the numbers now used belong to, and the last number known to be in the hub.</summary>
+    /// <summary>The incarnation of the current numbers, and the last number known to be in the hub.</summary>
     public (string Incarnation, long Confirmed) Head
     {
         get
@@ -42,7 +42,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         }
     }
 
-    /// <summary>Grains that wait or are under way here.</summary>
+    /// <summary>Grains queued or in flight here.</summary>
     public int Depth
     {
         get
@@ -52,8 +52,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     }
 
     /// <summary>
-    /// Whether the store has to hear what is in the hub before more is shipped: it counts those grains as waiting, and not more than so
-    /// many may.
+    /// Whether the store must be updated before more is shipped: it still counts shipped grains as waiting, and their number is limited.
     /// </summary>
     public bool MustRecord
     {
@@ -63,7 +62,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         }
     }
 
-    /// <summary>Whether something is in the hub that the store has not heard of.</summary>
+    /// <summary>Whether the hub has shipments not yet recorded in the store.</summary>
     public bool HasToRecord
     {
         get
@@ -81,7 +80,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         Marked();
     }
 
-    /// <summary>Another silo, which has the grain, says that it wrote it.</summary>
+    /// <summary>The silo that hosts the grain reports a write.</summary>
     public void MarkTold(string grain)
     {
         lock (_gate)
@@ -108,7 +107,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     {
         lock (_gate)
         {
-            // Numbers are counted by incarnation: what is sent under a lost one costs the receiver a transfer of state.
+            // Numbers are per incarnation: sending under a lost one costs the receiver a state transfer.
             if (_outbox.Depth > 0 && _incarnation.Length > 0 && _incarnation != runtime.Store.Incarnation.Value) _outbox.OnNewIncarnation();
             return _outbox.Next();
         }
@@ -142,7 +141,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         }
     }
 
-    /// <summary>Takes and signs what the grains of a step have to ship, up to so many bytes and at least one event.</summary>
+    /// <summary>Collects and signs the pending deltas of a step's grains, up to a byte limit but at least one event.</summary>
     public async ValueTask<PartitionShipment> TakeAsync(
         IReadOnlyList<string> grains, int room, HubRoom hub, CancellationToken cancellationToken)
     {
@@ -150,11 +149,11 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         List<(string Grain, long? ToldAt, Task<GrainRecord> Reading)>? elsewhere = null;
         foreach (var grain in grains)
         {
-            // Before it is read: what is told from now on is of a later write.
+            // Before the read: any mark from now on belongs to a later write.
             var toldAt = TakeTold(grain);
             var replica = runtime.Directory.Find(grain);
             if (replica?.Pending is { } pending) Add(shipment, grain, replica.Schema, pending, replica, room);
-            // Else it was marked once more by a write that went to the hub with the one before.
+            // Otherwise it was marked again by a write that shipped with the previous one.
             else if (replica is null || !IsInHub(grain))
                 (elsewhere ??= []).Add(
                     (grain, toldAt, runtime.Store.ReadRenewedAsync(partition, grain, runtime.Store.ReadPendingAsync, cancellationToken)));
@@ -200,14 +199,14 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         Shipped();
     }
 
-    /// <summary>It may or may not be in the hub, and waits again.</summary>
+    /// <summary>It may or may not be in the hub, and is requeued.</summary>
     public void OnFailed()
     {
         lock (_gate) _outbox.OnFailed();
     }
 
     /// <summary>Tells the store what is in the hub.</summary>
-    /// <exception cref="Store.StoreException">The store did not carry it out, or it is unknown: tried again with the next.</exception>
+    /// <exception cref="Store.StoreException">The call failed or its outcome is unknown; retried with the next one.</exception>
     public async Task RecordAsync(CancellationToken cancellationToken)
     {
         List<(string Grain, string Life, long Dot)> marks;
@@ -216,7 +215,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         lock (_gate)
         {
             if (_unrecorded.Count == 0) return;
-            // Together: an event above the number is of a grain that is dirty still, so that whoever takes over ships it again.
+            // Taken together: an event above the number belongs to a grain that is still dirty, so the next owner ships it again.
             marks = [.. _unrecorded.Select(grain => (grain.Key, grain.Value.Life, grain.Value.Dot))];
             (incarnation, confirmed) = (_incarnation, _outbox.Confirmed);
         }
@@ -241,8 +240,8 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     public void Dispose() => _sweep.Dispose();
 
     /// <summary>
-    /// Whether what is pending is the state, and that is damaged: it must not spread. The grain stays in the store's outbox, where the next
-    /// sweep finds it mended.
+    /// Whether the pending delta is the state itself and is damaged; it must not spread. The grain stays in the store's outbox, where the
+    /// next sweep finds it repaired.
     /// </summary>
     private bool IsDamaged(string grain, GrainRecord record)
     {
@@ -257,8 +256,8 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     }
 
     /// <summary>
-    /// When the oldest write was made that is not in the hub. The silo that has the grain learns late what was shipped for it, and counts
-    /// from before.
+    /// Time of the oldest write not yet in the hub. The grain's own silo learns late what was shipped for it, so it reports an earlier
+    /// time.
     /// </summary>
     private static long SinceOf(GrainRecord record, long? toldAt) =>
         record.Shipped > record.From && toldAt > record.Since ? toldAt.Value : record.Since;
@@ -330,12 +329,12 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     private static partial void LogNoEvent(ILogger logger, int partition, string key, string reason);
 }
 
-/// <summary>What of one partition goes to the hub together, signed and in order.</summary>
+/// <summary>One partition's events that go to the hub together, signed and in order.</summary>
 internal sealed class PartitionShipment(PartitionRelay relay, HubRoom hub)
 {
     public PartitionRelay Relay => relay;
 
-    /// <summary>What may go there.</summary>
+    /// <summary>The hub's limit.</summary>
     public HubRoom Hub => hub;
 
     /// <summary>The events.</summary>
@@ -344,7 +343,7 @@ internal sealed class PartitionShipment(PartitionRelay relay, HubRoom hub)
     /// <summary>What each event says, in the same order.</summary>
     public List<Sent> Grains { get; } = [];
 
-    /// <summary>Grains that were marked and have nothing to ship, with what the store knows of them to be in the hub.</summary>
+    /// <summary>Marked grains with nothing to ship, and how far the store knows them to be shipped.</summary>
     public List<(string Grain, string Life, long Dot)> Idle { get; } = [];
 
     /// <summary>Grains for which there was no room.</summary>

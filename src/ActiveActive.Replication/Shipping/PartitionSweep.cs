@@ -4,9 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Looks after one partition beside the shipping: for what a silo that died left in the outbox, and for quarantined events whose time has
-/// come. At once when the partition becomes this silo's, then each <see cref="ReplicationOptions.SweepPeriod"/>. Beside it and not in it,
-/// so that a busy partition does not put this off.
+/// Sweeps one partition for what a dead silo left in the outbox, and for quarantined events that are due. Runs as soon as this silo gets
+/// the partition, then each <see cref="ReplicationOptions.SweepPeriod"/>. Separate from shipping, so that a busy partition cannot delay it.
 /// </summary>
 internal sealed partial class PartitionSweep(int partition, ReplicationRuntime runtime, ILogger logger) : IDisposable
 {
@@ -17,7 +16,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     private readonly TombstoneCollector _collector = new(partition, runtime, logger);
     private volatile Action<string>? _mark;
 
-    /// <summary>Says whether the partition is this silo's, and whom to tell of grains that have something to ship.</summary>
+    /// <summary>Sets whether this silo owns the partition, and the callback for grains that have something to ship.</summary>
     public void OnOwned(bool owned, Action<string> mark)
     {
         var gained = owned && _mark is null;
@@ -51,7 +50,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     public void Dispose() => _signal.Dispose();
 
     /// <summary>
-    /// All partitions are looked after at the same moments: what they ask of the store goes together, and between them an idle silo sleeps.
+    /// All partitions are swept at the same moments: their store requests are batched, and an idle silo sleeps in between.
     /// </summary>
     private TimeSpan UntilNext()
     {
@@ -61,7 +60,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
 
     private async Task SweepAsync(Action<string> mark, CancellationToken cancellationToken)
     {
-        // One look for all partitions says that there is nothing to do, as it is nearly always.
+        // One query for all partitions nearly always shows that there is nothing to do.
         var counts = await runtime.Store.CountAsync(partition, cancellationToken);
         if (counts.Dirty > 0)
             foreach (var (grain, _) in await runtime.Store.ReadDirtyAsync(partition, MostGrains, cancellationToken)) mark(grain);
@@ -69,7 +68,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
         if (counts.HasUntoldLives || IsAnyTombstoneDue(counts)) await _collector.SweepAsync(cancellationToken);
     }
 
-    /// <summary>No site begins with one that is younger: until then there is nothing to look for, which may be for days.</summary>
+    /// <summary>No site collects a younger one, so there is nothing to look for until then, possibly for days.</summary>
     private bool IsAnyTombstoneDue(PartitionCounts counts) => counts.Tombstones > 0
         && counts.OldestTombstone <= (runtime.Time.GetUtcNow() - runtime.Options.TombstoneAge).ToUnixTimeMilliseconds();
 

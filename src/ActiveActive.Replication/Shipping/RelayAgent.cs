@@ -6,18 +6,18 @@ using Orleans.Streams;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Ships what is written in this site to the own hub. Per silo; each partition is shipped by the silo <see cref="PartitionMap"/> names.
-/// Safe for concurrent use.
+/// Ships this site's writes to its hub. One per silo; each partition is shipped by the silo that <see cref="PartitionMap"/> names.
+/// Thread-safe.
 /// </summary>
 internal sealed partial class RelayAgent : IDisposable
 {
     /// <summary>
-    /// Until the store hears what is in the hub. Longer saves more of it for grains that are written again and again, and ships more twice
-    /// after a silo died.
+    /// Delay before the store learns what is in the hub. Longer saves more updates for frequently written grains, but ships more duplicates
+    /// after a silo dies.
     /// </summary>
     private static readonly TimeSpan RecordPeriod = TimeSpan.FromMilliseconds(512);
 
-    /// <summary>Partitions take turns within the period, so that the store does not hear it all at once.</summary>
+    /// <summary>Partitions are staggered over the period, to spread the load on the store.</summary>
     private const int RecordTurns = 16;
 
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
@@ -65,7 +65,7 @@ internal sealed partial class RelayAgent : IDisposable
     {
         await _stopping.CancelAsync();
         await Task.WhenAll(_loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // Spares the next silo to ship it again.
+        // Saves the next silo from shipping it again.
         await RecordAllAsync().WaitAsync(Farewell, _runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -131,7 +131,7 @@ internal sealed partial class RelayAgent : IDisposable
         }
     }
 
-    /// <summary>Marks for one other silo: what queues while a message is under way is the next message.</summary>
+    /// <summary>Marks for one other silo: those that queue while a message is in flight form the next one.</summary>
     private sealed class RemoteMarks(SiloAddress silo, RelayAgent agent)
     {
         private readonly Lock _gate = new();

@@ -29,13 +29,13 @@ internal sealed class RelayServiceClient(IServiceProvider services) : GrainServi
 }
 
 /// <summary>
-/// How a silo tells the one that ships a partition that a grain of it has something to ship, only for grains that live elsewhere than
-/// <see cref="PartitionPlacement"/> would have them, after silos came or went; and how it asks what the other knows, for a report.
+/// Lets a silo tell a partition's shipper that a grain has something to ship (only needed for grains that are not where
+/// <see cref="PartitionPlacement"/> would put them, after membership changes), and ask for its figures for a report.
 /// </summary>
 [Alias("aa.IRelayService")]
 internal interface IRelayService : IGrainService
 {
-    /// <summary>These grains have something to ship. May get lost: what was missed is found in the store by the next sweep.</summary>
+    /// <summary>These grains have something to ship. May be lost: the next sweep finds them in the store.</summary>
     [OneWay, Alias("Mark")]
     Task Mark(int partition, List<string> grains);
 

@@ -5,9 +5,9 @@ using Orleans.Streams;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Ships the partitions whose events go to one partition of the hub. What they write while a request is under way is the next one, with
-/// what comes while the lane rests (<see cref="ShippingPace"/>): batches grow with the load, an idle silo waits for nothing, and a broker
-/// that is away holds up its own partitions only.
+/// Ships the partitions that map to one hub partition. Writes made while a request is in flight or the lane rests
+/// (<see cref="ShippingPace"/>) form the next request. So batches grow with the load, an idle silo does not wait, and a broker that is down
+/// blocks only its own partitions.
 /// </summary>
 internal sealed partial class ShippingLane(
     int hubPartition, IReadOnlyList<PartitionRelay> relays, ReplicationRuntime runtime, Func<IAsyncStream<byte[]>> stream, ILogger logger)
@@ -66,7 +66,7 @@ internal sealed partial class ShippingLane(
     /// <summary>Ships what there is; false when there was nothing.</summary>
     private async Task<bool> ShipAsync(List<PartitionRelay> underWay, CancellationToken cancellationToken)
     {
-        // Behind what can run now, such as the other grains of the commit that woke this one: what they have goes along.
+        // Yields to runnable work, such as the other grains of the commit that woke this lane, so their deltas join the batch.
         await Task.Yield();
         _room.Pass(runtime.Time.GetUtcNow());
         var shipments = new List<PartitionShipment>();
@@ -94,7 +94,7 @@ internal sealed partial class ShippingLane(
             List<byte[]> events = shipments.Count == 1 ? shipments[0].Events : [.. shipments.SelectMany(s => s.Events)];
             var messages = EnvelopePack.Pack(events, _room.PackBytes);
             _largest = messages.Count == 0 ? 0 : messages.Max(message => message.Length);
-            // A silo that stops does not wait for a hub that is away; what is under way is shipped again by whoever comes next.
+            // A stopping silo does not wait for a hub that is down; the next owner reships what is in flight.
             if (messages.Count > 0) await stream().OnNextBatchAsync(messages).WaitAsync(cancellationToken);
         }
         finally

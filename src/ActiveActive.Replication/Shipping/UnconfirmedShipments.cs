@@ -1,17 +1,16 @@
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// What of one partition is in the own hub and not known to be at another site, by grain type: with the outbox, what would be lost if this
-/// site died now. Bounded; what falls out is counted under <see cref="Older"/>. Safe for concurrent use.
+/// One partition's events that are in this site's hub but not known to be at another site, by grain type. With the outbox, this is what
+/// would be lost if the site died now. Bounded; the overflow is counted under <see cref="Older"/>. Thread-safe.
 /// </summary>
-/// <remarks>Numbers may be left out, so what an earlier owner of the partition shipped is known by its range only and counted as at most
-/// that many.</remarks>
+/// <remarks>Numbers may be skipped, so an earlier owner's shipments are known only by their range, and counted as an upper bound.</remarks>
 internal sealed class UnconfirmedShipments
 {
-    /// <summary>Name under which events too many to remember are counted.</summary>
+    /// <summary>The name for events beyond the number remembered.</summary>
     public const string Older = "(older)";
 
-    /// <summary>Name under which events are counted that another silo shipped before this one owned the partition.</summary>
+    /// <summary>The name for events that another silo shipped before this one owned the partition.</summary>
     public const string Inherited = "(shipped before)";
 
     private const int Capacity = 4_096;
@@ -24,7 +23,7 @@ internal sealed class UnconfirmedShipments
     private long _inheritedUpTo = -1;
     private long _confirmed = -1;
 
-    /// <summary>Whether everything that is counted is known: what was shipped before, and how far the other site was with it.</summary>
+    /// <summary>Whether the count is complete: earlier shipments and the other site's progress on them are known.</summary>
     public bool IsComplete
     {
         get
@@ -42,7 +41,7 @@ internal sealed class UnconfirmedShipments
         }
     }
 
-    /// <summary>The partition is this silo's from now on, or its numbers are counted anew: nothing is known.</summary>
+    /// <summary>Resets: this silo just got the partition, or its numbering restarted.</summary>
     public void Begin()
     {
         lock (_gate)

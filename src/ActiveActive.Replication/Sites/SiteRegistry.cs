@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The sites that take part in replicated state, as this site's store knows them. A site of the configuration is registered the first time
-/// it is met there; from then on only an operator removes it or registers it again.
+/// The sites that take part in replication, according to this site's store. A configured site is registered when first seen; after that
+/// only an operator removes or re-registers it.
 /// </summary>
 internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger logger)
 {
@@ -29,14 +29,14 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     public Task<IReadOnlyList<RegisteredSite>> ListAsync(CancellationToken cancellationToken = default) =>
         runtime.Store.ReadSitesAsync(cancellationToken);
 
-    /// <summary>The registered sites but this one.</summary>
+    /// <summary>The other registered sites.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task<IReadOnlyList<SiteId>> OthersAsync(CancellationToken cancellationToken = default) =>
         [.. (await ListAsync(cancellationToken)).Where(s => s.IsRegistered && s.Site != runtime.Site).Select(s => s.Site)];
 
-    /// <summary>Removes a site: what is removed from now on is forgotten without its confirmation.</summary>
+    /// <summary>Removes a site: from now on, tombstones are collected without its confirmation.</summary>
     /// <exception cref="ConflictException">It is this site, or is not registered.</exception>
-    /// <exception cref="ActiveActiveException">The store did not answer; repeating is harmless.</exception>
+    /// <exception cref="ActiveActiveException">The store did not answer; safe to retry.</exception>
     public async Task<RegisteredSite> RemoveAsync(SiteId site, string by, string reason)
     {
         if (site == runtime.Site) throw new ConflictException($"site {site} does not remove itself: let the others do it, and stop it.");
@@ -46,10 +46,10 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     }
 
     /// <summary>
-    /// Registers a site, new or back, and has everything compared with it: what it wrote under lives that are not over is merged, the rest
-    /// is forgotten there.
+    /// Registers a new or returning site and triggers a full comparison with it: its writes under lives that are not over are merged, and
+    /// it forgets the rest.
     /// </summary>
-    /// <exception cref="ActiveActiveException">The store did not answer; repeating is harmless.</exception>
+    /// <exception cref="ActiveActiveException">The store did not answer; safe to retry.</exception>
     public async Task<RegisteredSite> RegisterAsync(SiteId site, string by, string reason)
     {
         var kept = await RecordAsync(new RegisteredSite(site, true, runtime.Time.GetUtcNow(), by, reason));

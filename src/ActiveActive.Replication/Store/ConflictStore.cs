@@ -4,7 +4,7 @@ using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Reads the conflict records, which only commits write, and keeps which of them operators have replayed here.</summary>
+/// <summary>Reads the conflict records, which only commits write, and tracks which ones operators have replayed here.</summary>
 internal sealed class ConflictStore(PartitionedStore store)
 {
     private const int MostReplays = 1000;
@@ -18,7 +18,7 @@ internal sealed class ConflictStore(PartitionedStore store)
     /// <param name="after">Only what comes after this mark; null for everything.</param>
     /// <param name="since">Recorded then or later.</param>
     /// <param name="until">Recorded then or earlier.</param>
-    /// <param name="most">Most marks.</param>
+    /// <param name="most">Maximum marks.</param>
     /// <returns>The marks, and whether these are all.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<(IReadOnlyList<ConflictMark> Marks, bool IsAll)> ListAsync(
@@ -31,7 +31,7 @@ internal sealed class ConflictStore(PartitionedStore store)
                 store.Keys.Conflicts(partition), since?.ToUnixTimeMilliseconds() ?? 0, newest, skip, most).ConfigureAwait(false);
             var marks = read.Select(e => new ConflictMark((long)e.Score, partition, e.Element.ToString()))
                 .Where(mark => after is not { } place || mark.CompareTo(place) > 0).ToArray();
-            // More marks than one read returns may share the time at which the last page ended.
+            // The timestamp at which the last page ended may have more marks than one read returns.
             if (marks.Length > 0 || read.Length < most) return (marks, read.Length < most);
         }
     }
@@ -51,7 +51,7 @@ internal sealed class ConflictStore(PartitionedStore store)
     }
 
     /// <summary>Notes a replay; the last <see cref="MostReplays"/> are kept.</summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteReplayAsync(string conflict, DateTimeOffset at) =>
         store.RunAsync(Replayed, [store.Keys.Replays], [at.ToUnixTimeMilliseconds(), conflict, MostReplays], CancellationToken.None);
 

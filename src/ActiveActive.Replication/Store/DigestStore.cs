@@ -15,12 +15,12 @@ namespace ActiveActive.Replication;
 /// </remarks>
 internal sealed class DigestStore(PartitionedStore store)
 {
-    /// <summary>Grains one script looks at: some tenths of a millisecond, during which other calls wait.</summary>
+    /// <summary>Grains per script: a few tenths of a millisecond, during which other calls wait.</summary>
     private const int CountedAtOnce = 256;
 
     private const int StatesAtOnce = 16;
 
-    /// <summary>Counting takes one part in this many of the store's time.</summary>
+    /// <summary>Counting uses this fraction (1/n) of the store's time.</summary>
     private const int Leisure = 5;
 
     private static readonly StoreScript Recount = Script("digests-count");
@@ -30,7 +30,7 @@ internal sealed class DigestStore(PartitionedStore store)
 
     public static StoreScript[] Scripts => [Recount];
 
-    /// <summary>Names the running server process; another one after every restart.</summary>
+    /// <summary>Identifies the server process; changes with every restart.</summary>
     public string Run => store.Redis.Server?.RunId ?? "";
 
     /// <summary>The digests of a partition's buckets; null when they were not counted since the server started.</summary>
@@ -47,10 +47,10 @@ internal sealed class DigestStore(PartitionedStore store)
     /// <summary>
     /// Recounts the digests of a partition while it is being written, with pauses that leave the store to others.
     /// </summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task CountDigestsAsync(int partition, CancellationToken cancellationToken = default)
     {
-        // What was counted before a restart proves nothing after it: then the last step records a server that is gone.
+        // Counts from before a restart prove nothing after it: the last step then records a server that is gone.
         var run = Run;
         for (var bucket = 0; bucket < ReplicatedKeys.Buckets;)
         {
@@ -62,7 +62,7 @@ internal sealed class DigestStore(PartitionedStore store)
     }
 
     /// <summary>Recounts the digest of one bucket, which does not match its grains.</summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task CountDigestAsync(int partition, int bucket, CancellationToken cancellationToken = default) =>
         CountDigestsAsync(partition, bucket, bucket + 1, "", cancellationToken);
 
@@ -102,9 +102,8 @@ internal sealed class DigestStore(PartitionedStore store)
     public async Task<long> ReadDigestAsync(string grain, CancellationToken cancellationToken = default) =>
         GrainHash.DigestIn((await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0]);
 
-    /// <summary>Reads a grain's state, and says whether it is what was written.</summary>
-    /// <returns>The state, and false when it is damaged; <see cref="GrainRecord.None"/> then when not even its version can be
-    /// read.</returns>
+    /// <summary>Reads a grain's state and checks that it is intact.</summary>
+    /// <returns>The state, and false if it is damaged; <see cref="GrainRecord.None"/> if even its version is unreadable.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<(GrainRecord Record, bool IsSound)> ReadCheckedAsync(string grain, CancellationToken cancellationToken = default)
     {
@@ -123,7 +122,7 @@ internal sealed class DigestStore(PartitionedStore store)
     /// Resets the metadata in a grain's hash: version, life and pending delta, which becomes the whole state. Does nothing if
     /// somebody else has written the grain since.
     /// </summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task RenewAsync(int partition, string grain, CancellationToken cancellationToken = default)
     {
         var version = (await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0];

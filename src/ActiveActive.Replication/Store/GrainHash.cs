@@ -7,23 +7,21 @@ using StackExchange.Redis;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The fields of a grain's hash. As few as can be, since each costs the store time in every write: <c>v</c> version, name of the last
-/// write, schema and what the state counts in its bucket's digest; <c>s</c> state; <c>p</c> what is pending, as last dot, dot before the
-/// first, since when, and <c>=</c> for the state as it is now or <c>+</c> for the delta in <c>d</c>, or empty when nothing is; <c>l</c>
-/// life and <c>h</c> its highest dot in the hub, written when it begins and when it is recorded; <c>on</c> operations ever remembered,
-/// <c>o0</c>, <c>o1</c>, … the operations; <c>kn</c> conflicts ever recorded, <c>k0</c>, <c>k1</c>, … their records.
+/// The fields of a grain's hash; as few as possible, since each slows every write. <c>v</c>: version, last write name, schema and digest.
+/// <c>s</c>: state. <c>p</c>: what is pending (empty if nothing), as last dot, dot before the first, since when, and <c>=</c> for the
+/// current state or <c>+</c> for the delta in <c>d</c>. <c>l</c> and <c>h</c>: the life and its highest dot in the hub, written when it
+/// begins and when it is recorded. <c>on</c>: operations ever remembered; <c>o0</c>, <c>o1</c>, …: the operations. <c>kn</c>: conflicts
+/// ever recorded; <c>k0</c>, <c>k1</c>, …: their records.
 /// </summary>
 internal static class GrainHash
 {
     /// <summary>Arguments of the commit script per write, without further fields.</summary>
     private const int ArgumentsPerWrite = 7;
 
-    /// <summary>
-    /// Name of the write in a <c>v</c> that took the place of one that could not be read: nothing is known of what the state counts.
-    /// </summary>
+    /// <summary>The write name in a <c>v</c> that replaced an unreadable one: the state's digest is unknown.</summary>
     public const string Unread = "unread";
 
-    /// <summary>What a state counts whose <c>v</c> cannot be read: no other site's is the same.</summary>
+    /// <summary>The digest of a state whose <c>v</c> is unreadable; matches no other site's.</summary>
     public const long Unreadable = long.MinValue;
 
     private const char IsState = '=';
@@ -60,7 +58,7 @@ internal static class GrainHash
             ? RedisValue.EmptyString : string.Create(CultureInfo.InvariantCulture, $"{(write.IsTombstone ? "t" : "")}{write.Retired}");
         arguments[at++] = FurtherOf(write);
         if (write.Pending is not null && !write.ShipsState) (arguments[at++], arguments[at++]) = ("d", write.Pending.Delta);
-        // Dots are counted anew in another life: nothing of it is in the hub.
+        // Dots restart in a new life: none of it is in the hub.
         if (write.BeginsLife) (arguments[at++], arguments[at++], arguments[at++], arguments[at++]) = ("l", write.Life, "h", 0);
         if (write.Conflicts is { Slots.Count: > 0 } conflicts)
         {
@@ -118,7 +116,7 @@ internal static class GrainHash
             ? record : record with { Operations = operations, OperationCount = Math.Max(record.OperationCount, operations.Count) };
     }
 
-    /// <summary>Reads <see cref="PendingFields"/>; null when what is pending is the state, which is not among them.</summary>
+    /// <summary>Reads <see cref="PendingFields"/>; null if the pending delta is the state, which they do not include.</summary>
     public static GrainRecord? ReadPending(RedisValue[] fields) =>
         fields[0].IsNull ? Array.TrueForAll(fields, f => f.IsNull) ? GrainRecord.None : throw Damaged("v", RedisValue.Null)
         : ShipsState(fields[1]) ? null
@@ -129,15 +127,15 @@ internal static class GrainHash
         ? WithVersion(GrainRecord.None, fields[0]) with { State = Bytes(fields[1]) }
         : fields[1].IsNull ? GrainRecord.None : throw Damaged("v", RedisValue.Null);
 
-    /// <summary>What a grain's <c>v</c> says; null when that is damaged.</summary>
+    /// <summary>Parses a grain's <c>v</c>; null if it is damaged.</summary>
     public static GrainRecord? ReadVersion(RedisValue version) =>
         version.IsNull ? GrainRecord.None : TryReadVersion(GrainRecord.None, version, out var record) ? record : null;
 
-    /// <summary>What a grain's state counts, by its <c>v</c>.</summary>
+    /// <summary>The state's digest, from its <c>v</c>.</summary>
     public static long DigestIn(RedisValue version) =>
         version.IsNull ? GrainDigest.Absent : TryReadVersion(GrainRecord.None, version, out var record) ? record.Digest : Unreadable;
 
-    /// <summary>Whether the state is what was written: of one that holds nothing, whether it looks like a state at all.</summary>
+    /// <summary>Whether the state is intact; for an empty one, whether it looks like a state at all.</summary>
     /// <param name="key">The grain's hash.</param>
     /// <param name="record">What was read of it.</param>
     public static bool IsSound(string key, GrainRecord record)
@@ -156,11 +154,9 @@ internal static class GrainHash
         }
     }
 
-    /// <summary>
-    /// The <c>v</c> of a grain whose account of itself is begun anew: another version, so that whoever knows the last one reads again.
-    /// </summary>
-    /// <param name="version">The <c>v</c> it has.</param>
-    /// <param name="now">In ms of Unix time: above the number of writes of any grain, and so a version that none ever had.</param>
+    /// <summary>The <c>v</c> of a grain whose metadata is reset: a new version, so that anyone holding the old one rereads.</summary>
+    /// <param name="version">Its current <c>v</c>.</param>
+    /// <param name="now">In ms of Unix time: above any grain's write count, so a version never used before.</param>
     public static string Renewed(RedisValue version, long now) =>
         !version.IsNull && TryReadVersion(GrainRecord.None, version, out var record)
         ? string.Create(CultureInfo.InvariantCulture, $"{record.Version + 1} renewed {record.Schema} {record.Digest}")
@@ -214,10 +210,10 @@ internal static class GrainHash
     private static bool TryNumber(string text, out long number) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
 
-    /// <summary>How many there ever were. Where the number is damaged it is that of those kept: the ring goes on at some place.</summary>
+    /// <summary>The total ever. If it is damaged, the number kept is used, and the ring resumes at an arbitrary slot.</summary>
     private static long Count(RedisValue value) => value.TryParse(out long count) && count > 0 ? count : 0;
 
-    /// <summary>Says which field cannot be read. <see cref="ReplicatedStore.RenewAsync"/> mends it.</summary>
+    /// <summary>Names the unreadable field. <see cref="ReplicatedStore.RenewAsync"/> repairs it.</summary>
     private static StoreException Damaged(string field, RedisValue value)
     {
         var text = value.ToString();

@@ -50,12 +50,12 @@ internal sealed class InboxStore
     /// <summary>Moves a checkpoint forward.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="origin">The site that shipped.</param>
-    /// <param name="checkpoint">Up to where everything is applied.</param>
+    /// <param name="checkpoint">How far everything is applied.</param>
     /// <param name="incarnation">Incarnation of this store under which it was applied.</param>
     /// <param name="shippedUnder">Incarnations of the origin's store under which the events were shipped.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <returns>False when the incarnation of this store changed: read the inbox again.</returns>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<bool> AdvanceAsync(
         int partition, SiteId origin, InboxCheckpoint checkpoint, string incarnation, IReadOnlyCollection<string> shippedUnder,
         CancellationToken cancellationToken = default)
@@ -69,8 +69,8 @@ internal sealed class InboxStore
     }
 
     /// <summary>
-    /// The last offset of a partition of a hub that is applied here with everything before it; null when none is known for this life of the
-    /// hub and this incarnation of the store.
+    /// The last offset of a hub partition that is applied here with everything before it; null if none is known for this life of the hub
+    /// and this store incarnation.
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<long?> ReadHubCheckpointAsync(
@@ -83,7 +83,7 @@ internal sealed class InboxStore
     }
 
     /// <summary>Moves the checkpoint of a partition of a hub forward.</summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task AdvanceHubCheckpointAsync(
         int hubPartition, SiteId origin, string hub, long offset, CancellationToken cancellationToken = default) =>
         _advances[hubPartition % _advances.Length].RunAsync(new AdvanceRequest(
@@ -91,8 +91,8 @@ internal sealed class InboxStore
             .WaitAsync(cancellationToken);
 
     /// <summary>Records durably that another site has to be asked for a partition's state.</summary>
-    /// <returns>The number of this request; null when the incarnation of this store changed, which asks for state by itself.</returns>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <returns>This request's number; null if this store's incarnation changed, which itself triggers a request.</returns>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<long?> AskForStateAsync(int partition, SiteId origin, CancellationToken cancellationToken = default)
     {
         var answer = await _store.RunAsync(
@@ -101,15 +101,15 @@ internal sealed class InboxStore
         return answer is null ? null : Number(answer[1]);
     }
 
-    /// <summary>Notes that the state of a partition was received whole.</summary>
+    /// <summary>Records that a partition's full state was received.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="origin">The other site.</param>
     /// <param name="asking">The last request that was known when the transfer began.</param>
     /// <param name="incarnation">Incarnation of this store when the transfer began.</param>
-    /// <param name="shipped">What the other site had shipped before that; null when it did not tell.</param>
+    /// <param name="shipped">What the other site had shipped before that; null if not reported.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <returns>False when the incarnation changed meanwhile: it has to be received again.</returns>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<bool> ReceivedStateAsync(
         int partition, SiteId origin, long asking, string incarnation, ShipChain? shipped, CancellationToken cancellationToken) =>
         await _store.RunAsync(
@@ -121,12 +121,12 @@ internal sealed class InboxStore
     /// Records the incarnation of another site's store that asks for a partition's state. Call it before the state is read: an event
     /// of an earlier incarnation that is applied afterwards creates a debt, so that the site is told to ask again.
     /// </summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NotePeerAsync(int partition, SiteId peer, string incarnation, CancellationToken cancellationToken = default) =>
         RepairAsync(partition, peer, "peer", incarnation, cancellationToken);
 
     /// <summary>Notes that an event was applied late, e.g. one that was parked; see <see cref="NotePeerAsync"/>.</summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteLateAsync(int partition, SiteId origin, string shippedUnder, CancellationToken cancellationToken = default) =>
         RepairAsync(partition, origin, "owe", shippedUnder, cancellationToken);
 
@@ -135,7 +135,7 @@ internal sealed class InboxStore
     /// <param name="peer">The other site.</param>
     /// <param name="debt">The debt it settles.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteToldAsync(int partition, SiteId peer, long debt, CancellationToken cancellationToken = default) =>
         RepairAsync(partition, peer, "told", debt, cancellationToken);
 
@@ -187,12 +187,12 @@ internal sealed class InboxStore
 }
 
 /// <summary>What a store knows of the events of one partition of another site.</summary>
-/// <param name="Checkpoint">Up to where they are applied; null when there is none that holds for this incarnation of the store.</param>
+/// <param name="Checkpoint">How far they are applied; null if there is no checkpoint for this store incarnation.</param>
 /// <param name="Asked">How many requests for state were recorded.</param>
 /// <param name="Answered">The last request for which the whole state was received.</param>
-/// <param name="IsWhole">True when the state was received whole at least once under this incarnation.</param>
+/// <param name="IsWhole">True if the full state was received at least once under this incarnation.</param>
 /// <param name="Owed">How often events were applied that the other site may have lost after it had asked for state.</param>
-/// <param name="Told">Up to which of these it was told to ask again.</param>
+/// <param name="Told">How many of these it has been told to ask again for.</param>
 public sealed record StoredInbox(InboxCheckpoint? Checkpoint, long Asked, long Answered, bool IsWhole, long Owed, long Told)
 {
     /// <summary>What the other site had shipped when its whole state was last received. It is here even if no event brought it.</summary>
@@ -203,16 +203,16 @@ public sealed record StoredInbox(InboxCheckpoint? Checkpoint, long Asked, long A
         Checkpoint?.Chains.FirstOrDefault(c => c.Incarnation == incarnation).Number ?? 0,
         Received.Incarnation == incarnation ? Received.Number : 0);
 
-    /// <summary>True when the other site is to be told to ask for state again.</summary>
+    /// <summary>True if the other site must be told to ask for state again.</summary>
     public bool IsInDebt => Owed > Told;
 
     /// <summary>
-    /// True when the state of the partition is to be asked of the other site: something is missing, or this store may have lost something.
+    /// True if the partition's state must be requested from the other site: something is missing, or this store may have lost data.
     /// </summary>
     public bool NeedsState => !IsWhole || Asked > Answered;
 }
 
-/// <summary>Up to where a partition of another site's hub is applied.</summary>
+/// <summary>How far a partition of another site's hub is applied.</summary>
 internal readonly record struct AdvanceRequest(
     int Partition, string Incarnation, RedisKey Inbox, string Hub, long Offset, string Chains, IReadOnlyCollection<string> ShippedUnder)
     : IStoreRequest

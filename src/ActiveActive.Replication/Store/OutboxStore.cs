@@ -37,11 +37,11 @@ internal sealed class OutboxStore
     /// <param name="partition">The partition.</param>
     /// <param name="incarnation">Incarnation the numbers belong to.</param>
     /// <param name="confirmed">Last ship number that is in the hub.</param>
-    /// <param name="grains">Each grain's hash, the life its delta was of, and that life's last dot shipped.</param>
+    /// <param name="grains">Each grain's hash, its delta's life, and that life's last shipped dot.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <returns>Per grain true when nothing of it is pending any more; null when the incarnation changed.</returns>
-    /// <exception cref="OverloadedException">Too many wait for this partition; not carried out.</exception>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <returns>Per grain, true if nothing is pending any more; null if the incarnation changed.</returns>
+    /// <exception cref="OverloadedException">This partition's queue is full; not applied.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task<IReadOnlyList<bool>?> MarkShippedAsync(
         int partition, string incarnation, long confirmed, IReadOnlyList<(string Grain, string Life, long Dot)> grains,
         CancellationToken cancellationToken = default)

@@ -4,7 +4,7 @@ using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Events of other sites that cannot be applied now, kept so that the others can go on.</summary>
+/// <summary>Other sites' events that cannot be applied now, set aside so that the rest can proceed.</summary>
 internal sealed class ParkingStore(PartitionedStore store)
 {
     private static readonly StoreScript Park = Script("event-park");
@@ -18,7 +18,7 @@ internal sealed class ParkingStore(PartitionedStore store)
     /// <param name="content">The event and the reason, encoded.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <returns>False when the limit of parked events is reached: the partition has to wait.</returns>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<bool> ParkAsync(int partition, string id, ReadOnlyMemory<byte> content, CancellationToken cancellationToken = default)
     {
         RedisKey[] keys = [store.Keys.Partition(partition), store.Keys.Parked(partition)];
@@ -58,7 +58,7 @@ internal sealed class ParkingStore(PartitionedStore store)
     public async Task<ReadOnlyMemory<byte>?> ReadAsync(int partition, string id, CancellationToken cancellationToken = default)
     {
         var value = (await store.Redis.ReadAsync(store.Keys.Parked(partition), [id], cancellationToken).ConfigureAwait(false))[0];
-        // Without its type, null would become an array, and that an empty memory.
+        // Untyped, null would convert to an array and then to an empty memory.
         return value.IsNull ? default(ReadOnlyMemory<byte>?) : (ReadOnlyMemory<byte>)value;
     }
 }

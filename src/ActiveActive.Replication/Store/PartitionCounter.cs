@@ -5,7 +5,7 @@ using static ActiveActive.Replication.PartitionedStore;
 namespace ActiveActive.Replication;
 
 /// <summary>Counts what the partitions hold.</summary>
-/// <remarks>A silo asks about all its partitions at the same moment, and the questions share one script. So an idle site costs next to
+/// <remarks>A silo queries all its partitions at the same moment, and the queries share one script, so an idle site costs next to
 /// nothing.</remarks>
 internal sealed class PartitionCounter
 {
@@ -73,15 +73,15 @@ internal sealed class PartitionCounter
 public readonly record struct PartitionCounts(
     int Partition, long Grains, long Dirty, long OldestDirty, long Parked, string Incarnation, long Confirmed)
 {
-    /// <summary>Tombstones; some may hold something again.</summary>
+    /// <summary>Tombstones; some may hold data again.</summary>
     public long Tombstones { get; init; }
 
-    /// <summary>Since when the oldest of them has been the same, in ms of Unix time; 0 when there is none.</summary>
+    /// <summary>When the oldest of them last changed, in ms of Unix time; 0 if there is none.</summary>
     public long OldestTombstone { get; init; }
 
     /// <summary>Intervals that the retired lives are kept in.</summary>
     public long RetiredIntervals { get; init; }
 
-    /// <summary>Whether grains may remember retired lives that nobody told them of.</summary>
+    /// <summary>Whether grains may remember lives without knowing they are retired.</summary>
     public bool HasUntoldLives { get; init; }
 }

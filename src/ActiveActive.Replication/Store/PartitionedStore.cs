@@ -7,8 +7,8 @@ using StackExchange.Redis;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// What all features of <see cref="ReplicatedStore"/> share: the connection, the keys of each partition, and the rule that a script
-/// runs only under the current incarnation (G5). Safe for concurrent use.
+/// What all features of <see cref="ReplicatedStore"/> share: the connection, the keys of each partition, and the rule that a script runs
+/// only under the current incarnation (G5). Thread-safe.
 /// </summary>
 internal sealed class PartitionedStore(
     ScriptedStore redis, IncarnationAdmission admission, ReplicatedKeys keys, ReplicatedStoreOptions options, TimeProvider time)

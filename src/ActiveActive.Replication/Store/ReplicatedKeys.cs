@@ -21,7 +21,7 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <summary>The store's identity: run id and incarnation.</summary>
     public RedisKey Identity => $"{ServiceId}/replicated/identity";
 
-    /// <summary>Where silos find out whether the store takes writes.</summary>
+    /// <summary>The key silos use to test whether the store accepts writes.</summary>
     internal RedisKey Trial => $"{ServiceId}/replicated/trial";
 
     /// <summary>A partition's own hash: incarnation, counters, and the digests of its buckets.</summary>
@@ -30,12 +30,10 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <summary>A partition's dirty set: grains that may have something to ship, by age.</summary>
     public RedisKey Dirty(int partition) => $"{Tag(partition)}/dirty";
 
-    /// <summary>
-    /// A partition's index: every grain that exists, in ordinal order of their hashes' names, which is that of their buckets.
-    /// </summary>
+    /// <summary>A partition's index of all existing grains, in ordinal order of hash name, and so by bucket.</summary>
     public RedisKey Grains(int partition) => $"{Tag(partition)}/grains";
 
-    /// <summary>A partition's tombstones, by the time since which each has been the same; some may hold something again.</summary>
+    /// <summary>A partition's tombstones, by time of last change; some may hold data again.</summary>
     public RedisKey Graves(int partition) => $"{Tag(partition)}/graves";
 
     /// <summary>The sites that are registered, and those that were removed.</summary>
@@ -44,10 +42,10 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <summary>The conflicts that were replayed here, by time.</summary>
     internal RedisKey Replays => $"{ServiceId}/replicated/replays";
 
-    /// <summary>Which ship numbers of the same partition of another site were met, and whether its state is to be asked for.</summary>
+    /// <summary>Which ship numbers of another site's same partition were seen, and whether its state must be requested.</summary>
     public RedisKey Inbox(int partition, SiteId origin) => $"{Tag(partition)}/inbox/{origin}";
 
-    /// <summary>Up to where a partition of another site's hub is applied here.</summary>
+    /// <summary>How far a partition of another site's hub is applied here.</summary>
     /// <param name="hubPartition">Partition of the hub, which may carry several of ours.</param>
     /// <param name="origin">The site that writes to it.</param>
     public RedisKey HubCheckpoint(int hubPartition, SiteId origin) => $"{Tag(hubPartition)}/hub/{origin}";
@@ -58,7 +56,7 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <summary>A partition's index of conflicts: slot and grain of each record (<see cref="ConflictMarks"/>), by time.</summary>
     public RedisKey Conflicts(int partition) => $"{Tag(partition)}/conflicts";
 
-    /// <summary>A grain's hash: its name says the bucket, so that the grains of one are next to each other in the index.</summary>
+    /// <summary>A grain's hash. The name includes the bucket, so a bucket's grains are adjacent in the index.</summary>
     /// <param name="grain">Grain type and key.</param>
     /// <param name="state">Name of the state within the grain; without a slash.</param>
     public RedisKey Grain(string grain, string state)
@@ -67,9 +65,7 @@ public sealed record ReplicatedKeys(string ServiceId)
         return $"{BucketStart(PartitionIn(hash), BucketIn(hash))}{state}/{grain}";
     }
 
-    /// <summary>
-    /// What the names of all hashes of a bucket's grains begin with. That of the bucket after the last one is behind all of them.
-    /// </summary>
+    /// <summary>The name prefix of a bucket's grain hashes. The prefix of the bucket after the last one sorts after all of them.</summary>
     public string BucketStart(int partition, int bucket) =>
         bucket < Buckets ? $"{Tag(partition)}/grain/{BucketName(bucket)}/" : $"{Tag(partition)}/grain/g";
 
@@ -78,17 +74,17 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// </summary>
     public static string BucketName(int bucket) => bucket.ToString("x2", CultureInfo.InvariantCulture);
 
-    /// <summary>Where in the name of every grain's hash the two digits of its bucket are, in bytes from 1.</summary>
+    /// <summary>Position of the bucket's two digits in every grain hash's name, in bytes from 1.</summary>
     public int BucketPlace => Encoding.UTF8.GetByteCount(Tag(0)) + "/grain/".Length + 1;
 
-    /// <summary>What a grain's hash is called within its partition.</summary>
+    /// <summary>A grain hash's name within its partition.</summary>
     public static string ShortNameOf(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         return key[(key.IndexOf(GrainKind, StringComparison.Ordinal) + GrainKind.Length)..];
     }
 
-    /// <summary>The hash that a partition calls so. The name may come from anywhere: see <see cref="TryParse"/>.</summary>
+    /// <summary>The hash for a name within a partition. The name may be untrusted: see <see cref="TryParse"/>.</summary>
     public string FromShortName(int partition, string name) => $"{Tag(partition)}/grain/{name}";
 
     /// <summary>The bucket of a grain's hash.</summary>

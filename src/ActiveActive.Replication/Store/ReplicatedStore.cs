@@ -12,8 +12,8 @@ namespace ActiveActive.Replication;
 /// Replicated state in a site's store: one write is one commit of one hash, with its pending delta (G1), under the store's incarnation
 /// (G5).
 /// </summary>
-/// <remarks>This class connects, and reads and writes grains. Everything else that is stored has a class of its own, which a property
-/// leads to. Safe for concurrent use. Nothing is retried here: a <see cref="StoreException"/> says what is known.</remarks>
+/// <remarks>This class connects, and reads and writes grains. Everything else stored has its own class, exposed as a property. Thread-safe.
+/// Nothing is retried here: a <see cref="StoreException"/> says what is known.</remarks>
 public sealed partial class ReplicatedStore : IAsyncDisposable
 {
     private const int SectionKeys = 4;
@@ -51,10 +51,10 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         (Tombstones, Conflicts, Counts) = (new(store), new(store), new(store));
     }
 
-    /// <summary>Names of what is kept.</summary>
+    /// <summary>The key names.</summary>
     public ReplicatedKeys Keys => _store.Keys;
 
-    /// <summary>The store's incarnation as settled at the last admission. A grain life of another one must not be continued.</summary>
+    /// <summary>The store's incarnation as of the last admission. A grain life from another one must not be continued.</summary>
     public StoreIncarnation Incarnation => _store.Incarnation;
 
     /// <summary>What acknowledged writes survive on the server admitted last.</summary>
@@ -76,8 +76,8 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     /// <summary>Connects and settles the store's incarnation.</summary>
     /// <param name="options">Where and how.</param>
-    /// <param name="mint">Draws the name of a new incarnation: 1 to 64 printable ASCII characters without '/', unique for ever, e.g. from a
-    /// random generator.</param>
+    /// <param name="mint">Generates a new incarnation's name, e.g. randomly: 1 to 64 printable ASCII characters without '/', never
+    /// repeated.</param>
     /// <param name="time">Clock that orders what waits for shipping; nothing else depends on it.</param>
     /// <param name="logger">Admissions and refusals.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -116,7 +116,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     internal Task EndRestoreAsync(CancellationToken cancellationToken) =>
         _store.RunAsync(Restored, [Keys.Identity], [], cancellationToken);
 
-    /// <summary>Makes sure that the current incarnation is the one that somebody else has seen.</summary>
+    /// <summary>Verifies that the current incarnation is the one somebody else saw.</summary>
     /// <exception cref="StoreException">It is another one; nothing was done.</exception>
     public async Task ExpectAsync(string incarnation, CancellationToken cancellationToken = default)
     {
@@ -126,7 +126,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
             throw new StoreException(CallOutcome.NotApplied, $"the store is incarnation {Incarnation.Value}, not {incarnation}.");
     }
 
-    /// <summary>Checks that the server is still the admitted one. For a caller that finds less stored than there was.</summary>
+    /// <summary>Checks that the server is still the admitted one. For a caller that finds data missing.</summary>
     /// <exception cref="StoreException">The store did not answer, or must not be used.</exception>
     public Task RecognizeAsync(CancellationToken cancellationToken = default) => _store.Redis.RecognizeAsync(cancellationToken);
 
@@ -188,12 +188,11 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         }
     }
 
-    /// <summary>Writes a grain, together with what other grains of its partition write at that moment.</summary>
+    /// <summary>Writes a grain, batched with concurrent writes to its partition.</summary>
     /// <param name="partition">The grain's partition.</param>
     /// <param name="write">The write.</param>
     /// <exception cref="OverloadedException">Too many writes wait for this partition; not applied.</exception>
-    /// <exception cref="StoreException">The store did not carry it out, or its outcome is unknown: read the grain again before anything
-    /// else.</exception>
+    /// <exception cref="StoreException">The write failed or its outcome is unknown: reread the grain before anything else.</exception>
     public Task<GrainCommit> WriteAsync(int partition, GrainWrite write)
     {
         ArgumentNullException.ThrowIfNull(write);
@@ -202,7 +201,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     /// <summary>Reserves numbers for grain lives of a partition under the current incarnation.</summary>
     /// <returns>The numbers; null when the incarnation changed meanwhile.</returns>
-    /// <exception cref="StoreException">The store did not carry it out. Repeating is harmless: numbers are plentiful.</exception>
+    /// <exception cref="StoreException">The store call failed. Safe to retry: numbers are plentiful.</exception>
     public Task<ReservedNumbers?> ReserveLivesAsync(int partition, int count, CancellationToken cancellationToken = default) =>
         ReserveAsync(partition, LifeCounter, count, cancellationToken);
 
@@ -213,8 +212,8 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     /// <summary>A page of the grains of a partition, in ordinal order of their hashes' names.</summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="after">Last name of the page before; empty for the first page.</param>
-    /// <param name="most">Most names.</param>
+    /// <param name="after">Last name of the previous page; empty for the first page.</param>
+    /// <param name="most">Maximum names.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Their hashes; may name one that was never written. Shorter than <paramref name="most"/> at the end.</returns>
     public Task<IReadOnlyList<string>> ListGrainsAsync(
@@ -231,10 +230,10 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     /// <summary>Records whether a site takes part.</summary>
     /// <param name="site">What is recorded.</param>
-    /// <param name="isNew">Whether it is recorded only when nothing is known of the site.</param>
+    /// <param name="isNew">Whether to record it only if the site is unknown.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <returns>What holds then.</returns>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <returns>The resulting record.</returns>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<RegisteredSite> RegisterSiteAsync(RegisteredSite site, bool isNew, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(site);

@@ -11,36 +11,34 @@ public sealed class ReplicatedStoreOptions
     /// <summary>Part of every key; constant for the life of the data.</summary>
     public string ServiceId { get; set; } = "";
 
-    /// <summary>Most writes in one commit. Default 64; 1 to 256.</summary>
-    /// <remarks>Larger batches cost less per write and make the first of a batch wait for a longer script.</remarks>
+    /// <summary>Maximum writes per commit. Default 64; 1 to 256.</summary>
+    /// <remarks>Larger batches cost less per write, but a batch's first write waits for a longer script.</remarks>
     public int BatchSize { get; set; } = 64;
 
-    /// <summary>Most bytes in one commit, unless one write alone is larger. Default 1 MiB.</summary>
+    /// <summary>Maximum bytes per commit, unless a single write is larger. Default 1 MiB.</summary>
     public int BatchBytes { get; set; } = 1 << 20;
 
     /// <summary>
-    /// Whether one commit may hold writes of several partitions. Default true; a store that says that it is clustered never gets such a
-    /// commit.
+    /// Whether one commit may hold writes of several partitions. Default true; never done on a store that reports being clustered.
     /// </summary>
     /// <remarks>Set it to false for a cluster behind a proxy that hides it, where a script's keys must carry one hash tag and the server
     /// refuses others.</remarks>
     public bool ScriptsSpanPartitions { get; set; } = true;
 
-    /// <summary>Most writes that wait for one partition; one more is shed. Default 4,096.</summary>
+    /// <summary>Maximum queued writes per partition; more are shed. Default 4,096.</summary>
     public int QueueLength { get; set; } = 4096;
 
     /// <summary>
-    /// Most grains of one partition that may wait for being shipped; a first write of one more is shed. Default 10,000; at least 1.
+    /// Maximum grains per partition waiting to be shipped; beyond that, writes to other grains are shed. Default 10,000; at least 1.
     /// </summary>
-    /// <remarks>Bounds what a hub that is away costs, and what its return brings. Grains that wait already may be written to.</remarks>
+    /// <remarks>Bounds the cost of a hub outage and the backlog after it. Grains already waiting can still be written.</remarks>
     public int MaxDirtyGrains { get; set; } = 10_000;
 
-    /// <summary>Most events of one partition that may be parked; beyond it the partition waits. Default 1,000; at least 1.</summary>
+    /// <summary>Maximum parked events per partition; beyond that the partition waits. Default 1,000; at least 1.</summary>
     public int MaxParked { get; set; } = 1_000;
 
     /// <summary>
-    /// Most conflicts of one partition that are listed; a further one takes the place of the oldest, and that is counted. Default 4,096; at
-    /// least 1.
+    /// Maximum conflicts listed per partition; a new one evicts the oldest, and evictions are counted. Default 4,096; at least 1.
     /// </summary>
     public int MaxConflicts { get; set; } = 4_096;
 }

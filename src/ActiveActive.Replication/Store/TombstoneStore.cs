@@ -11,7 +11,9 @@ namespace ActiveActive.Replication;
 /// <c>ru</c> the version from which grains may still remember lives without knowing that they are retired.</remarks>
 internal sealed class TombstoneStore(PartitionedStore store)
 {
-    /// <summary>No size limit for a partition's retired lives: they come from the own store or another site, both authenticated.</summary>
+    /// <summary>
+    /// No size limit for a partition's retired lives: they come from the local store or another site, both authenticated.
+    /// </summary>
     public static readonly CrdtLimits AllLives = new() { MaxBytes = int.MaxValue };
 
     private static readonly StoreScript Retire = Script("lives-retire");
@@ -37,15 +39,15 @@ internal sealed class TombstoneStore(PartitionedStore store)
     public async Task<string> ReadUntoldAsync(int partition, CancellationToken cancellationToken = default) =>
         (string?)(await store.Redis.ReadAsync(store.Partitions[partition].Head, ["ru"], cancellationToken).ConfigureAwait(false))[0] ?? "";
 
-    /// <summary>Retires lives of a partition, unless others were since they were read.</summary>
+    /// <summary>Retires a partition's lives, unless others were retired since the read.</summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="incarnation">Incarnation of this store it is to happen under.</param>
+    /// <param name="incarnation">The store incarnation it must happen under.</param>
     /// <param name="before">The retired lives as they were read.</param>
-    /// <param name="lives">All of them now.</param>
-    /// <param name="areUntold">Whether grains may remember some that nobody tells them of.</param>
+    /// <param name="lives">The complete new set.</param>
+    /// <param name="areUntold">Whether some grains may remember them without being told.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <returns>What is retired now; null when the lives or the incarnation have changed: read them again.</returns>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<RetiredLives?> RetireAsync(
         int partition, string incarnation, RetiredLives before, LifeSet lives, bool areUntold,
         CancellationToken cancellationToken = default)
@@ -59,7 +61,7 @@ internal sealed class TombstoneStore(PartitionedStore store)
     }
 
     /// <summary>Notes that all grains that remembered retired lives were told.</summary>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteToldAsync(int partition, string incarnation, string untold, CancellationToken cancellationToken = default) =>
         store.RunAsync(Told, [store.Partitions[partition].Head], [incarnation, untold], cancellationToken);
 
@@ -91,7 +93,7 @@ internal sealed class TombstoneStore(PartitionedStore store)
     /// written since.</param>
     /// <param name="postponed">Tombstones that cannot be collected yet: they go to the back, so as not to hold up the others.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <exception cref="StoreException">The store did not carry it out, or it is unknown. Repeating is harmless.</exception>
+    /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task SettleAsync(
         int partition, string incarnation, IReadOnlyList<(string Grain, long Version)> living, IReadOnlyList<string> postponed,
         CancellationToken cancellationToken = default)

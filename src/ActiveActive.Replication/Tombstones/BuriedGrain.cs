@@ -5,22 +5,22 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-/// <summary>A <see cref="Burial"/> as it travels, between silos and between sites.</summary>
+/// <summary>A <see cref="Burial"/> in wire form, between silos and between sites.</summary>
 /// <param name="Outcome">What was found.</param>
 /// <param name="Lives">The encoded lives.</param>
 /// <param name="Version">The grain's version.</param>
 [GenerateSerializer, Immutable, Alias("aa.BuriedGrain")]
 public sealed record BuriedGrain([property: Id(0)] BurialOutcome Outcome, [property: Id(1)] byte[] Lives, [property: Id(2)] long Version)
 {
-    /// <summary>What is sent.</summary>
+    /// <summary>Encodes it.</summary>
     public static BuriedGrain Of(Burial burial) => new(burial.Outcome, burial.Lives.Encode(), burial.Version);
 
-    /// <summary>What was sent.</summary>
-    /// <exception cref="CrdtFormatException">The bytes are no lives.</exception>
+    /// <summary>Decodes it.</summary>
+    /// <exception cref="CrdtFormatException">The bytes are not valid lives.</exception>
     public Burial Read() => new(Outcome, LifeSet.Decode(Lives), Version);
 }
 
-/// <summary>Buries tombstones of another site here, and tells what they remember.</summary>
+/// <summary>Buries another site's tombstones here, and returns what they remember.</summary>
 internal sealed class BuryHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.bury";
@@ -29,7 +29,7 @@ internal sealed class BuryHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     {
         var asked = TombstoneMessage.Decode(request.Payload);
         var incarnation = runtime.Store.Incarnation.Value;
-        // A removed site may hold data that is long gone here, and would be believed.
+        // A removed site may hold data that is long gone here, and it would be trusted.
         var others = await runtime.Sites.OthersAsync(cancellationToken);
         if (!others.Contains(request.From))
             throw new ConflictException(

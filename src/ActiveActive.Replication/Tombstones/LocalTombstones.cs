@@ -6,15 +6,13 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
 
-/// <summary>
-/// This site's part in collecting tombstones, for the owner of a partition in this or another site. Safe for concurrent use.
-/// </summary>
+/// <summary>This site's part in collecting tombstones, for the owner of a partition in this or another site. Thread-safe.</summary>
 internal sealed class LocalTombstones(ReplicationRuntime runtime)
 {
     private const int PageSize = 64;
     private static readonly TimeSpan LearnTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Whether nothing of a partition is known to be missing here: that may be what a tombstone was made for.</summary>
+    /// <summary>Whether nothing of a partition is known to be missing here: missing data could be what a tombstone is for.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<bool> IsWholeAsync(int partition, IReadOnlyList<SiteId> others, CancellationToken cancellationToken)
     {
@@ -24,11 +22,11 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     }
 
     /// <summary>
-    /// Learns which lives are over at another site. Before its state is received: what was removed must not come back with late events
-    /// meanwhile. The other site learns what is over here first, because the grains here forget all of it now, and with it what would
-    /// remind this site of telling the other one.
+    /// Learns which lives are over at another site. Runs before its state is received, so that late events cannot resurrect removed data
+    /// meanwhile. The other site first learns what is over here, because the local grains now forget all of it, including this site's cue
+    /// to tell the other.
     /// </summary>
-    /// <exception cref="Exception">The other site or the own store did not answer: to be tried again.</exception>
+    /// <exception cref="Exception">The other site or the local store did not answer; retry.</exception>
     public async Task LearnAsync(int partition, SiteId peer, CancellationToken cancellationToken)
     {
         var (incarnation, answer) = (runtime.Store.Incarnation.Value, new ArrayBufferWriter<byte>());
@@ -45,25 +43,24 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
 
     /// <summary>Buries grains of a partition.</summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="incarnation">Incarnation of the own store it is to be durable under.</param>
+    /// <param name="incarnation">The local store incarnation it must be durable under.</param>
     /// <param name="grains">Their hashes.</param>
-    /// <returns>What came of each; one that cannot be reached does not hold up the others.</returns>
-    /// <exception cref="StoreException">The store did not answer: to be tried again.</exception>
+    /// <returns>The result for each; an unreachable grain does not block the others.</returns>
+    /// <exception cref="StoreException">The store did not answer; retry.</exception>
     public async Task<IReadOnlyList<Burial>> BuryAsync(int partition, string incarnation, IReadOnlyList<string> grains)
     {
         var retired = (await runtime.Retired.GetAsync(partition)).Version;
         return await Task.WhenAll(grains.Select(key => BuryAsync(partition, key, incarnation, retired)));
     }
 
-    /// <summary>Retires lives of a partition, and has grains forget them.</summary>
+    /// <summary>Retires a partition's lives, and makes grains forget them.</summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="incarnation">Incarnation of the own store it is to be durable under.</param>
+    /// <param name="incarnation">The local store incarnation it must be durable under.</param>
     /// <param name="lives">The lives.</param>
-    /// <param name="grains">Hashes of all grains that may remember one; null when they are not known, and then every grain is looked at
-    /// soon.</param>
+    /// <param name="grains">Hashes of all grains that may remember one; null if unknown, in which case every grain is checked soon.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <returns>False when the store is another incarnation: nothing is known to be done.</returns>
-    /// <exception cref="Exception">A grain could not be reached, or a store did not answer: to be done again, as a whole.</exception>
+    /// <returns>False if the store has another incarnation: nothing is known to be done.</returns>
+    /// <exception cref="Exception">A grain was unreachable or a store did not answer; retry the whole call.</exception>
     public async Task<bool> RetireAsync(
         int partition, string incarnation, LifeSet lives, IReadOnlyList<string>? grains, CancellationToken cancellationToken = default)
     {
@@ -85,10 +82,9 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     }
 
     /// <summary>
-    /// Has every grain of a partition forget lives that were learned all at once. Does nothing, at the price of one read, when there are
-    /// none.
+    /// Makes every grain of a partition forget lives that were learned in bulk. If there are none, it costs only one read.
     /// </summary>
-    /// <exception cref="Exception">A grain could not be reached, or its store did not answer: to be tried again.</exception>
+    /// <exception cref="Exception">A grain was unreachable or its store did not answer; retry.</exception>
     public async Task TellAsync(int partition, string incarnation, CancellationToken cancellationToken)
     {
         var untold = await runtime.Store.Tombstones.ReadUntoldAsync(partition, cancellationToken);
@@ -116,7 +112,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
         }
         catch (Exception error) when (error is ActiveActiveException or OrleansException or TimeoutException)
         {
-            // Whatever it is, it concerns this grain, or the store, which says so to whoever goes on.
+            // The error concerns either this grain or the store, which will report it to the next caller.
         }
 
         return new Burial(BurialOutcome.Busy, LifeSet.Empty, 0);
@@ -134,7 +130,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
         && runtime.Merging.Reach(grain) is { } replica ? (replica, state) : null;
 }
 
-/// <summary>Retires lives here that every site has buried, and has the grains forget them.</summary>
+/// <summary>Retires lives here that every site has buried, and makes the grains forget them.</summary>
 internal sealed class RetireHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.retire";
@@ -162,8 +158,8 @@ internal sealed class RetireHandler(ReplicationRuntime runtime) : ISiteLinkHandl
 }
 
 /// <summary>
-/// Tells another site which lives of a partition are over, before it receives the partition's state: what was removed must not come back
-/// with late events meanwhile.
+/// Tells another site which lives of a partition are over, before it receives the partition's state, so that late events cannot resurrect
+/// removed data meanwhile.
 /// </summary>
 internal sealed class RetiredHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {

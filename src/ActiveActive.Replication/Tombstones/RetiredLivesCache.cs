@@ -4,8 +4,8 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The retired lives of each partition as this silo last read them, so that an activation does not have to. May be behind: the store
-/// refuses what depends on lives that were retired since, and then they are read again. Safe for concurrent use.
+/// Caches each partition's retired lives, so that activations need not read them. May be stale: the store rejects anything that depends on
+/// lives retired since, and they are then reread. Thread-safe.
 /// </summary>
 internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
 {
@@ -13,7 +13,7 @@ internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
 
     /// <summary>The retired lives of a partition.</summary>
     /// <param name="partition">The partition.</param>
-    /// <param name="least">Least version wanted.</param>
+    /// <param name="least">Minimum version.</param>
     /// <exception cref="Store.StoreException">The store did not answer.</exception>
     public async ValueTask<RetiredLives> GetAsync(int partition, long least = 0)
     {
@@ -26,12 +26,12 @@ internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
         return lives;
     }
 
-    /// <summary>Keeps what was read or written, unless more is known.</summary>
+    /// <summary>Caches what was read or written, unless the cache is newer.</summary>
     public void Keep(int partition, string incarnation, RetiredLives lives) =>
         _known.AddOrUpdate(
             partition, (incarnation, lives), (
                 _, known) => known.Incarnation == incarnation && known.Lives.Version > lives.Version ? known : (incarnation, lives));
 
-    /// <summary>The store has others: they are to be read again.</summary>
+    /// <summary>The cache is stale: they must be reread.</summary>
     public void Forget(int partition) => _known.TryRemove(partition, out _);
 }

@@ -18,7 +18,7 @@ internal sealed partial class TombstoneCollector(int partition, ReplicationRunti
     private TimeSpan _pause = TimeSpan.Zero;
     private long _failed;
 
-    /// <summary>One turn. Does not throw when a site or store is away: it retries with backoff.</summary>
+    /// <summary>One turn. Does not throw when a site or store is down: it retries with backoff.</summary>
     public async Task SweepAsync(CancellationToken cancellationToken)
     {
         if (_pause > TimeSpan.Zero && runtime.Time.GetElapsedTime(_failed) < _pause) return;
@@ -66,8 +66,8 @@ internal sealed partial class TombstoneCollector(int partition, ReplicationRunti
     }
 
     /// <summary>
-    /// Noted here first, so that whichever store loses it learns it from another; carried out here last, so that what is remembered here
-    /// reminds of the others.
+    /// Recorded here first, so a store that loses it can learn it from another; applied here last, so what is remembered here is the cue to
+    /// finish at the others.
     /// </summary>
     private async Task<bool> RetireAsync(
         string incarnation, LifeSet lives, IReadOnlyList<string> grains, IReadOnlyList<SiteId> others, CancellationToken cancellationToken)

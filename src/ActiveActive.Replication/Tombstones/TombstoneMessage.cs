@@ -4,19 +4,19 @@ using System.Text.Json.Serialization;
 
 namespace ActiveActive.Replication;
 
-/// <summary>What one site asks of another about tombstones of a partition.</summary>
+/// <summary>A request from one site to another about a partition's tombstones.</summary>
 /// <param name="Partition">The partition.</param>
-/// <param name="Grains">Hashes of the grains; at most <see cref="MaxGrains"/>. None when lives are to be retired and it is not known who
-/// remembers them.</param>
+/// <param name="Grains">Hashes of the grains; at most <see cref="MaxGrains"/>. Empty when retiring lives without knowing which grains
+/// remember them.</param>
 /// <param name="Lives">Encoded lives to be retired; empty when the grains are to be buried.</param>
 internal sealed record TombstoneMessage(int Partition, IReadOnlyList<string> Grains, byte[] Lives)
 {
-    /// <summary>Most grains of one message.</summary>
+    /// <summary>Maximum grains per message.</summary>
     public const int MaxGrains = 256;
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, TombstoneJson.Default.TombstoneMessage);
 
-    /// <exception cref="InvalidRequestException">The bytes are none.</exception>
+    /// <exception cref="InvalidRequestException">The bytes are invalid.</exception>
     public static TombstoneMessage Decode(ReadOnlyMemory<byte> bytes)
     {
         try
@@ -27,20 +27,20 @@ internal sealed record TombstoneMessage(int Partition, IReadOnlyList<string> Gra
         }
         catch (JsonException)
         {
-            // Refused below, as what is too long.
+            // Rejected below, like oversized input.
         }
 
         throw new InvalidRequestException("request", "these bytes name no tombstones.");
     }
 
-    /// <summary>Writes what came of burying them.</summary>
+    /// <summary>Writes the burial results.</summary>
     public static void Answer(IBufferWriter<byte> response, BuriedGrain[] buried)
     {
         using var writer = new Utf8JsonWriter(response);
         JsonSerializer.Serialize(writer, buried, TombstoneJson.Default.BuriedGrainArray);
     }
 
-    /// <summary>Reads what came of burying them.</summary>
+    /// <summary>Reads the burial results.</summary>
     /// <exception cref="FormatException">The answer is damaged.</exception>
     public static BuriedGrain[] ReadAnswer(ReadOnlySpan<byte> answer)
     {

@@ -5,17 +5,17 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Lists for another site what is left of removed grains of a partition, latest first, a page at a time.</summary>
+/// <summary>Lists a partition's tombstones for another site, newest first, a page at a time.</summary>
 internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.tombstones";
 
-    /// <summary>Most tombstones of one answer; their states are asked for with <see cref="PullHandler"/>.</summary>
+    /// <summary>Maximum tombstones per reply; their states are requested with <see cref="PullHandler"/>.</summary>
     public const int PageSize = PullHandler.PageGrains;
 
     /// <param name="partition">The partition.</param>
     /// <param name="until">Latest removal, in ms of Unix time.</param>
-    /// <param name="skip">How many of that very time were listed before.</param>
+    /// <param name="skip">How many with exactly that time were already listed.</param>
     public static byte[] WriteRequest(int partition, long until, int skip) => RepairMessage.Write(writer =>
     {
         writer.Write((byte)partition);
@@ -39,7 +39,7 @@ internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkH
         ReadOnlyMemory<byte> answer, ReplicatedKeys keys, int partition) => RepairMessage.Read(answer, reader =>
         reader.ReadMany(17, r => new ListedTombstone(keys.FromShortName(partition, r.ReadString()), r.ReadInt64(), r.ReadUInt64())));
 
-    /// <summary>Tells one state from another; 0 for none.</summary>
+    /// <summary>Identifies a state; 0 for none.</summary>
     public static ulong MarkOf(GrainRecord record) => record.Version == 0 ? 0 : XxHash64.HashToUInt64(record.State.Span);
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
@@ -52,8 +52,8 @@ internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkH
     }
 }
 
-/// <summary>What is left of a removed grain.</summary>
+/// <summary>A removed grain's tombstone.</summary>
 /// <param name="Grain">Its key in the store.</param>
 /// <param name="Since">When it was removed, in ms of Unix time.</param>
-/// <param name="Mark">Tells its state from another one; see <see cref="TombstonesHandler.MarkOf"/>.</param>
+/// <param name="Mark">Identifies its state; see <see cref="TombstonesHandler.MarkOf"/>.</param>
 internal readonly record struct ListedTombstone(string Grain, long Since, ulong Mark);

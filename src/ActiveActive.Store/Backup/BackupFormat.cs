@@ -6,16 +6,16 @@ namespace ActiveActive.Store;
 
 /// <summary>The format of backups.</summary>
 /// <remarks>
-/// <para>A file is <c>AABACKUP</c>, the number of the format, and blocks. A block is a letter for its kind, its length as it is stored, its
-/// length, its content, and the SHA-256 of the file up to here: so each of them vouches for everything before it, and the last for the
-/// whole. Content whose two lengths differ is compressed with Brotli. Numbers are little-endian, of 32 bits.</para>
-/// <para>The first block (<c>H</c>) is the header and the last one (<c>E</c>) the summary, both JSON: fields may be added to them. Those
-/// between (<c>R</c>) are records, one behind the other: part, section, name, number of fields, and each one's name and value; texts and
-/// values begin with their length in bytes.</para>
+/// <para>A file is <c>AABACKUP</c>, the format version, and blocks. A block is a letter for its kind, its stored length, its original
+/// length, its content, and the SHA-256 of the file so far: each hash covers everything before it, and the last covers the whole file. If
+/// the two lengths differ, the content is Brotli-compressed. Numbers are 32-bit little-endian.</para>
+/// <para>The first block (<c>H</c>) is the header and the last (<c>E</c>) the summary; both are JSON and may gain fields. The blocks
+/// between (<c>R</c>) hold consecutive records: part, section, name, field count, and each field's name and value. Strings and values are
+/// prefixed with their length in bytes.</para>
 /// </remarks>
 internal static class BackupFormat
 {
-    /// <summary>The number of the format that is written today.</summary>
+    /// <summary>The format version currently written.</summary>
     public const int Version = 1;
 
     public const byte Header = (byte)'H';
@@ -25,10 +25,10 @@ internal static class BackupFormat
     /// <summary>Kind and both lengths.</summary>
     public const int BlockHead = 9;
 
-    /// <summary>A block is full behind this; a larger record has one for itself.</summary>
+    /// <summary>A block is full past this size; a larger record gets its own.</summary>
     public const int BlockBytes = 1 << 20;
 
-    /// <summary>No state comes near it: a length above is damage, and must not take memory.</summary>
+    /// <summary>Far above any state: a larger length means corruption, and must not be allocated.</summary>
     public const int MaxBlockBytes = 1 << 28;
 
     public static ReadOnlySpan<byte> Magic => "AABACKUP"u8;
@@ -47,14 +47,14 @@ internal static class BackupFormat
         }
     }
 
-    /// <summary>Reads the records of a block, whose checksum held.</summary>
-    /// <exception cref="BackupException">It is none of this format.</exception>
+    /// <summary>Reads the records of a block whose checksum was verified.</summary>
+    /// <exception cref="BackupException">The block is not in this format.</exception>
     public static IEnumerable<BackupRecord> Read(ReadOnlyMemory<byte> block)
     {
         while (block.Length > 0)
         {
             var (part, section, name) = ((BackupPart)ReadNumber(ref block), ReadNumber(ref block), ReadText(ref block));
-            // As many as there are, and not as many as it says: a number alone must not take memory.
+            // Not sized by the declared count: a number alone must not allocate memory.
             var fields = new List<BackupField>();
             for (var left = Bounded(ReadNumber(ref block), block.Length); left > 0; left--)
                 fields.Add(new(ReadText(ref block), Take(ref block, ReadNumber(ref block))));
@@ -89,7 +89,7 @@ internal static class BackupFormat
         length >= 0 && length <= most ? length : throw new BackupException("a record has a length that cannot be: its writer had a bug.");
 }
 
-/// <summary>A backup cannot be used: damaged, cut off, no backup, or of a newer version. Nothing was changed.</summary>
+/// <summary>A backup is unusable: corrupt, truncated, not a backup, or from a newer version. Nothing was changed.</summary>
 /// <param name="message">What is wrong, and the remedy.</param>
 [GenerateSerializer, Alias("aa.BackupException")]
 public sealed class BackupException(string message)

@@ -2,10 +2,10 @@ using System.Text.Json.Serialization;
 
 namespace ActiveActive.Store;
 
-/// <summary>What a backup says of itself at its beginning.</summary>
+/// <summary>Metadata at the start of a backup.</summary>
 public sealed record BackupHeader
 {
-    /// <summary>Names the backup: no other has the same.</summary>
+    /// <summary>The backup's unique id.</summary>
     public required string Id { get; init; }
 
     /// <summary>Service id of the installation, which is part of all its keys.</summary>
@@ -24,7 +24,7 @@ public sealed record BackupHeader
     public long Epoch { get; init; }
 }
 
-/// <summary>What a backup says of itself at its end. Without it the backup is not whole.</summary>
+/// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>
 public sealed record BackupSummary
 {
     /// <summary>When it ended: nothing written later is in it.</summary>
@@ -41,7 +41,7 @@ public sealed record BackupSummary
 [JsonSerializable(typeof(BackupSummary))]
 internal sealed partial class BackupJson : JsonSerializerContext;
 
-/// <summary>One thing that a backup holds: a hash of the store, or what was made of it. It is the same for every kind of state.</summary>
+/// <summary>One item in a backup: a hash from the store, or data derived from one. The same for every kind of state.</summary>
 /// <param name="Part">The kind of state.</param>
 /// <param name="Section">Partition or group; 0 where there is none.</param>
 /// <param name="Name">Name within the section.</param>
@@ -74,6 +74,6 @@ public enum BackupPart
     /// <summary>Strong state, by group.</summary>
     Strong = 2,
 
-    /// <summary>What Orleans' own storage provider keeps: it belongs to one site.</summary>
+    /// <summary>Data of Orleans' own storage provider; local to one site.</summary>
     Site = 3,
 }

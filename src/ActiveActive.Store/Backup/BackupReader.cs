@@ -6,9 +6,8 @@ using System.Text.Json;
 
 namespace ActiveActive.Store;
 
-/// <summary>Reads a backup, block by block. Nothing is handed out before the checksum behind it was held against it.</summary>
-/// <remarks>Only who has read to the end knows that the backup is whole: read it once before anything is done with it. Not for concurrent
-/// use.</remarks>
+/// <summary>Reads a backup block by block. No data is returned before its checksum is verified.</summary>
+/// <remarks>A backup is known to be complete only at its end: read it through once before using it. Not thread-safe.</remarks>
 public sealed class BackupReader : IDisposable
 {
     private readonly Stream _stream;
@@ -16,16 +15,16 @@ public sealed class BackupReader : IDisposable
 
     private BackupReader(Stream stream) => _stream = stream;
 
-    /// <summary>What the backup says of itself.</summary>
+    /// <summary>The backup's header.</summary>
     public BackupHeader Header { get; private set; } = null!;
 
-    /// <summary>What it says at its end; null until everything was read.</summary>
+    /// <summary>The summary; null until everything was read.</summary>
     public BackupSummary? Summary { get; private set; }
 
-    /// <summary>Begins to read.</summary>
+    /// <summary>Opens a backup.</summary>
     /// <param name="stream">The backup; stays open.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="BackupException">It is no backup, one of a newer version, or damaged.</exception>
+    /// <exception cref="BackupException">It is not a backup, is from a newer version, or is corrupt.</exception>
     public static async Task<BackupReader> OpenAsync(Stream stream, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(stream);
@@ -55,8 +54,8 @@ public sealed class BackupReader : IDisposable
         }
     }
 
-    /// <summary>Reads all records. To be called once.</summary>
-    /// <exception cref="BackupException">It is damaged, or ends too early.</exception>
+    /// <summary>Reads all records. Call it only once.</summary>
+    /// <exception cref="BackupException">It is corrupt or truncated.</exception>
     public async IAsyncEnumerable<BackupRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         long count = 0;

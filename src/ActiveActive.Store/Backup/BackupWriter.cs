@@ -6,7 +6,7 @@ using System.Text.Json;
 
 namespace ActiveActive.Store;
 
-/// <summary>Writes a backup, block by block: it takes no more memory for a large one. Not for concurrent use.</summary>
+/// <summary>Writes a backup block by block, so memory use does not grow with its size. Not thread-safe.</summary>
 public sealed class BackupWriter : IDisposable
 {
     private const int Quality = 1;
@@ -28,12 +28,12 @@ public sealed class BackupWriter : IDisposable
 
     /// <summary>Begins a backup.</summary>
     /// <param name="stream">Where it goes; stays open.</param>
-    /// <param name="header">What it says of itself.</param>
+    /// <param name="header">The backup's header.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public static Task<BackupWriter> CreateAsync(Stream stream, BackupHeader header, CancellationToken cancellationToken = default) =>
         CreateAsync(stream, header, compresses: true, cancellationToken);
 
-    /// <summary>Without compression for the captured sample, which is not to depend on the version of Brotli.</summary>
+    /// <summary>Compression can be off for the captured sample, which must not depend on the Brotli version.</summary>
     internal static async Task<BackupWriter> CreateAsync(
         Stream stream, BackupHeader header, bool compresses, CancellationToken cancellationToken)
     {
@@ -58,8 +58,8 @@ public sealed class BackupWriter : IDisposable
         if (_block.WrittenCount >= BackupFormat.BlockBytes) await FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Ends the backup: without this it is refused as cut off.</summary>
-    /// <param name="endedAt">When the last of what it holds was read.</param>
+    /// <summary>Completes the backup; without this it is rejected as truncated.</summary>
+    /// <param name="endedAt">When its last data was read.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<BackupSummary> CompleteAsync(DateTimeOffset endedAt, CancellationToken cancellationToken = default)
     {

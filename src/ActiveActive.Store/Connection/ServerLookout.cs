@@ -7,7 +7,7 @@ namespace ActiveActive.Store;
 
 /// <summary>
 /// Keeps track of the server that a <see cref="ScriptedStore"/> may use. A <i>look</i> finds the server that takes writes, and admits it
-/// unless it is the previous one with all its data. Safe for concurrent use.
+/// unless it is the previous one with all its data. Thread-safe.
 /// </summary>
 internal sealed partial class ServerLookout
 {
@@ -37,7 +37,7 @@ internal sealed partial class ServerLookout
     /// <summary>The server that was admitted last; null before the first look.</summary>
     public FoundStore? Current => _current;
 
-    /// <summary>From now on a look closes the connection that it made.</summary>
+    /// <summary>From now on a look closes any connection it opens.</summary>
     public void Stop() => _isStopped = true;
 
     /// <summary>The admitted server; looks for one first if its connection has ended.</summary>
@@ -45,8 +45,8 @@ internal sealed partial class ServerLookout
         _current is { Link.IsOver: false } current ? new(current) : new(FindAsync(_current, cancellationToken));
 
     /// <summary>
-    /// All callers that noticed the same change share one look, which goes on when they give up. If each restarted it, it would never
-    /// finish on a server that is slow after a restart.
+    /// Callers that noticed the same change share one look, which continues if they cancel. If each restarted it, it would never finish on
+    /// a server that is slow after a restart.
     /// </summary>
     /// <param name="seen">The server that the caller used. If it is no longer the current one, somebody else has looked since.</param>
     /// <param name="isAnother">Whether to admit the server again even if it seems the same.</param>
@@ -79,9 +79,9 @@ internal sealed partial class ServerLookout
         configuration.AbortOnConnectFail = true;
         configuration.AllowAdmin = true; // CONFIG GET
         configuration.AsyncTimeout = configuration.SyncTimeout = (int)options.CallTimeout.TotalMilliseconds;
-        // A call that waits for a connection would be sent at a time of nobody's choosing: fail it instead.
+        // A call that waits for a connection would be sent at an unpredictable time: fail it instead.
         configuration.BacklogPolicy = BacklogPolicy.FailFast;
-        // Which of several servers takes writes is found out here, and not by a key of theirs or what other clients announce.
+        // We determine the writable server ourselves, not from a tie-breaker key or other clients' announcements.
         configuration.TieBreaker = configuration.ConfigurationChannel = "";
         if (configuration.ServiceName is null) configuration.SetDefaultPorts();
         return configuration;
@@ -128,7 +128,7 @@ internal sealed partial class ServerLookout
         }
     }
 
-    /// <summary>The server from before, as long as its connection stands and it takes writes; else whoever does now.</summary>
+    /// <summary>The previous server, while it is connected and writable; otherwise the one that is writable now.</summary>
     private async Task<FoundStore> FindAsync(FoundStore? before)
     {
         if (before is { Link.IsOver: false })
@@ -195,7 +195,7 @@ internal sealed partial class ServerLookout
         }
     }
 
-    /// <summary>If another process answers now, flushes its scripts, so that the next call has it admitted first.</summary>
+    /// <summary>If another process answers now, flushes its scripts to force admission on the next call.</summary>
     private static async Task RequireSameAsync(FoundStore found)
     {
         if ((await StoreServerReader.ReadIdentityAsync(found.Link.Server).ConfigureAwait(false)).Continues(found.Facts)) return;

@@ -10,13 +10,12 @@ public static class StoreConnectionString
     private const int DefaultPort = 6379;
 
     /// <summary>Reads a connection string.</summary>
-    /// <param name="text">StackExchange.Redis syntax, e.g. <c>host:6379,ssl=true</c>, with <c>serviceName=</c> for the addresses of
-    /// Sentinels; or a URL, <c>redis://user:password@host:6379/0</c> or <c>rediss://…</c>, with further options behind a comma. In a URL
-    /// <c>%2F</c> stands for a slash, and so on. Further options name files, which are read again for each new connection:
-    /// <c>passwordFile</c>, and for TLS <c>authorityFile</c>, <c>certificateFile</c> and <c>privateKeyFile</c>.</param>
-    /// <param name="password">A password kept elsewhere, of any characters; null when <paramref name="text"/> has it, or there is
-    /// none.</param>
-    /// <exception cref="FormatException">It cannot be read; the message is the end of a sentence about it.</exception>
+    /// <param name="text">StackExchange.Redis syntax, e.g. <c>host:6379,ssl=true</c>, with <c>serviceName=</c> for Sentinel addresses; or a
+    /// URL, <c>redis://user:password@host:6379/0</c> or <c>rediss://…</c>, with more options after a comma. URLs are percent-encoded
+    /// (<c>%2F</c> for a slash). These options name files, which are reread for each new connection: <c>passwordFile</c>, and for TLS
+    /// <c>authorityFile</c>, <c>certificateFile</c> and <c>privateKeyFile</c>.</param>
+    /// <param name="password">A separate password, with any characters; null if <paramref name="text"/> has it, or there is none.</param>
+    /// <exception cref="FormatException">It cannot be parsed; the message completes a sentence about it.</exception>
     public static ConfigurationOptions Parse(string text, string? password = null)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -28,8 +27,8 @@ public static class StoreConnectionString
             : ParseOptions(text);
         if (configuration.EndPoints.Count == 0) throw new FormatException("names no host");
         if (!configuration.EndPoints.All(IsAddress)) throw new FormatException("names a host with characters that no host has");
-        // Threads of the client's own would hand each command, and each answer, over to those of the pool and back: on a busy machine that
-        // took as long as the store itself.
+        // With the client's own threads, each command and reply is handed to and from the thread pool: on a busy machine that took as long
+        // as the store itself.
         configuration.SocketManager = SocketManager.ThreadPool;
         files.ApplyTo(configuration);
         if (password is null) return configuration;
@@ -42,7 +41,7 @@ public static class StoreConnectionString
     private static ConfigurationOptions ParseOptions(string text)
     {
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        // The rest of a password with a comma would count as a host, and hosts are shown to everybody.
+        // The tail of a password with a comma would count as a host, and hosts are shown to everybody.
         for (var i = 1; i < parts.Length; i++)
             if (parts[i - 1].StartsWith("password=", StringComparison.OrdinalIgnoreCase)
                 && !parts[i].Contains('=', StringComparison.Ordinal))
@@ -55,7 +54,7 @@ public static class StoreConnectionString
         }
         catch (Exception error) when (error is ArgumentException or FormatException)
         {
-            // Without the cause, whose message quotes what it did not know.
+            // No inner exception: its message quotes the unrecognized input.
             throw new FormatException("not in StackExchange.Redis syntax");
         }
     }
@@ -79,7 +78,7 @@ public static class StoreConnectionString
         if (host.Length == 0) throw new FormatException("names no host");
         var configuration = ParseOptions(host + options);
         if (scheme.Length == "rediss".Length) configuration.Ssl = true;
-        // The client library would take another one for TLS, which URLs do not.
+        // The client library would default to another port for TLS; URLs do not.
         if (configuration.ServiceName is null) SetDefaultPorts(configuration.EndPoints);
         if (path.Trim('/') is { Length: > 0 } database)
             configuration.DefaultDatabase = int.TryParse(database, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
@@ -109,7 +108,7 @@ public static class StoreConnectionString
         }
     }
 
-    /// <summary>Whether it can be the name of a machine, and so neither a URL nor the rest of a password.</summary>
+    /// <summary>Whether it can be a host name, rather than a URL or the tail of a password.</summary>
     private static bool IsAddress(EndPoint endpoint) =>
         endpoint is not DnsEndPoint dns || dns.Host.All(c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_');
 }

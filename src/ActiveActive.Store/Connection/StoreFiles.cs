@@ -7,8 +7,7 @@ using StackExchange.Redis.Configuration;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// The options of a connection string that name files, which the client library does not have. Each new connection uses what the files
-/// hold then.
+/// Connection string options that name files, which the client library lacks. Each new connection uses the files' current contents.
 /// </summary>
 internal sealed partial class StoreFiles
 {
@@ -23,7 +22,7 @@ internal sealed partial class StoreFiles
     /// <summary>The connection string without them.</summary>
     public string Rest { get; }
 
-    /// <exception cref="FormatException">A file cannot be used. It is not named: it may be a password in the wrong place.</exception>
+    /// <exception cref="FormatException">A file is unusable. Its name is omitted: it may be a misplaced password.</exception>
     public void ApplyTo(ConfigurationOptions configuration)
     {
         var (certificate, authority) = (_files.GetValueOrDefault("certificateFile"), _files.GetValueOrDefault("authorityFile"));
@@ -64,14 +63,14 @@ internal sealed partial class StoreFiles
     private static partial Regex Option();
 }
 
-/// <summary>A password that may be replaced.</summary>
+/// <summary>A password that can be rotated.</summary>
 internal static class StorePassword
 {
-    /// <summary>Has each new connection ask for it.</summary>
+    /// <summary>Fetches it for each new connection.</summary>
     public static void FollowPassword(this ConfigurationOptions configuration, Func<string> password) =>
         (configuration.Password, configuration.Defaults) = (null, new Asked(configuration.Defaults, password));
 
-    /// <summary>The library's way to a password that changes. What it would infer of TLS from the host stays.</summary>
+    /// <summary>The library's hook for a changing password. Keeps its TLS defaults inferred from the host.</summary>
     private sealed class Asked(DefaultOptionsProvider inferred, Func<string> password) : DefaultOptionsProvider
     {
         public override string Password => password();

@@ -3,11 +3,11 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Store;
 
-/// <summary>Finds the server that takes a store's writes now, among the addresses it may have or by asking its Sentinels.</summary>
+/// <summary>Finds a store's currently writable server, among its configured addresses or through its Sentinels.</summary>
 internal sealed class StoreFinder(ConfigurationOptions configuration)
 {
-    /// <summary>Connects to the one that takes writes; where none does, to a replica, which says so itself.</summary>
-    /// <param name="before">The one that did last; null at first.</param>
+    /// <summary>Connects to the writable server or, if there is none, to a replica, which reports its role.</summary>
+    /// <param name="before">The last writable server; null at first.</param>
     /// <exception cref="RedisException">None answers.</exception>
     public async Task<FoundStore> FindAsync(StoreServerFacts? before)
     {
@@ -24,8 +24,8 @@ internal sealed class StoreFinder(ConfigurationOptions configuration)
     }
 
     /// <summary>
-    /// A replaced master that came back without knowing it takes writes too. Preferred is the previous server; then one that no other was
-    /// promoted from; and among those one that was promoted itself, since a restarted master has forgotten its history.
+    /// A replaced master that came back unaware also accepts writes. Prefer the previous server; then one that no other was promoted from;
+    /// and among those, one that was itself promoted, since a restarted master has forgotten its history.
     /// </summary>
     private static FoundStore Choose(IReadOnlyList<FoundStore> found, StoreServerFacts? before) => found
         .OrderBy(store => store.Facts.IsReplica)
@@ -71,5 +71,5 @@ internal sealed class StoreFinder(ConfigurationOptions configuration)
 
 /// <summary>A server that answers.</summary>
 /// <param name="Link">The connection to it.</param>
-/// <param name="Facts">What it said about itself over that connection.</param>
+/// <param name="Facts">What it reported over that connection.</param>
 internal sealed record FoundStore(StoreLink Link, StoreServerFacts Facts);

@@ -5,9 +5,9 @@ using StackExchange.Redis;
 namespace ActiveActive.Store;
 
 /// <summary>One connection to one server.</summary>
-/// <remarks>It never reconnects. The client library would, but the server that answers then may be another one, or may have been a replica
-/// meanwhile, with all scripts still loaded. So the socket of a second attempt is closed before it connects. Calls then fail as not sent,
-/// and the caller looks for the server again.</remarks>
+/// <remarks>It never reconnects. The client library would, but might reach another server, or one that was a replica in between, with all
+/// scripts still loaded. So the socket of a second attempt is closed before it connects. Calls then fail as not sent, and the caller looks
+/// for the server again.</remarks>
 internal sealed class StoreLink : IAsyncDisposable
 {
     private volatile bool _isMade;
@@ -17,15 +17,13 @@ internal sealed class StoreLink : IAsyncDisposable
     {
     }
 
-    /// <summary>Whether the connection ended, or the server takes no writes any more.</summary>
+    /// <summary>Whether the connection ended or the server is no longer writable.</summary>
     public bool IsOver => _isOver;
 
-    /// <summary>
-    /// Whether the server is one of a cluster. The client library connects to all of them, and learns from them where keys are.
-    /// </summary>
+    /// <summary>Whether the server is in a cluster. The client library connects to all nodes and learns from them where keys are.</summary>
     public bool IsClustered { get; private set; }
 
-    /// <summary>How scripts are sent: a cluster must not send one on to a server that nobody looked at.</summary>
+    /// <summary>Flags for scripts: a cluster must not redirect one to an unchecked server.</summary>
     public CommandFlags Flags => IsClustered ? CommandFlags.DemandMaster | CommandFlags.NoRedirect : CommandFlags.None;
 
     /// <summary>Runs commands in the database that the connection string names.</summary>
@@ -37,7 +35,7 @@ internal sealed class StoreLink : IAsyncDisposable
     private ConnectionMultiplexer Connection { get; set; } = null!;
 
     /// <summary>Connects.</summary>
-    /// <exception cref="RedisConnectionException">Nothing answers there, or not to this user.</exception>
+    /// <exception cref="RedisConnectionException">Nothing answers there, or this user is rejected.</exception>
     public static async Task<StoreLink> ConnectAsync(ConfigurationOptions configuration, EndPoint address)
     {
         await RequireListenerAsync(configuration, address).ConfigureAwait(false);
@@ -62,14 +60,14 @@ internal sealed class StoreLink : IAsyncDisposable
     /// <summary>Sends nothing more over it.</summary>
     public void End() => _isOver = true;
 
-    /// <summary>Ends it; what is under way is still answered.</summary>
+    /// <summary>Closes it; calls in flight still get their replies.</summary>
     public async ValueTask DisposeAsync()
     {
         _isOver = true;
         await Connection.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Finds out at once that nobody listens: the client library waits for its whole time limit all the same.</summary>
+    /// <summary>Fails fast if nothing is listening: the client library would wait for its full timeout.</summary>
     private static async Task RequireListenerAsync(ConfigurationOptions configuration, EndPoint address)
     {
         if (configuration.Tunnel is not null || address is not (IPEndPoint or DnsEndPoint)) return;

@@ -1,35 +1,35 @@
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Says whether a store takes writes, from what became of those it was sent. Counts looks, which are evenly spaced, and has no clock: time in
-/// which this process did not run is not held against the store. Pure; not for concurrent use.
+/// Decides whether a store accepts writes, from the outcomes of those sent. It counts evenly spaced looks and has no clock, so time in
+/// which this process did not run does not count against the store. Pure; not thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>Silent is a store that has answered nothing at all for <see cref="SilentLooks"/> looks although it was asked. A command that is slow
-/// by itself is no silence: others are answered beside it, and where there are none a trial is sent.</para>
-/// <para>A store that refuses says so in its answer. Whether it refuses everybody a trial tells, the plainest write there is: a call may be
-/// refused for a reason of its own.</para>
-/// <para>It is well again after some trials in a row, and after twice as many each time that it fails again soon after. Until then it counts
-/// as one that returns, which is better than one that fails.</para>
+/// <para>A store is silent if it has answered no request at all for <see cref="SilentLooks"/> looks. One slow command is not silence:
+/// others are answered meanwhile, and if there are none, a trial is sent.</para>
+/// <para>A refusal is explicit in the reply. A trial, the simplest possible write, shows whether the store refuses all writes: one call may
+/// be refused for its own reasons.</para>
+/// <para>It is healthy again after several successful trials in a row; the number doubles each time it soon fails again. Until then it
+/// counts as returning, which ranks above failing.</para>
 /// </remarks>
 internal sealed class StoreJudge
 {
     /// <summary>Looks without any answer after which a store counts as silent.</summary>
     public const int SilentLooks = 7;
 
-    /// <summary>Trials refused in a row after which a store counts as one that refuses.</summary>
+    /// <summary>Consecutive refused trials after which a store counts as refusing.</summary>
     public const int RefusedTrials = 2;
 
-    /// <summary>Trials taken in a row after which it is well again.</summary>
+    /// <summary>Consecutive successful trials after which it is healthy.</summary>
     public const int TakenTrials = 4;
 
-    /// <summary>The same, at most, for one that fails again and again.</summary>
+    /// <summary>The cap on that number for a flapping store.</summary>
     public const int MostTakenTrials = 128;
 
     /// <summary>Looks after which earlier trouble is forgotten.</summary>
     public const int ForgivingLooks = 240;
 
-    /// <summary>Looks without an answered write after which a store that nobody writes to gets a trial.</summary>
+    /// <summary>Looks without an answered write after which an idle store gets a trial.</summary>
     public const int IdleLooks = 8;
 
     private int _silent;
@@ -42,11 +42,11 @@ internal sealed class StoreJudge
     /// <summary>The verdict.</summary>
     public StoreFault Fault { get; private set; }
 
-    /// <summary>Whether a trial should be sent now, unless one is under way.</summary>
+    /// <summary>Whether a trial should be sent now, unless one is in flight.</summary>
     public bool WantsTrial { get; private set; } = true;
 
-    /// <summary>Takes in what happened since the last look.</summary>
-    /// <returns>Whether the verdict is another one now.</returns>
+    /// <summary>Records what happened since the last look.</summary>
+    /// <returns>Whether the verdict changed.</returns>
     public bool Look(in StoreLook seen)
     {
         _silent = seen.Answered > 0 ? 0 : seen.Unanswered > 0 ? _silent + 1 : _silent;
@@ -73,43 +73,43 @@ internal sealed class StoreJudge
     }
 }
 
-/// <summary>What became of the writes of a store between two looks.</summary>
+/// <summary>Outcomes of a store's writes between two looks.</summary>
 /// <param name="Answered">Answered, whatever the answer.</param>
-/// <param name="Refused">Known not to have been carried out: refused, or never handed to the store.</param>
-/// <param name="Unanswered">Still under way, or given up.</param>
-/// <param name="Trial">What became of a trial.</param>
+/// <param name="Refused">Known not to have run: refused, or never sent to the store.</param>
+/// <param name="Unanswered">Still in flight, or abandoned.</param>
+/// <param name="Trial">Outcome of a trial.</param>
 internal readonly record struct StoreLook(long Answered, long Refused, long Unanswered, StoreTrial Trial);
 
-/// <summary>What became of a trial since the last look.</summary>
+/// <summary>Outcome of a trial since the last look.</summary>
 internal enum StoreTrial
 {
-    /// <summary>Nothing: none was sent, or it is under way, or was given up.</summary>
+    /// <summary>None was sent, or it is in flight or was abandoned.</summary>
     None = 0,
 
-    /// <summary>The store took it.</summary>
+    /// <summary>The store accepted it.</summary>
     Taken = 1,
 
-    /// <summary>The store refused it, or there is no store to hand it to.</summary>
+    /// <summary>The store refused it, or there is no store to send it to.</summary>
     Refused = 2,
 }
 
 /// <summary>What is wrong with a store.</summary>
 internal enum StoreFault
 {
-    /// <summary>Nothing: it takes writes.</summary>
+    /// <summary>Nothing: it accepts writes.</summary>
     None = 0,
 
-    /// <summary>It answers nothing.</summary>
+    /// <summary>It does not respond.</summary>
     Silent = 1,
 
-    /// <summary>It takes no writes, and says so, or is away.</summary>
+    /// <summary>It refuses writes, or is unreachable.</summary>
     Refuses = 2,
 
-    /// <summary>It takes writes again, and has failed too often for callers to rely on it yet.</summary>
+    /// <summary>It accepts writes again, but has failed too often to be relied on yet.</summary>
     Returns = 3,
 }
 
-/// <summary>Says in words what is wrong with a store, and what to do. Pure.</summary>
+/// <summary>Describes what is wrong with a store, and the remedy. Pure.</summary>
 /// <param name="What">The end of a sentence that begins with the store.</param>
 /// <param name="Remedy">What to do.</param>
 internal sealed record StoreTrouble(string What, string Remedy)
@@ -129,7 +129,7 @@ internal sealed record StoreTrouble(string What, string Remedy)
         ("CLUSTERDOWN ", new("is a cluster that does not serve", "see what is missing: CLUSTER INFO")),
     ];
 
-    /// <summary>Of a store that answers nothing.</summary>
+    /// <summary>For an unresponsive store.</summary>
     public static StoreTrouble Silence { get; } =
         new("answers nothing", "see why it hangs: look at its process, at its disk, and at the network on the way");
 
@@ -141,7 +141,7 @@ internal sealed record StoreTrouble(string What, string Remedy)
         new("has failed again and again, and has only just come back", "wait up to half a minute, and see in its log why it fails");
 
     /// <summary>For a store that refuses writes.</summary>
-    /// <param name="answer">What it says, from its first word on.</param>
+    /// <param name="answer">Its error reply, from the first word.</param>
     public static StoreTrouble Refusal(string answer)
     {
         foreach (var (word, trouble) in Known)

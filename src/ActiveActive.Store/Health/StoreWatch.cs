@@ -4,10 +4,10 @@ using StackExchange.Redis;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Finds out whether a store takes writes from what becomes of them: each is counted, and <see cref="StoreJudge"/> looks at the counts. Where
-/// they leave a doubt, or nobody writes, a trial goes the way that every write goes.
+/// Tracks whether a store accepts writes: their outcomes are counted, and <see cref="StoreJudge"/> evaluates the counts. If they are
+/// inconclusive, or there are no writes, a trial is sent along the normal write path.
 /// </summary>
-/// <remarks>Safe for concurrent use. It costs a write two additions.</remarks>
+/// <remarks>Thread-safe. Costs two increments per write.</remarks>
 internal sealed partial class StoreWatch : IAsyncDisposable
 {
     /// <summary>Time between two looks.</summary>
@@ -25,8 +25,8 @@ internal sealed partial class StoreWatch : IAsyncDisposable
     private volatile StoreTrouble _refusal = StoreTrouble.Absence;
     private volatile Verdict _verdict;
 
-    /// <summary>Begins to look.</summary>
-    /// <param name="tryWrite">Writes something that nobody needs, and has it counted here.</param>
+    /// <summary>Starts watching.</summary>
+    /// <param name="tryWrite">Makes a throwaway write that is counted here.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">One line for each change of the verdict.</param>
     public StoreWatch(Func<Task> tryWrite, TimeProvider time, ILogger logger)
@@ -36,7 +36,7 @@ internal sealed partial class StoreWatch : IAsyncDisposable
         _looking = Task.Run(LookAsync);
     }
 
-    /// <summary>How the store is.</summary>
+    /// <summary>The store's health.</summary>
     public StoreStanding Standing
     {
         get
@@ -49,10 +49,10 @@ internal sealed partial class StoreWatch : IAsyncDisposable
     /// <summary>A write is about to be sent.</summary>
     public void Sent() => Interlocked.Increment(ref _sent);
 
-    /// <summary>It was carried out.</summary>
+    /// <summary>The write succeeded.</summary>
     public void Answered() => Interlocked.Increment(ref _answered);
 
-    /// <summary>It was not, as far as anybody knows here.</summary>
+    /// <summary>The write failed, as far as is known here.</summary>
     public void Failed(Exception error)
     {
         var answer = (error as RedisServerException ?? error.InnerException as RedisServerException)?.Message;
@@ -63,7 +63,7 @@ internal sealed partial class StoreWatch : IAsyncDisposable
             Interlocked.Increment(ref _refused);
         }
 
-        // One that was never handed over is no answer either; it ended, and says nothing of the others.
+        // A write that was never sent is not an answer: it ended, and says nothing about the others.
         Interlocked.Increment(ref answer is null ? ref _ended : ref _answered);
     }
 
@@ -86,7 +86,7 @@ internal sealed partial class StoreWatch : IAsyncDisposable
         using var timer = new PeriodicTimer(LookEvery, _time);
         while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))
         {
-            // What was sent is read first: what is answered meanwhile must not be missed as one that was not.
+            // Read the sent count first, so that a write answered in between is not counted as unanswered.
             var sent = Interlocked.Read(ref _sent);
             var (nowAnswered, nowRefused, nowEnded) =
                 (Interlocked.Read(ref _answered), Interlocked.Read(ref _refused), Interlocked.Read(ref _ended));
@@ -109,7 +109,7 @@ internal sealed partial class StoreWatch : IAsyncDisposable
         }
         catch (Exception error)
         {
-            // There is no plainer write: whatever the store has against it, it has against all.
+            // This is the simplest write: if the store rejects it, it rejects all.
             return IsRefusal(error) || error.InnerException is RedisServerException ? StoreTrial.Refused : StoreTrial.None;
         }
     }

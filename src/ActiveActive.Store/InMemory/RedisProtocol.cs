@@ -4,15 +4,13 @@ using System.Text;
 
 namespace ActiveActive.Store.InMemory;
 
-/// <summary>
-/// Redis' protocol, RESP 2. Of text and bytes alike each byte is one character here, as scripts see them.
-/// </summary>
+/// <summary>The Redis protocol, RESP 2. Each byte of text or binary data is one character here, as scripts see it.</summary>
 internal static class RedisProtocol
 {
     private static readonly Encoding Bytes = Encoding.Latin1;
 
-    /// <summary>Reads the next request; false when not all of it is there yet.</summary>
-    /// <exception cref="FormatException">It is none.</exception>
+    /// <summary>Reads the next request; false if it is still incomplete.</summary>
+    /// <exception cref="FormatException">It is not a request.</exception>
     public static bool TryRead(ref ReadOnlySequence<byte> received, out string[] request)
     {
         request = [];
@@ -80,14 +78,14 @@ internal static class RedisProtocol
     }
 }
 
-/// <summary>An answer that is no value.</summary>
+/// <summary>A status reply.</summary>
 internal sealed record RedisStatus(string Text)
 {
     public static readonly RedisStatus Ok = new("OK");
 }
 
-/// <summary>An answer that says why there is none, its kind in front.</summary>
+/// <summary>An error reply, prefixed with its kind.</summary>
 internal sealed record RedisFailure(string Text);
 
-/// <summary>A command cannot be carried out; the message is the answer.</summary>
+/// <summary>A command failed; the message is the reply.</summary>
 internal sealed class RedisFailureException(string message) : Exception(message);

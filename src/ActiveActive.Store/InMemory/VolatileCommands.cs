@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace ActiveActive.Store.InMemory;
 
-/// <summary>Carries out what the product's clients and scripts ask a store for, one command after the other.</summary>
+/// <summary>Executes the commands that the product's clients and scripts send to a store, one at a time.</summary>
 internal sealed class VolatileCommands
 {
     private readonly Lock _gate = new();
@@ -14,7 +14,7 @@ internal sealed class VolatileCommands
 
     public VolatileCommands() => _scripts = new VolatileScripts((command, arguments) => _keys.Run(command, arguments));
 
-    /// <summary>Another process serves the same data: it has another name, and no scripts.</summary>
+    /// <summary>Simulates a new process with the same data: new run id, no scripts.</summary>
     public void BeginRun()
     {
         lock (_gate)
@@ -30,8 +30,8 @@ internal sealed class VolatileCommands
         lock (_gate) _keys = new VolatileKeys();
     }
 
-    /// <summary>Carries out a command.</summary>
-    /// <returns>The answer, as <see cref="RedisProtocol.Write"/> has it.</returns>
+    /// <summary>Executes a command.</summary>
+    /// <returns>The reply, in the form <see cref="RedisProtocol.Write"/> takes.</returns>
     public object? Run(string[] request)
     {
         lock (_gate)
@@ -84,7 +84,7 @@ internal sealed class VolatileCommands
         return RedisStatus.Ok;
     }
 
-    /// <summary>It says of itself what a server says that loses nothing, so that nothing in front of it behaves otherwise.</summary>
+    /// <summary>Reports what a fully durable server would, so that its clients behave no differently.</summary>
     private string Info() => string.Join("\r\n",
         "# Server", "redis_version:7.4.0", "redis_mode:standalone", $"run_id:{_run}", "# Replication", "role:master", "connected_slaves:0", $"master_replid:{_history}",
         $"master_replid2:{new string('0', 40)}", "# Persistence", "loading:0", "aof_enabled:1", "# Memory", "maxmemory_policy:noeviction", "");

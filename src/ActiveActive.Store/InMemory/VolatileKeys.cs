@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace ActiveActive.Store.InMemory;
 
-/// <summary>Keys in memory with the commands on them that the product uses: texts, hashes and sorted sets. Not safe for concurrent use.</summary>
+/// <summary>In-memory keys and the commands the product uses on them: strings, hashes and sorted sets. Not thread-safe.</summary>
 internal sealed class VolatileKeys
 {
     private readonly Dictionary<string, object> _values = new(StringComparer.Ordinal);
 
-    /// <summary>Carries out a command.</summary>
-    /// <exception cref="RedisFailureException">It cannot be carried out; nothing has changed.</exception>
+    /// <summary>Executes a command.</summary>
+    /// <exception cref="RedisFailureException">The command failed; nothing changed.</exception>
     public object? Run(string command, ReadOnlySpan<string> arguments)
     {
         if (arguments.Length == 0) throw Unknown(command);
@@ -150,7 +150,7 @@ internal sealed class VolatileKeys
         return removed;
     }
 
-    /// <summary>First and behind the last of a range of ranks, whose ends may count from behind.</summary>
+    /// <summary>Start and exclusive end of a rank range, whose bounds may count from the end.</summary>
     private static (int From, int To) Range(int count, string first, string last)
     {
         var (from, to) = (int.Parse(first, CultureInfo.InvariantCulture), int.Parse(last, CultureInfo.InvariantCulture));
@@ -205,7 +205,7 @@ internal sealed class VolatileKeys
     };
 }
 
-/// <summary>A sorted set: members in the order of their scores, and of one score in that of their bytes.</summary>
+/// <summary>A sorted set: members ordered by score, then by their bytes.</summary>
 internal sealed class SortedMembers
 {
     private readonly Dictionary<string, double> _scores = new(StringComparer.Ordinal);
@@ -235,8 +235,8 @@ internal sealed class SortedMembers
     public bool Remove(string member) => _scores.Remove(member, out var score) && _order.Remove((score, member));
 
     /// <summary>
-    /// The members between two, in the order of their bytes; for a set whose scores are all the same. Bounds are <c>-</c>, <c>+</c>, or a member behind <c>[</c>
-    /// (with it) or <c>(</c> (without it).
+    /// The members in a lexicographic range; for a set whose scores are all equal. A bound is <c>-</c>, <c>+</c>, or a member prefixed with
+    /// <c>[</c> (inclusive) or <c>(</c> (exclusive).
     /// </summary>
     public IEnumerable<string> Between(string from, string to)
     {

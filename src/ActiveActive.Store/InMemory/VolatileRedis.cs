@@ -7,10 +7,10 @@ using System.Security.Cryptography;
 namespace ActiveActive.Store.InMemory;
 
 /// <summary>
-/// A store in this process that keeps everything in memory: for tests and first steps. It speaks Redis' protocol on the loopback address and runs the same scripts,
-/// so that everything in front of it is what a site runs on its redis-server.
+/// An in-process, in-memory store for tests and getting started. It speaks the Redis protocol on the loopback address and runs the same
+/// scripts, so the code that uses it is the same as with a real redis-server.
 /// </summary>
-/// <remarks>Safe for concurrent use. Commands run one after the other, as there.</remarks>
+/// <remarks>Thread-safe. Commands run one at a time, as in Redis.</remarks>
 internal sealed class VolatileRedis : IAsyncDisposable
 {
     private readonly Lock _gate = new();
@@ -21,7 +21,7 @@ internal sealed class VolatileRedis : IAsyncDisposable
     private Socket _listener;
     private bool _isRunning;
 
-    /// <summary>Starts it, with nothing in it.</summary>
+    /// <summary>Starts an empty store.</summary>
     public VolatileRedis()
     {
         _listener = Bind(0);
@@ -29,10 +29,10 @@ internal sealed class VolatileRedis : IAsyncDisposable
         Start();
     }
 
-    /// <summary>How clients reach it, for as long as it is there.</summary>
+    /// <summary>How clients reach it, for its whole lifetime.</summary>
     public string ConnectionString => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_port},password={_password}");
 
-    /// <summary>Takes connections again after <see cref="Stop"/>, with everything it had: another run of the same server.</summary>
+    /// <summary>Accepts connections again after <see cref="Stop"/>, with all its data, like a restarted server.</summary>
     public void Start()
     {
         lock (_gate)
@@ -45,7 +45,7 @@ internal sealed class VolatileRedis : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends all connections and takes none, as when its process is killed. What it acknowledged stays.</summary>
+    /// <summary>Closes all connections and accepts no more, as if killed. Acknowledged writes are kept.</summary>
     public void Stop()
     {
         lock (_gate)
@@ -54,15 +54,15 @@ internal sealed class VolatileRedis : IAsyncDisposable
             _isRunning = false;
             foreach (var connection in _connections) connection.Dispose();
             _connections.Clear();
-            // A child process that is just being started has a copy of the socket, which would listen on and keep the port.
+            // A child process being spawned has a copy of the socket, which would keep listening and hold the port.
             if (OperatingSystem.IsLinux()) _listener.Shutdown(SocketShutdown.Both);
             _listener.Dispose();
-            // Nobody else gets the port meanwhile, and whoever connects is refused.
+            // Keeps the port reserved while connections are refused.
             _listener = Bind(_port);
         }
     }
 
-    /// <summary>Forgets everything. Whoever is connected only notices when it has been stopped and started as well.</summary>
+    /// <summary>Drops all data. Connected clients notice only if it is also stopped and started.</summary>
     public void Lose() => _commands.Clear();
 
     /// <inheritdoc/>

@@ -7,14 +7,14 @@ using Lua.Standard;
 
 namespace ActiveActive.Store.InMemory;
 
-/// <summary>Runs scripts as redis-server does: by digest, with <c>KEYS</c>, <c>ARGV</c> and <c>redis.call</c>. Not safe for concurrent use.</summary>
+/// <summary>Runs scripts as redis-server does: by digest, with <c>KEYS</c>, <c>ARGV</c> and <c>redis.call</c>. Not thread-safe.</summary>
 internal sealed class VolatileScripts
 {
     private readonly LuaState _lua = LuaState.Create();
     private readonly Dictionary<string, LuaClosure> _loaded = new(StringComparer.Ordinal);
     private readonly RunCommand _run;
 
-    /// <param name="run">Carries out a command of a script.</param>
+    /// <param name="run">Executes a script's command.</param>
     public VolatileScripts(RunCommand run)
     {
         _run = run;
@@ -34,14 +34,14 @@ internal sealed class VolatileScripts
         _lua.Environment["unpack"] = _lua.Environment["table"].Read<LuaTable>()["unpack"];
     }
 
-    /// <summary>Carries out a command.</summary>
+    /// <summary>Executes a command.</summary>
     public delegate object? RunCommand(string command, ReadOnlySpan<string> arguments);
 
     /// <summary>Whether a script is loaded.</summary>
     public bool Knows(string digest) => _loaded.ContainsKey(digest.ToLowerInvariant());
 
-    /// <summary>Loads a script; its digest.</summary>
-    /// <exception cref="RedisFailureException">It is none.</exception>
+    /// <summary>Loads a script and returns its digest.</summary>
+    /// <exception cref="RedisFailureException">It is invalid.</exception>
     public string Load(string text)
     {
 #pragma warning disable CA5350 // SHA-1 is the name a server gives a script, not a defence.
@@ -65,7 +65,7 @@ internal sealed class VolatileScripts
     /// <summary>Runs a script.</summary>
     /// <param name="digest">Its digest.</param>
     /// <param name="arguments">The number of keys, the keys, and the arguments.</param>
-    /// <exception cref="RedisFailureException">It is not loaded, or failed. What it had done by then stays.</exception>
+    /// <exception cref="RedisFailureException">It is not loaded, or failed. Its writes up to then stay.</exception>
     public object? Run(string digest, ReadOnlySpan<string> arguments)
     {
         if (!_loaded.TryGetValue(digest.ToLowerInvariant(), out var script))

@@ -3,14 +3,14 @@ using System.Diagnostics.Metrics;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Group commit: what queues while scripts are in flight becomes the next script. No timer, so a lone request waits for nothing, and the
-/// batch grows with the load by itself.
+/// Group commit: requests that queue while scripts are in flight form the next script. There is no timer, so a lone request does not wait,
+/// and batches grow with the load.
 /// </summary>
-/// <param name="run">Runs a batch, sorted by partition, and answers in its order.</param>
+/// <param name="run">Runs a batch sorted by partition; returns results in that order.</param>
 /// <param name="bounds">Bounds.</param>
 /// <param name="atOnce">Scripts in flight at once; at least 1.</param>
-/// <param name="batchSizes">Gets the grains of each batch; null for none.</param>
-/// <remarks>Safe for concurrent use. Requests are sent in the order of calling, but for their partition's place within a script.</remarks>
+/// <param name="batchSizes">Records the grain count of each batch; may be null.</param>
+/// <remarks>Thread-safe. Requests are sent in call order, except that each script is sorted by partition.</remarks>
 internal sealed class StoreLane<TRequest, TAnswer>(
     Func<IReadOnlyList<TRequest>, Task<IReadOnlyList<TAnswer>>> run, StoreLaneBounds bounds, int atOnce, Histogram<int>? batchSizes = null)
     where TRequest : struct, IStoreRequest
@@ -21,8 +21,8 @@ internal sealed class StoreLane<TRequest, TAnswer>(
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private int _running;
 
-    /// <summary>Sends a request with what else waits.</summary>
-    /// <exception cref="OverloadedException">Too many wait for its partition; not sent.</exception>
+    /// <summary>Sends a request, batched with others waiting.</summary>
+    /// <exception cref="OverloadedException">Its partition's queue is full; not sent.</exception>
     public Task<TAnswer> RunAsync(TRequest request)
     {
         var waiting = new Waiting(request);
@@ -56,7 +56,7 @@ internal sealed class StoreLane<TRequest, TAnswer>(
             }
             catch (Exception error)
             {
-                // The fate of a batch is the fate of each of its requests; each caller gets it and decides.
+                // If a batch fails, all its requests fail; each caller gets the error and decides.
                 foreach (var waiting in batch) waiting.TrySetException(error);
             }
 
@@ -76,7 +76,7 @@ internal sealed class StoreLane<TRequest, TAnswer>(
                 var request = next.Request;
                 if (batch.Count > 0 && (grains + request.Grains > bounds.BatchSize || bytes + request.Bytes > bounds.BatchBytes
                         || request.Incarnation != batch[0].Request.Incarnation)) break;
-                // A second write of one grain was made without knowing the first one's version: it belongs into the next commit.
+                // A second write to the same grain did not know the first one's version, so it goes into the next commit.
                 if (request.Name is { } name && !_names.Add(name)) break;
                 grains += request.Grains;
                 bytes += request.Bytes;
@@ -97,27 +97,27 @@ internal sealed class StoreLane<TRequest, TAnswer>(
 }
 
 /// <summary>Bounds of a <see cref="StoreLane{TRequest,TAnswer}"/>.</summary>
-/// <param name="BatchSize">Most grains in one script, unless one request alone has more.</param>
-/// <param name="BatchBytes">Most bytes in one script, unless one request alone has more.</param>
-/// <param name="QueueLength">Most requests that wait for one partition.</param>
-/// <param name="Partitions">Partitions there are.</param>
+/// <param name="BatchSize">Maximum grains per script, unless a single request has more.</param>
+/// <param name="BatchBytes">Maximum bytes per script, unless a single request has more.</param>
+/// <param name="QueueLength">Maximum queued requests per partition.</param>
+/// <param name="Partitions">Number of partitions.</param>
 internal readonly record struct StoreLaneBounds(int BatchSize, int BatchBytes, int QueueLength, int Partitions);
 
-/// <summary>What may travel to the store together with others of its kind.</summary>
+/// <summary>A store request that can be batched with others of its kind.</summary>
 internal interface IStoreRequest
 {
-    /// <summary>The partition of the state it is of.</summary>
+    /// <summary>The partition of its state.</summary>
     int Partition { get; }
 
-    /// <summary>Incarnation of the store it was made for; one script is for one.</summary>
+    /// <summary>The store incarnation it targets; a script targets only one.</summary>
     string Incarnation { get; }
 
     /// <summary>Grains it touches.</summary>
     int Grains { get; }
 
-    /// <summary>Bytes it takes, without small change.</summary>
+    /// <summary>Its size in bytes, ignoring overhead.</summary>
     int Bytes { get; }
 
-    /// <summary>Two of one name do not travel together; null for one that may travel with any.</summary>
+    /// <summary>Requests with the same name are never batched together; null for no restriction.</summary>
     string? Name { get; }
 }

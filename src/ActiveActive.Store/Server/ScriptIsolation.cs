@@ -3,15 +3,15 @@ using StackExchange.Redis;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Finds out whether scripts of a Garnet have their keys to themselves. It does not tell: without <c>--lua-transaction-mode</c> two that run at
-/// once lose each other's updates.
+/// Tests whether a Garnet server isolates scripts, since it does not report that. Without <c>--lua-transaction-mode</c>, concurrent scripts
+/// lose each other's updates.
 /// </summary>
 internal static class ScriptIsolation
 {
-    /// <summary>Why one that has not must not be used.</summary>
+    /// <summary>Why a server without isolation is refused.</summary>
     public const string Refusal = "scripts that run at once lose each other's updates there. " + StoreSettingsCheck.GarnetRemedy;
 
-    /// <summary>Reads a field until it is another one: some 50 ms, long enough for a busy machine to let somebody else write.</summary>
+    /// <summary>Polls a field until it changes, for about 50 ms: long enough for another write to run on a busy machine.</summary>
     private static readonly StoreScript Stare = new("isolation", """
         local before = redis.call('HGET', KEYS[1], 'n')
         for i = 1, 20000 do
@@ -20,10 +20,10 @@ internal static class ScriptIsolation
         return 1
         """);
 
-    /// <summary>Looks at a field with a script while it is written over another connection.</summary>
+    /// <summary>Watches a field from a script while another connection writes it.</summary>
     /// <param name="store">Runs the script.</param>
     /// <param name="other">The other connection, to the same server.</param>
-    /// <param name="key">A key that nobody uses.</param>
+    /// <param name="key">An unused key.</param>
     public static async Task<bool> HoldsAsync(IStoreEvaluator store, IDatabase other, RedisKey key)
     {
         await other.HashIncrementAsync(key, "n").ConfigureAwait(false);

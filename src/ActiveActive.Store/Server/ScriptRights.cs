@@ -4,11 +4,11 @@ using StackExchange.Redis;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Finds out which commands a user may not call in scripts. A script that is refused one half-way has written by then, and nobody knows what.
+/// Finds the commands a user may not call in scripts. A script that is denied one halfway has already made unknown partial writes.
 /// </summary>
 internal static partial class ScriptRights
 {
-    /// <summary>Asks for all at once; a server that cannot be asked lacks the function.</summary>
+    /// <summary>Checks all at once; a server that cannot answer lacks the function.</summary>
     private static readonly StoreScript Ask = new("rights", """
         local missing = {}
         if not redis.acl_check_cmd then return missing end
@@ -18,7 +18,7 @@ internal static partial class ScriptRights
         return missing
         """);
 
-    /// <summary>Why a user with these rights cannot be used; null when it may call all that the scripts do.</summary>
+    /// <summary>Why this user cannot be used; null if it may call every command the scripts use.</summary>
     /// <param name="store">Runs a script as that user.</param>
     /// <param name="scripts">The scripts.</param>
     public static async Task<string?> RefusalAsync(IStoreEvaluator store, IEnumerable<StoreScript> scripts)

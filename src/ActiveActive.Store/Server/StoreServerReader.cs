@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Store;
 
-/// <summary>Asks a server who it is.</summary>
+/// <summary>Reads a server's identity.</summary>
 internal static class StoreServerReader
 {
     private const string CommitWait = "aof-commit-wait";
@@ -35,7 +35,7 @@ internal static class StoreServerReader
         { Settings = await InferSettingsAsync(server).ConfigureAwait(false), HidesSettings = true };
     }
 
-    /// <summary>Which process answers now, and what became of it; without its settings.</summary>
+    /// <summary>The identity and status of the responding process, without its settings.</summary>
     public static async Task<StoreServerFacts> ReadIdentityAsync(IServer server)
     {
         var (process, history) = (InfoAsync(server, "server"), InfoAsync(server, "replication"));
@@ -57,7 +57,7 @@ internal static class StoreServerReader
         };
     }
 
-    /// <summary>Who it is by what it does: whether it is a replica, or was one, nobody knows then.</summary>
+    /// <summary>Infers its identity from its behavior; whether it is or was a replica stays unknown.</summary>
     private static async Task<StoreServerFacts> InferIdentityAsync(IServer server)
     {
         var version = (string?)await server.ExecuteAsync("EVAL", "return redis.REDIS_VERSION or ''", 0).ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal static class StoreServerReader
         { HidesIdentity = true };
     }
 
-    /// <summary>Null when it does not let this user ask.</summary>
+    /// <summary>Null if this user may not ask.</summary>
     private static async Task<Dictionary<string, string>?> ReadSettingsAsync(IServer server)
     {
         try
@@ -82,9 +82,7 @@ internal static class StoreServerReader
         }
     }
 
-    /// <summary>
-    /// Whether a Garnet waits for the disk in a way of its own, as the local world's does. Every other one does not know the command.
-    /// </summary>
+    /// <summary>Whether a Garnet has its own way of waiting for the disk, as the local world's does. No other knows the command.</summary>
     private static async Task<bool> CommitsFirstAsync(IServer server)
     {
         try
@@ -97,7 +95,7 @@ internal static class StoreServerReader
         }
     }
 
-    /// <summary>Servers that the keys are shared out among.</summary>
+    /// <summary>Number of servers the keys are sharded across.</summary>
     private static async Task<int> CountMastersAsync(IServer server)
     {
         if (server.ServerType != ServerType.Cluster) return 1;
@@ -112,7 +110,7 @@ internal static class StoreServerReader
         }
     }
 
-    /// <summary>What it tells of its settings elsewhere: not how it flushes.</summary>
+    /// <summary>Settings inferred from other replies; these omit how it flushes.</summary>
     private static async Task<Dictionary<string, string>> InferSettingsAsync(IServer server)
     {
         var settings = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -123,7 +121,7 @@ internal static class StoreServerReader
         return settings;
     }
 
-    /// <summary>Null when it does not let this user ask.</summary>
+    /// <summary>Null if this user may not ask.</summary>
     private static async Task<Dictionary<string, string>?> InfoAsync(IServer server, string section)
     {
         try
@@ -138,61 +136,53 @@ internal static class StoreServerReader
         }
     }
 
-    /// <summary>Whether the server says that it cannot answer now, and not that it never will.</summary>
+    /// <summary>Whether the server's error is temporary rather than permanent.</summary>
     private static bool IsTransient(Exception error) =>
         StoreFailures.OutcomeOf(error) == CallOutcome.NotApplied && !error.Message.StartsWith("NOPERM ", StringComparison.Ordinal);
 }
 
-/// <summary>What a store server says about itself at the moment of connecting.</summary>
-/// <param name="Kind">What implements it.</param>
+/// <summary>What a store server reports about itself on connect.</summary>
+/// <param name="Kind">The implementation.</param>
 /// <param name="Version">Its own version.</param>
-/// <param name="RunId">Drawn anew by every start of the server process: another value means that it restarted or is another server.</param>
-/// <param name="Settings">Its settings by lower-case name, as far as it tells them.</param>
+/// <param name="RunId">Regenerated on every process start: a different value means a restart or another server.</param>
+/// <param name="Settings">The settings it reports, by lower-case name.</param>
 public sealed record StoreServerFacts(StoreServerKind Kind, string Version, string RunId, IReadOnlyDictionary<string, string> Settings)
 {
     /// <summary>Whether it replicates another server now.</summary>
     public bool IsReplica { get; init; }
 
     /// <summary>
-    /// Whether it was a replica and has been promoted: what its master acknowledged last may never have reached it. Redis tells until it
-    /// restarts, or has had no replica for its <c>repl-backlog-ttl</c> (an hour).
+    /// Whether it was promoted from replica, so it may lack its master's last acknowledged writes. Redis reports this until it restarts, or
+    /// has had no replica for its <c>repl-backlog-ttl</c> (an hour).
     /// </summary>
     public bool IsPromoted { get; init; }
 
-    /// <summary>
-    /// Names the history of its data: another one after it was promoted, while the process is the same. Empty when it does not tell.
-    /// </summary>
-    /// <remarks>Redis draws a new one without need, too, e.g. for its first replica; <see cref="IsPromoted"/> tells the two
-    /// apart.</remarks>
+    /// <summary>Identifies its data's history; changes on promotion, even within one process. Empty if not reported.</summary>
+    /// <remarks>Redis also changes it in other cases, e.g. for its first replica; <see cref="IsPromoted"/> tells the two apart.</remarks>
     public string ReplicationId { get; init; } = "";
 
-    /// <summary>Of a promoted one, the history it went on from: <see cref="ReplicationId"/> of its last master.</summary>
+    /// <summary>For a promoted server, the <see cref="ReplicationId"/> of its last master.</summary>
     public string FormerReplicationId { get; init; } = "";
 
-    /// <summary>
-    /// Whether this user may not ask it for its settings (<c>CONFIG GET</c>), so that nobody knows how durable its writes are.
-    /// </summary>
+    /// <summary>Whether this user is denied <c>CONFIG GET</c>, so the durability of its writes is unknown.</summary>
     public bool HidesSettings { get; init; }
 
-    /// <summary>
-    /// Whether this user may not ask it who it is (<c>INFO</c>), so that nobody knows whether it is a replica, or was one.
-    /// </summary>
+    /// <summary>Whether this user is denied <c>INFO</c>, so it is unknown whether the server is or was a replica.</summary>
     public bool HidesIdentity { get; init; }
 
-    /// <summary>Servers among which a cluster shares out the keys; 1 for one that is no cluster, or does not tell.</summary>
+    /// <summary>Number of servers a cluster shards keys across; 1 if not clustered or not reported.</summary>
     internal int Masters { get; init; } = 1;
 
-    /// <summary>Whether it is known to run scripts as if one after the other, as the local world's Garnet does.</summary>
+    /// <summary>Whether it is known to run scripts serializably, as the local world's Garnet does.</summary>
     internal bool IsolatesScripts { get; init; }
 
-    /// <summary>A setting's value; empty when the server does not tell it.</summary>
+    /// <summary>A setting's value; empty if the server does not report it.</summary>
     public string Setting(string name) => Settings.TryGetValue(name, out var value) ? value : string.Empty;
 
     /// <summary>
-    /// Whether it is the process that was looked at earlier, and has not been another's replica since: then it has everything it
-    /// acknowledged.
+    /// Whether it is the process checked earlier and has not been a replica since. If so, it has every write it acknowledged.
     /// </summary>
-    /// <param name="earlier">What it said then.</param>
+    /// <param name="earlier">What it reported then.</param>
     public bool Continues(StoreServerFacts earlier)
     {
         ArgumentNullException.ThrowIfNull(earlier);
@@ -200,10 +190,10 @@ public sealed record StoreServerFacts(StoreServerKind Kind, string Version, stri
     }
 }
 
-/// <summary>What implements the store. Decides how its durability can be told.</summary>
+/// <summary>The store's implementation. Determines how durability is checked.</summary>
 public enum StoreServerKind
 {
-    /// <summary>redis-server, or something that answers like it.</summary>
+    /// <summary>redis-server, or a compatible server.</summary>
     Redis = 0,
 
     /// <summary>Microsoft Garnet.</summary>
@@ -211,19 +201,19 @@ public enum StoreServerKind
 }
 
 /// <summary>
-/// Names the process of a server that does not let this user ask for its <c>run_id</c>. It remembers scripts for as long as it runs; which
-/// of these it knows is its name.
+/// Names a server process whose <c>run_id</c> this user may not read. A process remembers scripts while it runs, so the subset of these
+/// scripts it knows serves as its name.
 /// </summary>
 internal static class StoreRunName
 {
     private const int Bits = 64;
 
-    /// <summary>One per bit, and a last one that says that it has a name.</summary>
+    /// <summary>One per bit, plus a last one that marks the name as set.</summary>
     private static readonly StoreScript[] Scripts =
         [.. Enumerable.Range(0, Bits + 1).Select(bit => new StoreScript($"run-{bit}", $"return 'bit {bit} of the name of this run'"))];
 
     /// <summary>
-    /// The name; it gets one when it has none. Two who give it one at once read another name once more, and then always the same.
+    /// Reads the name, assigning one if needed. If two callers assign at once, the name changes once more and is then stable.
     /// </summary>
     public static async Task<string> ReadAsync(IServer server)
     {

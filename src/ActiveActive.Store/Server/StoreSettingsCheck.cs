@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActiveActive.Store;
 
-/// <summary>Judges by a server's version and settings what may be kept in it. Pure.</summary>
+/// <summary>Decides from a server's version and settings what may be stored in it. Pure.</summary>
 public static class StoreSettingsCheck
 {
     /// <summary>
@@ -15,10 +15,10 @@ public static class StoreSettingsCheck
         "Start it with --aof --aof-commit-freq 0 --aof-commit-wait --lua --lua-transaction-mode --storage-tier --recover.";
 
     /// <summary>What an acknowledged write survives.</summary>
-    /// <remarks>Garnet acknowledges before the flush unless <c>aof-commit-wait</c> is on; with a commit period and without the wait it was
-    /// measured to lose acknowledged writes when its process was killed. Redis keeps its log in the kernel's hands at <c>appendfsync
-    /// everysec</c>, which survives the process and not the power; and with <c>no-appendfsync-on-rewrite yes</c> for as long as a rewrite
-    /// takes, whatever <c>appendfsync</c> says. Of one that does not tell its settings the least is taken that they may be.</remarks>
+    /// <remarks>Garnet acknowledges before the flush unless <c>aof-commit-wait</c> is on; with a commit period and no wait, it was measured
+    /// to lose acknowledged writes when killed. Redis leaves its log in kernel buffers with <c>appendfsync everysec</c>, which survives a
+    /// crash but not power loss; with <c>no-appendfsync-on-rewrite yes</c> it does so during a rewrite, whatever <c>appendfsync</c> says.
+    /// If a server hides its settings, the weakest possible ones are assumed.</remarks>
     public static StoreDurability Durability(StoreServerFacts facts)
     {
         ArgumentNullException.ThrowIfNull(facts);
@@ -50,7 +50,7 @@ public static class StoreSettingsCheck
             return $"it is one of {facts.Masters} masters of a Redis Cluster, and a site's store has to be one server: what one of them loses "
                 + "would not be noticed. Give all slots to one master (redis-cli --cluster reshard), which may have replicas, or use a "
                 + "redis-server that is no cluster.";
-        // Told by newer ones, and empty without a storage tier.
+        // Reported by newer versions; empty without a storage tier.
         if (facts.Kind == StoreServerKind.Garnet && facts.Settings.TryGetValue("logdir", out var tier) && tier.Length == 0)
             return $"it has no storage tier, and forgets what it acknowledged when its memory is full. {GarnetRemedy}";
         var eviction = facts.Setting("maxmemory-policy");
@@ -85,10 +85,10 @@ public static class StoreSettingsCheck
 /// <summary>What an acknowledged write of a store survives.</summary>
 public enum StoreDurability
 {
-    /// <summary>Nothing but the server process staying alive.</summary>
+    /// <summary>Nothing: the server process must stay alive.</summary>
     None = 0,
 
-    /// <summary>The death of the server process; the loss of power may take the newest writes.</summary>
+    /// <summary>A crash of the server process; power loss may lose the newest writes.</summary>
     ProcessDeath = 1,
 
     /// <summary>Loss of power: the write was flushed before it was acknowledged.</summary>

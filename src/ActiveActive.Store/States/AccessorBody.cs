@@ -4,12 +4,12 @@ using System.Reflection.Emit;
 
 namespace ActiveActive.Store;
 
-/// <summary>Reads from the code of a property which fields it stands for. No convention of names tells that.</summary>
+/// <summary>Inspects a property's code to find its backing fields. Naming conventions cannot tell that.</summary>
 internal static class AccessorBody
 {
     private const int TokenBytes = 4;
 
-    /// <summary>Whether all that an accessor does is to return a field.</summary>
+    /// <summary>Whether an accessor does nothing but return a field.</summary>
     public static bool Returns(MethodInfo getter, FieldInfo field)
     {
         var code = CodeOf(getter);

@@ -18,8 +18,8 @@ internal sealed class EnumConverters : JsonConverterFactory
 }
 
 /// <summary>
-/// One enum. A name that it no longer has is read as a value that none of its members has, and written as that name again: a renamed member
-/// neither makes a state unreadable nor passes for another one. A value without a name is written as its number.
+/// Converts one enum. An unknown name is read as a value that no member has, and written back as that name, so a renamed member neither
+/// makes a state unreadable nor is mistaken for another. A value without a name is written as its number.
 /// </summary>
 internal sealed class EnumConverter<T> : JsonConverter<T> where T : struct, Enum
 {
@@ -95,7 +95,7 @@ internal sealed class EnumConverter<T> : JsonConverter<T> where T : struct, Enum
 
     private static T ValueOf(ulong bits) => (T)Enum.ToObject(typeof(T), bits);
 
-    /// <summary>What is written for a value that its members do not make up; null when they do.</summary>
+    /// <summary>The text for a value that is not composed of members; null if it is.</summary>
     private string? UnnamedText(T value)
     {
         var bits = BitsOf(value);
@@ -130,7 +130,7 @@ internal sealed class EnumConverter<T> : JsonConverter<T> where T : struct, Enum
         return bits;
     }
 
-    /// <summary>The same value for a name in every silo, as far as the values of the members allow.</summary>
+    /// <summary>Maps a name to the same value in every silo, as far as the members' values allow.</summary>
     private ulong FreeValue(string name)
     {
         var most = (1ul << ((8 * Unsafe.SizeOf<T>()) - 1)) - 1;

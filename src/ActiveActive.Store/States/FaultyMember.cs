@@ -9,7 +9,7 @@ namespace ActiveActive.Store;
 /// </summary>
 internal static class FaultyMember
 {
-    /// <returns>The member, as code would write it, and what is wrong with it.</returns>
+    /// <returns>The member's path as in code, and what is wrong with it.</returns>
     public static (string Path, string Reason) Find(object? value, Type declared, JsonSerializerOptions json, Exception error)
     {
         var path = "";
@@ -39,7 +39,7 @@ internal static class FaultyMember
             var at = 0;
             foreach (var item in (IEnumerable)value)
             {
-                // Of a dictionary come pairs.
+                // A dictionary yields pairs.
                 var isPair = info.Kind == JsonTypeInfoKind.Dictionary;
                 var part = isPair ? item.GetType().GetProperty("Value")?.GetValue(item) : item;
                 yield return new Part(

@@ -5,7 +5,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Store;
 
-/// <summary>References to grains, by the grain's id. What they are called by is the type of the member.</summary>
+/// <summary>Grain references, stored by grain id. The member's type determines the interface.</summary>
 internal sealed class GrainReferenceConverters(Func<IGrainFactory>? grains) : JsonConverterFactory
 {
     /// <inheritdoc/>

@@ -4,12 +4,12 @@ using System.Text.Json.Serialization;
 
 namespace ActiveActive.Store;
 
-/// <summary>Half of a surrogate pair is no text: the writer puts a replacement character in its place and says nothing.</summary>
+/// <summary>An unpaired surrogate is invalid text: the writer silently substitutes a replacement character.</summary>
 internal static class LostText
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Strict = [];
 
-    /// <summary>Whether what was written has such a character; almost never, and then it may be the application's own.</summary>
+    /// <summary>Whether the output has such a character. Rare, and it may be the application's own.</summary>
     public static bool IsIn(ReadOnlySpan<byte> json) => json.IndexOf("\uFFFD"u8) >= 0 || json.IndexOf("\\uFFFD"u8) >= 0;
 
     /// <exception cref="NotSupportedException">A text is lost.</exception>

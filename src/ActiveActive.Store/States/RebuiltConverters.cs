@@ -11,8 +11,7 @@ using System.Text.Json.Serialization;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Collections that the serializer cannot read, or reads the wrong way round: they are stored as another that says the same, and made from
-/// it.
+/// Collections that the serializer cannot read, or reads in reverse: they are stored as an equivalent type and rebuilt from it.
 /// </summary>
 internal sealed class RebuiltConverters : JsonConverterFactory
 {
@@ -71,7 +70,7 @@ internal sealed class RebuiltConverters : JsonConverterFactory
         FrozenDictionary<TKey, T>? _) where TKey : notnull => new(d => new(d), d => d.ToFrozenDictionary());
 }
 
-/// <summary>Tells what stands in the store in the place of a type.</summary>
+/// <summary>Exposes the type that is stored in place of another.</summary>
 internal interface IRebuilt
 {
     /// <summary>The type that is stored.</summary>
@@ -84,7 +83,7 @@ internal sealed class RebuiltConverter<T, TStored>(Func<T, TStored> store, Func<
     /// <inheritdoc/>
     public Type Stored => typeof(TStored);
 
-    /// <summary>A struct may be there without anything in it.</summary>
+    /// <summary>A struct can be uninitialized.</summary>
     public override bool HandleNull => typeof(T).IsValueType;
 
     /// <inheritdoc/>
@@ -132,7 +131,7 @@ internal sealed class GridConverter<T, TItem> : JsonConverter<T>, IRebuilt where
             writer, new Grid([.. Enumerable.Range(0, array.Rank).Select(array.GetLength)], [.. array.Cast<TItem>()]), options);
     }
 
-    /// <summary>Checked at each step: the runtime takes such lengths for a lack of memory, even when a later one is 0.</summary>
+    /// <summary>Checked at each step: the runtime treats such lengths as out of memory, even if a later one is 0.</summary>
     private static long Times(long items, int length) => (uint)length <= Array.MaxLength && items * length <= uint.MaxValue
         ? items * length : throw new JsonException("no array has such lengths.");
 

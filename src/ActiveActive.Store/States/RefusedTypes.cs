@@ -6,7 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Types that cannot be kept. Their contracts are made all the same, so that the member that has one can be named, and refuse every value.
+/// Types that cannot be stored. They still get a contract, so that the offending member can be named; it rejects every value.
 /// </summary>
 internal static class RefusedTypes
 {
@@ -16,7 +16,7 @@ internal static class RefusedTypes
     public static string? ReasonOf(JsonTypeInfo info) =>
         info.Converter is IRefused refused ? refused.Reason : Reasons.TryGetValue(info, out var reason) ? reason : null;
 
-    /// <summary>A modifier that refuses what another cannot complete.</summary>
+    /// <summary>Wraps a modifier, refusing the types it cannot complete.</summary>
     public static Action<JsonTypeInfo> Or(Action<JsonTypeInfo> complete) => info =>
     {
         try

@@ -12,17 +12,16 @@ namespace ActiveActive.Store;
 /// member and a remedy.
 /// </summary>
 /// <remarks>
-/// <para>The type is given by who reads; the bytes name none (X2), so that a class may be renamed or moved, and bytes cannot make the
-/// reader load a type.</para>
-/// <para>Safe for concurrent use. What a type says is looked at once; what a value decides is looked at while it is written, without a
-/// second pass.</para>
+/// <para>The reader supplies the type; the bytes name none (X2). So a class can be renamed or moved, and bytes cannot make the reader load
+/// a type.</para>
+/// <para>Thread-safe. Each type is checked once; checks that depend on the value run while it is written, without a second pass.</para>
 /// </remarks>
 public sealed class StateCodec
 {
     /// <summary>The only format so far.</summary>
     public const byte Format = 1;
 
-    /// <summary>Length of what stands before the JSON.</summary>
+    /// <summary>Length of the header before the JSON.</summary>
     public const int HeaderBytes = 3;
 
     /// <summary>Deepest nesting read or written.</summary>
@@ -32,15 +31,15 @@ public sealed class StateCodec
     private readonly ConcurrentDictionary<Type, string?> _judged = new();
 
     /// <summary>Creates a codec.</summary>
-    /// <param name="grains">Makes the grain references that states hold; asked for with the first of them. Without it such states are
+    /// <param name="grains">Creates the grain references in states; first called when one is met. Without it such states are
     /// refused.</param>
     public StateCodec(Func<IGrainFactory>? grains = null) => _json = StateContract.Create(grains);
 
     /// <summary>The contract of state classes.</summary>
     internal JsonSerializerOptions Json => _json;
 
-    /// <summary>Looks at a state class without a value of it.</summary>
-    /// <returns>Each member that cannot be kept, with the reason and the remedy; empty when there is none.</returns>
+    /// <summary>Checks a state class without needing an instance.</summary>
+    /// <returns>Each member that cannot be stored, with reason and remedy; empty if there is none.</returns>
     public IReadOnlyList<string> Problems(Type type)
     {
         ArgumentNullException.ThrowIfNull(type);
@@ -49,8 +48,7 @@ public sealed class StateCodec
     }
 
     /// <summary>Writes a value.</summary>
-    /// <exception cref="StateNotKeptException">It could not be read again as it is; the message names the member and the
-    /// remedy.</exception>
+    /// <exception cref="StateNotKeptException">It would not round-trip; the message names the member and the remedy.</exception>
     public byte[] Write<T>(T? value)
     {
         Require(typeof(T));
@@ -74,8 +72,7 @@ public sealed class StateCodec
     }
 
     /// <summary>Reads a value.</summary>
-    /// <exception cref="FormatException">The bytes are no value of this type that this version can read; the message says why and what to
-    /// do.</exception>
+    /// <exception cref="FormatException">This version cannot read the bytes as this type; the message says why and what to do.</exception>
     public T? Read<T>(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < HeaderBytes) throw new FormatException($"{bytes.Length} bytes are fewer than the header of {HeaderBytes}.");
@@ -103,12 +100,12 @@ public sealed class StateCodec
     }
 
     /// <summary>
-    /// Says that an object takes the place of another, so that what is stored beside the members of the one goes on with the other: members
-    /// that the class no longer has, or not yet.
+    /// Declares that one object replaces another, so that its unknown stored members carry over: those the class no longer has, or does not
+    /// have yet.
     /// </summary>
     public void Follow(object? before, object? after) => UnknownMembers.Follow(before, after, _json);
 
-    /// <exception cref="StateNotKeptException">The type cannot be kept.</exception>
+    /// <exception cref="StateNotKeptException">The type cannot be stored.</exception>
     private void Require(Type type)
     {
         var problem = _judged.GetOrAdd(

@@ -7,18 +7,18 @@ using System.Text.Json.Serialization.Metadata;
 namespace ActiveActive.Store;
 
 /// <summary>
-/// Keeps the comparers of sets and dictionaries. They are not in the JSON; the class has them, where it begins with a collection of its
-/// own. One that the class does not have is refused.
+/// Preserves the comparers of sets and dictionaries. They are not in the JSON but come from the collection the class initializes the member
+/// with. Any other comparer is refused.
 /// </summary>
 internal static class StateCollections
 {
     private static readonly ConcurrentDictionary<Type, Access?> Known = new();
 
-    /// <summary>What the member that is being written has looked at already.</summary>
+    /// <summary>What the member being written has already checked.</summary>
     [ThreadStatic]
     private static object? _looked;
 
-    /// <summary>A modifier of contracts: collections that are no member, but part of another.</summary>
+    /// <summary>Contract modifier for collections that are nested in another, not members.</summary>
     public static void Complete(JsonTypeInfo info)
     {
         if (info.Kind is not (JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)) return;
@@ -32,17 +32,17 @@ internal static class StateCollections
                 + $"collection in a member instead.");
     }
 
-    /// <summary>Refuses a collection that is not the value of a member, when it compares in a way of its own.</summary>
+    /// <summary>Refuses a collection that has a custom comparer and is not a member's value.</summary>
     public static void Require(object collection)
     {
         if (ReferenceEquals(collection, _looked)) _looked = null;
         else if (ComparerOf(collection) is { } comparer) throw Lost(comparer);
     }
 
-    /// <summary>Has a member come back with the comparer it begins with.</summary>
+    /// <summary>Makes a member deserialize with its initial comparer.</summary>
     /// <param name="member">The member.</param>
     /// <param name="initial">Its value in a new object.</param>
-    /// <returns>What refuses a value with another comparer; null for a member that has none.</returns>
+    /// <returns>A check that refuses values with another comparer; null if the member has none.</returns>
     public static Action<object?>? Follow(JsonPropertyInfo member, object? initial)
     {
         if (!MayCompare(member.PropertyType)) return null;
@@ -64,7 +64,7 @@ internal static class StateCollections
         && (type.Name.Contains("Dictionary", StringComparison.Ordinal) || type.Name.Contains("Set", StringComparison.Ordinal))
         : AccessTo(type) is not null;
 
-    /// <summary>The comparer of a collection; null when it is the usual one.</summary>
+    /// <summary>A collection's comparer; null if it is the default.</summary>
     private static object? ComparerOf(object collection)
     {
         if (AccessTo(collection.GetType()) is not { } access || access.Comparer.GetValue(collection) is not { } comparer) return null;

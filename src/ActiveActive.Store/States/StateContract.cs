@@ -11,10 +11,7 @@ namespace ActiveActive.Store;
 /// <summary>The JSON contract of state classes.</summary>
 internal static class StateContract
 {
-    /// <summary>
-    /// As members that are only computed are written: for older readers that may still have them as something to set. Nothing reads them
-    /// here.
-    /// </summary>
+    /// <summary>Options for writing computed members, which older readers may still treat as settable. Nothing reads them here.</summary>
     public static JsonSerializerOptions Plain { get; } = Base(
         new DefaultJsonTypeInfoResolver(), new JsonStringEnumConverter(JsonNamingPolicy.CamelCase));
 
@@ -44,15 +41,15 @@ internal static class StateContract
 }
 
 /// <summary>
-/// Completes what the serializer would store of an object, its public properties, until every field of the object comes back: fields,
-/// properties without a public setter, and private members.
+/// Extends the serializer's default, public properties, until every field of an object round-trips: adds fields, properties without a
+/// public setter, and private members.
 /// </summary>
 internal static class StateMembers
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>A modifier of contracts.</summary>
-    /// <exception cref="NotSupportedException">An object of the type cannot come back; the message says why and what to do.</exception>
+    /// <summary>A contract modifier.</summary>
+    /// <exception cref="NotSupportedException">The type cannot round-trip; the message says why and what to do.</exception>
     public static void Complete(JsonTypeInfo info)
     {
         if (info.Kind != JsonTypeInfoKind.Object || info.Type == typeof(object) || info.Type.IsInterface) return;
@@ -64,7 +61,7 @@ internal static class StateMembers
         RequireDeclaredType(info);
     }
 
-    /// <summary>An object of a derived class would come back as one of the declared class.</summary>
+    /// <summary>An instance of a derived class would be read back as the declared class.</summary>
     private static void RequireDeclaredType(JsonTypeInfo info)
     {
         var type = info.Type;
@@ -80,18 +77,18 @@ internal static class StateMembers
 }
 
 /// <summary>
-/// What is stored of an object and its class does not have: a member that was removed, or one of newer code. It stays with the object and
-/// is written with it again, so that neither taking code back nor removing a member loses anything.
+/// Stored members that the class lacks: removed ones, or ones from newer code. They stay with the object and are written back, so neither a
+/// rollback nor removing a member loses data.
 /// </summary>
-/// <remarks>Structs have no identity by which to keep anything: of those it is forgotten with the next write.</remarks>
+/// <remarks>Structs have no identity to attach them to, so theirs are dropped on the next write.</remarks>
 internal static class UnknownMembers
 {
     private static readonly ConditionalWeakTable<object, IDictionary<string, JsonElement>> Kept = [];
 
-    /// <summary>Almost always false: then nothing is looked for.</summary>
+    /// <summary>Almost always false, which skips the lookup.</summary>
     private static volatile bool _isAny;
 
-    /// <summary>Has the objects of a class keep it, unless the class says otherwise itself.</summary>
+    /// <summary>Makes a class's objects keep them, unless the class specifies otherwise.</summary>
     public static void Keep(JsonTypeInfo info)
     {
         if (info.Type.IsValueType || info.UnmappedMemberHandling is not null || info.Properties.Any(p => p.IsExtensionData)) return;
@@ -107,7 +104,7 @@ internal static class UnknownMembers
         info.Properties.Add(rest);
     }
 
-    /// <summary>Gives an object, and those it has as members, what was kept with the one it takes the place of.</summary>
+    /// <summary>Carries unknown members over to a replacement object and the objects it contains.</summary>
     public static void Follow(object? before, object? after, JsonSerializerOptions json, int depth = 0)
     {
         if (!_isAny || before is null || after is null || ReferenceEquals(before, after) || before.GetType() != after.GetType()

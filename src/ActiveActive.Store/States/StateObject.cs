@@ -31,7 +31,7 @@ internal sealed class StateObject
         _initial = Initial(info);
     }
 
-    /// <summary>Sees to it that a field comes back.</summary>
+    /// <summary>Ensures that a field round-trips.</summary>
     public void Cover(FieldInfo field)
     {
         if (field.IsDefined(typeof(NonSerializedAttribute)) || IsIgnored(field) || IsLock(field) || IsEvent(field)) return;
@@ -59,7 +59,7 @@ internal sealed class StateObject
         Add(field, field, field.IsPublic ? CamelCase(field.Name) : PrivateName(field.Name));
     }
 
-    /// <summary>Sees to it that a member comes back that is what it is not at first: null where the class begins with a value.</summary>
+    /// <summary>Ensures that a member round-trips when it differs from its initial value, e.g. null where the class sets one.</summary>
     /// <exception cref="NotSupportedException">Two members have one name.</exception>
     public void Finish()
     {
@@ -92,7 +92,7 @@ internal sealed class StateObject
         }
     }
 
-    /// <summary>The value of a member of which nothing is stored.</summary>
+    /// <summary>A member's value when nothing is stored for it.</summary>
     private object? InitialOf(JsonPropertyInfo member) =>
         _constructed.TryGetValue(member, out var parameter) ? (parameter.HasDefaultValue ? parameter.DefaultValue : null)
         : _initial is null ? null
@@ -109,7 +109,7 @@ internal sealed class StateObject
         var declaring = field.DeclaringType!;
         if (!IsPublic(named))
         {
-            // There the class says itself which of them are state.
+            // Such a class declares which members are state.
             if (declaring.IsDefined(typeof(GenerateSerializerAttribute), inherit: false) && !named.IsDefined(typeof(IdAttribute))
                 && !named.IsDefined(typeof(JsonIncludeAttribute))) return;
             if (StateTypeCheck.IsFramework(declaring))
@@ -119,15 +119,13 @@ internal sealed class StateObject
         }
 
         name = named.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? name;
-        // Two classes of one line may each have a member of that name.
+        // A base and a derived class may each have a member of that name.
         while (_info.Properties.Any(p => string.Equals(p.Name, name, StringComparison.OrdinalIgnoreCase)) && declaring != _info.Type)
             name = $"base.{name}";
         _info.Properties.Add(MemberFor(field, named, name));
     }
 
-    /// <summary>
-    /// A property that only shows a field is that field: under the name of the property, and of the type that the field wants.
-    /// </summary>
+    /// <summary>A property that only exposes a field is stored as that field, with the property's name and the field's type.</summary>
     private void Replace(JsonPropertyInfo member, FieldInfo field)
     {
         if (member.PropertyType == field.FieldType) member.Set = field.SetValue;
@@ -188,7 +186,7 @@ internal sealed class StateObject
         }
     }
 
-    /// <summary>The property whose value the compiler keeps in a field.</summary>
+    /// <summary>The auto-property that a field backs.</summary>
     private static PropertyInfo? AutoPropertyOf(FieldInfo field) =>
         field.Name.StartsWith('<') && field.Name.EndsWith(BackingField, StringComparison.Ordinal)
         ? field.DeclaringType!.GetProperty(field.Name[1..^BackingField.Length], Declared) : null;
@@ -203,7 +201,7 @@ internal sealed class StateObject
     private static bool IsIgnored(MemberInfo member) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
 
-    /// <summary>Whether a property that the class does not want stored is all that a field is there for.</summary>
+    /// <summary>Whether a field only backs a property that is excluded from storage.</summary>
     private static bool IsBehindIgnored(FieldInfo field) => field.DeclaringType!.GetProperties(Declared).Any(
         p => IsIgnored(p)
         && ((p.GetMethod is { } getter && AccessorBody.Returns(getter, field))
@@ -213,12 +211,12 @@ internal sealed class StateObject
     private static bool IsEvent(FieldInfo field) =>
         typeof(Delegate).IsAssignableFrom(field.FieldType) && field.DeclaringType!.GetEvent(field.Name, Declared) is not null;
 
-    /// <summary>Whether a derived class has the property in the place of this one.</summary>
+    /// <summary>Whether a derived class overrides the property.</summary>
     private bool IsOverridden(PropertyInfo property) => property.GetMethod is { IsVirtual: true } getter && _info.Properties.Any(
         p => p.AttributeProvider is PropertyInfo { GetMethod: { } other } && other != getter
         && other.GetBaseDefinition() == getter.GetBaseDefinition());
 
-    /// <summary>What only guards the object has no value.</summary>
+    /// <summary>Locks are not state.</summary>
     private static bool IsLock(FieldInfo field) =>
         field.FieldType == typeof(Lock) || (field.FieldType == typeof(object) && field is { IsPrivate: true, IsInitOnly: true });
 
@@ -234,7 +232,7 @@ internal sealed class StateObject
     }
 }
 
-/// <summary>Writes a member that the class computes. It is there for older readers, so nothing of it has to come back.</summary>
+/// <summary>Writes a computed member. It is only for older readers, so it need not round-trip.</summary>
 internal sealed class ComputedConverter<T> : JsonConverter<T>
 {
     /// <inheritdoc/>

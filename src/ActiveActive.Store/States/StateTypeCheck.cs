@@ -7,7 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActiveActive.Store;
 
-/// <summary>Looks through a state class, and all that it is made of, for what could be written and not read again.</summary>
+/// <summary>Checks a state class, recursively, for anything that could be written but not read back.</summary>
 internal sealed class StateTypeCheck(JsonSerializerOptions json)
 {
     private static readonly HashSet<Type> Leaves =
@@ -28,7 +28,7 @@ internal sealed class StateTypeCheck(JsonSerializerOptions json)
         return _problems;
     }
 
-    /// <summary>Whether the serializer itself keeps all that a type can hold.</summary>
+    /// <summary>Whether the serializer alone preserves every value of a type.</summary>
     public static bool IsLeaf(Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
@@ -41,10 +41,10 @@ internal sealed class StateTypeCheck(JsonSerializerOptions json)
         type.Assembly.GetName().Name is { } name
         && (name.StartsWith("System.", StringComparison.Ordinal) || name is "System" or "mscorlib" or "netstandard");
 
-    /// <summary>A member as code names it.</summary>
+    /// <summary>A member's name in code.</summary>
     public static string NameOf(JsonPropertyInfo member) => member.AttributeProvider is MemberInfo { Name: var name } ? name : member.Name;
 
-    /// <summary>A type as code names it.</summary>
+    /// <summary>A type's name in code.</summary>
     public static string NameOf(Type type) =>
         !type.IsGenericType ? type.Name : $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(NameOf))}>";
 
@@ -106,7 +106,7 @@ internal sealed class StateTypeCheck(JsonSerializerOptions json)
                 Look(member.PropertyType, $"{at}.{NameOf(member)}");
     }
 
-    /// <summary>The serializer says only when it reads which collections it cannot make.</summary>
+    /// <summary>The serializer reports collections it cannot create only when reading.</summary>
     private static void RequireFillable(JsonTypeInfo info)
     {
         try

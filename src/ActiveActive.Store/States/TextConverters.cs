@@ -9,12 +9,12 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Store;
 
-/// <summary>Types that a text says all of.</summary>
+/// <summary>Types fully represented by a string.</summary>
 internal sealed class TextConverters : JsonConverterFactory
 {
     private static readonly FrozenDictionary<Type, JsonConverter> Known = new JsonConverter[]
     {
-        // Older code wrote an object, and read nothing of it.
+        // Older code wrote an object, but never read it back.
         new TextConverter<OperationId>(id => id.Value, text => text.Length == 0 ? default : OperationId.Parse(text), member: "value"),
         new TextConverter<SiteId>(site => site.Value, text => text.Length == 0 ? default : SiteId.Parse(text)),
         new TextConverter<GrainId>(id => id.IsDefault ? "" : id.ToString(), text => text.Length == 0 ? default : GrainId.Parse(text)),
@@ -36,7 +36,7 @@ internal sealed class TextConverters : JsonConverterFactory
 /// <summary>One of them.</summary>
 /// <param name="write">To text.</param>
 /// <param name="read">From it; throws <see cref="FormatException"/>.</param>
-/// <param name="member">Where the text was in the object that older code wrote; null when it was nowhere.</param>
+/// <param name="member">The member that held the text in the object older code wrote; null if none did.</param>
 internal sealed class TextConverter<T>(Func<T, string> write, Func<string, T> read, string? member = null) : JsonConverter<T>
 {
     /// <inheritdoc/>

@@ -8,7 +8,7 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>A shopper's cart, in both sites.</summary>
-/// <remarks>Reentrant: what is decided is decided within the write, and calls that meet travel in one.</remarks>
+/// <remarks>Reentrant: decisions are made inside the write, and concurrent calls share one write.</remarks>
 [GrainType("shop.cart"), Reentrant]
 internal sealed class CartGrain([ReplicatedState("cart")] IReplicatedState<CartLines> cart, IGrainContext context) : IGrainBase, ICartGrain
 {
@@ -64,10 +64,10 @@ internal sealed class CartGrain([ReplicatedState("cart")] IReplicatedState<CartL
 }
 
 /// <summary>
-/// Every decision about a cart. A line is the sum of its additions, each under a dot of its own: additions of both sites add up, a removal
-/// takes what it saw, and so does an order, whatever was removed and added in between.
+/// All cart logic. A line is the sum of its additions, each with its own dot: additions from both sites add up, and a removal or an order
+/// takes only what it saw, whatever was removed and added in between.
 /// </summary>
-/// <remarks>The limits are kept by each site on what it sees; merged, a cart may exceed them until somebody removes something.</remarks>
+/// <remarks>Each site enforces the limits on its own view; a merged cart may exceed them until something is removed.</remarks>
 internal static class CartChanges
 {
     /// <summary>The cart as callers see it.</summary>

@@ -8,7 +8,7 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>The catalogue, in both sites.</summary>
-/// <remarks>Reentrant: what is decided is decided within the write, and calls that meet travel in one.</remarks>
+/// <remarks>Reentrant: decisions are made inside the write, and concurrent calls share one write.</remarks>
 [GrainType("shop.catalogue"), Reentrant]
 internal sealed class CatalogueGrain(
     [ReplicatedState("catalogue")] IReplicatedState<TextSet> catalogue, IGrainContext context) : IGrainBase, ICatalogueGrain
@@ -40,7 +40,7 @@ internal sealed class CatalogueGrain(
 /// <summary>The decisions about the catalogue.</summary>
 internal static class CatalogueChanges
 {
-    /// <summary>Registers a SKU; one that is registered is written anew, so that a removal that did not see this leaves it.</summary>
+    /// <summary>Registers a SKU. An existing one is rewritten, so that it survives a concurrent removal.</summary>
     /// <exception cref="ConflictException">The catalogue is full, as far as this site knows.</exception>
     public static TextSet Register(this TextSet skus, MutationContext mutation, string sku)
     {

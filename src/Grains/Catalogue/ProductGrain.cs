@@ -8,7 +8,7 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>One product, in both sites.</summary>
-/// <remarks>Reentrant, so that it can be read at any time. Changes take turns: each also writes the catalogue.</remarks>
+/// <remarks>Reentrant, so it can be read at any time. Changes run one at a time: each also writes the catalogue.</remarks>
 [GrainType("shop.product"), Reentrant]
 internal sealed class ProductGrain(
     [ReplicatedState("product", FieldNames = ["name", "price"])] IReplicatedState<ProductFields> product, IGrainContext context,
@@ -32,9 +32,9 @@ internal sealed class ProductGrain(
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            // Listed first: a catalogue that is full refuses the product, and a crash in between leaves a listed SKU without product, which
-            // readers pass over, and not a product that nobody finds. Listed again with each change, so that the SKU stays as the product
-            // does when the other site removes them meanwhile.
+            // List first: a full catalogue rejects the product, and a crash in between leaves a SKU without a product, which readers skip,
+            // rather than a product nobody can find. List again on each change, so that the SKU, like the product, survives a concurrent
+            // removal in the other site.
             if (ToProduct() is not { } now || new ProductDetails(now.Name, now.PriceCents) != details)
                 await Catalogue.Add(Sku, cancellationToken);
             await product.ChangeAsync(
@@ -54,7 +54,7 @@ internal sealed class ProductGrain(
         try
         {
             await product.ChangeAsync((fields, m) => fields.Remove(m, Sku), Operation.Of(operation, "remove"), cancellationToken);
-            // What the other site wrote meanwhile may have kept it.
+            // A concurrent write from the other site may have kept it.
             if (ToProduct() is null) await UnlistAsync();
             if (ToProduct() is not null) await Catalogue.Add(Sku, CancellationToken.None);
         }
@@ -86,18 +86,18 @@ internal sealed class ProductGrain(
 }
 
 /// <summary>
-/// The decisions about a product. Name and price merge one by one, the latest assignment of each winning. What has no price is no product:
-/// a removal takes the price, and leaves the name as the sign that there was one.
+/// The product logic. Name and price merge independently, last writer wins. Without a price there is no product: a removal clears the price
+/// and leaves the name to show that one existed.
 /// </summary>
 internal static class ProductChanges
 {
     /// <summary>
-    /// Assigns the details that differ from what this site has: one that stays as it was does not undo a change the other site makes to it.
+    /// Assigns only the details that differ from this site's, so an unchanged detail does not undo the other site's change to it.
     /// </summary>
     public static ProductFields Put(this ProductFields product, MutationContext mutation, ProductDetails details)
     {
         var (name, price) = (Assign(product.First, mutation, details.Name), Assign(product.Second, mutation, details.PriceCents));
-        // A removal that did not see the new name must leave a price, too. Written again as old as it is, it loses to any newer one.
+        // The price must also survive a removal concurrent with the new name. Rewritten with its old stamp, it loses to any newer one.
         if (!name.IsEmpty && price.IsEmpty && product.Second.TryGet(out var now))
             price = product.Second.Assign(mutation, now.Stamp, now.Value);
         return new(name, price);

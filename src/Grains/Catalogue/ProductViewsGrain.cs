@@ -8,7 +8,7 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>Views of one product, counted by both sites.</summary>
-/// <remarks>Reentrant: calls that meet travel in one write.</remarks>
+/// <remarks>Reentrant: concurrent calls share one write.</remarks>
 [GrainType("shop.product-views"), Reentrant]
 internal sealed class ProductViewsGrain(
     [ReplicatedState("views")] IReplicatedState<GrowOnlyCounter> views, IGrainContext context) : IGrainBase, IProductViewsGrain

@@ -7,12 +7,12 @@ namespace Shop.Grains;
 [Alias("shop.ICreditAccount")]
 internal interface ICreditAccount : IGrainWithStringKey
 {
-    /// <summary>Adds to the credit; a negative amount takes.</summary>
+    /// <summary>Adds to the credit; a negative amount subtracts.</summary>
     [Transaction(TransactionOption.Join), Alias("Add")]
     Task<Credit> Add(long cents);
 }
 
-/// <summary>Store credit of one customer. Ordinary calls and transactions use the same state, in the same words.</summary>
+/// <summary>Store credit of one customer. Ordinary calls and transactions use the same state through the same API.</summary>
 [GrainType("shop.credit")]
 internal sealed class CreditGrain([StrongState("credit")] IStrongState<CreditState> credit) : Grain, ICreditGrain, ICreditAccount
 {

@@ -21,7 +21,7 @@ internal sealed class CreditTransfersGrain(IStrongTransactions transactions) : G
         var transfer = await transactions.RunAsync(
             async () =>
             {
-                // Locks that everybody takes in one order make no deadlock, which would cost a wait and an attempt.
+                // A consistent lock order avoids deadlocks, which would cost a wait and an attempt.
                 Credit giver, receiver;
                 if (string.CompareOrdinal(from, to) < 0) (giver, receiver) = (await Add(from, -cents), await Add(to, cents));
                 else (receiver, giver) = (await Add(to, cents), await Add(from, -cents));

@@ -23,5 +23,5 @@ public static class ShopGrainsHosting
 
 /// <summary>The stream providers that carry the shop's events. A host registers it before the shop; without one no best sellers are
 /// kept.</summary>
-/// <param name="Providers">Their names. An event goes to the first that takes it, and subscribers hear of it from each.</param>
+/// <param name="Providers">Their names. An event goes to the first that accepts it; subscribers listen on all of them.</param>
 public sealed record ShopStreams(IReadOnlyList<string> Providers);

@@ -7,12 +7,12 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>
-/// One order, owned by one site at a time. Carries out what <see cref="OrderState"/> decides; every step is idempotent. Before an order is
-/// placed, a reminder of its group remembers that it may be unfinished: whoever owns the group next finishes it, in either site.
+/// One order, owned by one site at a time. Executes what <see cref="OrderState"/> decides; every step is idempotent. Before the order is
+/// placed, a group reminder records that it may be unfinished, so the group's next owner finishes it, in either site.
 /// </summary>
 /// <remarks>
-/// Writes: the reminder, the order, the decision; one a line for its reservation. After the answer: one a line to settle it, the cart's,
-/// and the reminder's end.
+/// Writes: the reminder, the order, the decision, and one reservation per line. After the response: one per line to settle it, the cart,
+/// and the reminder's removal.
 /// </remarks>
 [GrainType("shop.order")]
 internal sealed partial class OrderGrain(
@@ -60,10 +60,10 @@ internal sealed partial class OrderGrain(
         return new PlaceOrderResult(decided.ToOrder(OrderId)!, created, decided.Observation);
     }
 
-    /// <summary>Finishes what is left of the order, and ends the reminder when nothing is.</summary>
+    /// <summary>Finishes the order's remaining steps, and removes the reminder once none are left.</summary>
     public async Task ReceiveStrongReminderAsync(string reminder, CancellationToken cancellationToken)
     {
-        // Somebody places it this moment and is at it.
+        // A call is already working on it.
         if (_placing > 0 || _advancing is { IsCompleted: false } || _finishing is { IsCompleted: false }) return;
         if (order.Value.Next != OrderStep.Place)
         {
@@ -88,14 +88,14 @@ internal sealed partial class OrderGrain(
                 throw new InvalidRequestException("unitPrices", $"the price of '{item.Sku}' is out of range.");
     }
 
-    /// <summary>Writes down what is ordered. Until that one write nothing has happened, whatever fails.</summary>
+    /// <summary>Stores what is ordered. Until this one write, no failure has any effect.</summary>
     private async Task FreezeAsync(OrderPlacement placement)
     {
         KeyText.Check("orderId", OrderId);
         _placing++;
         try
         {
-            // The end of an earlier reminder must not end this one.
+            // Removing an earlier reminder must not remove this one.
             if (_finishing is { IsCompleted: false } ending)
                 await ending.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             await RemindAsync();
@@ -121,7 +121,7 @@ internal sealed partial class OrderGrain(
         }
     }
 
-    /// <summary>Takes the order to its decision, once for all who wait for it.</summary>
+    /// <summary>Drives the order to its decision, once for all waiting callers.</summary>
     private Task AdvanceAsync() => _advancing is { IsCompleted: false } running ? running : _advancing = AdvanceOnceAsync();
 
     private async Task AdvanceOnceAsync()
@@ -162,7 +162,7 @@ internal sealed partial class OrderGrain(
         return [.. results.OfType<string>()];
     }
 
-    /// <summary>After the answer: nobody waits for it, and what of it does not come to pass the reminder repeats.</summary>
+    /// <summary>Runs in the background after the response; the reminder retries whatever fails.</summary>
     private void FinishLater()
     {
         if (_finishing is { IsCompleted: false }) return;
@@ -198,7 +198,7 @@ internal sealed partial class OrderGrain(
         await reminders.UnregisterAsync(this, Unfinished);
     }
 
-    /// <summary>Once, for statistics only: orders do not pile up because a hub is away.</summary>
+    /// <summary>Tried once, for statistics only: orders must not pile up while a hub is down.</summary>
     private async Task TellAsync(OrderState confirmed)
     {
         try
@@ -213,9 +213,8 @@ internal sealed partial class OrderGrain(
     }
 
     /// <summary>
-    /// Makes the line's reservation part of the order for good. Should somebody have given it back since the order was confirmed, the line
-    /// takes its stock anew: the customer was told that the order holds. Where there is none left it stays confirmed all the same, and
-    /// people are told.
+    /// Makes the line's reservation a permanent part of the order. If it was released since the confirmation, the line reserves again: the
+    /// customer was told that the order stands. If no stock is left, the order stays confirmed and this is reported.
     /// </summary>
     private async Task SettleAsync(OrderLine line, CancellationToken owned)
     {
@@ -227,7 +226,7 @@ internal sealed partial class OrderGrain(
         }
         catch (ConflictException)
         {
-            // Given back: an id that was given back cannot be used again.
+            // Released: a released id cannot be reused.
         }
 
         var again = $"{ReservationId}-again";
@@ -258,7 +257,7 @@ internal sealed partial class OrderGrain(
         }
         catch (ConflictException)
         {
-            // A shopper has used the same id in this cart. Without one it may be repeated as well: what is gone stays gone.
+            // A shopper used the same id in this cart. The call is idempotent without one too: removed items stay removed.
             await cart.RemoveObserved(observation, default, owned);
         }
     }

@@ -8,13 +8,13 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>
-/// An order and every decision about it: placed → pending → confirmed | rejected. Each arrow is one write, and each step between two writes
-/// may be repeated by whoever resumes the order, in either site.
+/// An order and all its logic: placed → pending → confirmed | rejected. Each arrow is one write, and any step between two writes may be
+/// repeated when the order resumes, in either site.
 /// </summary>
 /// <remarks>
-/// <para>What was frozen when the order was placed is what is reserved, however the cart changes.</para>
-/// <para>The decision to reject is written before the first reservation is given back. From then on no resumption can confirm: it would
-/// find some lines given back and others newly to be had.</para>
+/// <para>The lines frozen at placement are reserved, however the cart changes.</para>
+/// <para>The decision to reject is written before the first reservation is released. After that a resumed order cannot confirm: it would
+/// find some lines released and others newly available.</para>
 /// <para>Immutable.</para>
 /// </remarks>
 [StateSchema(1)]
@@ -22,7 +22,7 @@ internal sealed record OrderState
 {
     private const int ReasonsTold = 5;
 
-    /// <summary>What newer code wrote beside this: kept as it is, so that taking that code back loses nothing.</summary>
+    /// <summary>Members written by newer code; preserved, so that a rollback loses nothing.</summary>
     [JsonExtensionData]
     public IDictionary<string, JsonElement>? Newer { get; set; }
 
@@ -44,9 +44,9 @@ internal sealed record OrderState
     public string? Reason { get; init; }
 
     /// <summary>
-    /// Id of the order's reservations, the same in every line's stock: whoever resumes the order reserves nothing twice. Drawn when the
-    /// order is placed and told to nobody, because callers name reservations too, and whoever knows an order's id must not be able to give
-    /// back what it holds. Null in an order that older code placed: <see cref="ReservationId"/>.
+    /// Id of the order's reservations, the same in every line's stock, so a resumed order reserves nothing twice. Generated at placement
+    /// and kept secret: callers also choose reservation ids, and knowing an order's id must not be enough to release its stock. Null in
+    /// orders placed by older code; see <see cref="ReservationId"/>.
     /// </summary>
     public string? Reservation { get; init; }
 
@@ -63,11 +63,11 @@ internal sealed record OrderState
         _ => OrderStep.Nothing,
     };
 
-    /// <summary>Places the order on what was seen in the cart; an order that is placed already stays what it is.</summary>
+    /// <summary>Places the order from the observed cart; an order that is already placed is unchanged.</summary>
     /// <param name="placement">What it is made from.</param>
-    /// <param name="reservation"><see cref="Reservation"/>, drawn for this order; null leaves the one that can be worked out.</param>
-    /// <exception cref="ConflictException">The cart is empty, or holds a product that was removed or more of a SKU than can be ordered, and
-    /// nothing is remembered of the order then; or the order was placed for another cart.</exception>
+    /// <param name="reservation">The <see cref="Reservation"/> generated for this order; null uses the derived id.</param>
+    /// <exception cref="ConflictException">The cart is empty, holds a removed product or exceeds a SKU's quantity limit (nothing is stored
+    /// then); or the order was placed for another cart.</exception>
     public OrderState Place(OrderPlacement placement, string? reservation = null)
     {
         var (cart, observed) = (placement.Cart, placement.Observed.Cart);
@@ -77,7 +77,7 @@ internal sealed record OrderState
         if (placement.Removed is { Count: > 0 } removed)
             throw new ConflictException(
                 $"cart '{cart}' holds what is not sold any more: {string.Join(", ", removed.Take(ReasonsTold))}. Take it out of the cart.");
-        // Each site keeps the limit on what it sees; together they may have added more.
+        // Each site enforces the limit on its own view; together they may exceed it.
         if (observed.Items.FirstOrDefault(i => i.Quantity > ShopLimits.Quantity) is { } over)
             throw new ConflictException($"cart '{cart}' holds {over.Quantity} of {over.Sku}; {ShopLimits.Quantity} is the limit.");
         return this with
@@ -91,7 +91,7 @@ internal sealed record OrderState
         };
     }
 
-    /// <summary>Decides: to confirm when every reservation is held, else to reject. A decision that was taken stays.</summary>
+    /// <summary>Confirms if every reservation is held, otherwise rejects. A decision is final.</summary>
     /// <param name="refusals">Why lines were refused.</param>
     /// <param name="today">Today (UTC).</param>
     public OrderState Decide(IReadOnlyList<string> refusals, DateOnly? today = null) =>
@@ -103,7 +103,7 @@ internal sealed record OrderState
             + (refusals.Count > ReasonsTold ? $" And {refusals.Count - ReasonsTold} lines more." : "")
         };
 
-    /// <summary>Every reservation is given back.</summary>
+    /// <summary>All reservations are released.</summary>
     public OrderState Reject() => Next == OrderStep.Release ? this with { Status = OrderStatus.Rejected } : this;
 
     /// <summary>The order as callers see it; null when it was never placed.</summary>
@@ -111,8 +111,8 @@ internal sealed record OrderState
         orderId, Cart, Status, Lines, Lines.Sum(l => l.Quantity * l.UnitPriceCents), Status == OrderStatus.Rejected ? Reason : null);
 
     /// <summary>
-    /// Id of the reservations of an order that has no <see cref="Reservation"/> of its own: a digest of the order's id, which anybody can
-    /// work out who knows that.
+    /// Reservation id of an order without its own <see cref="Reservation"/>: a digest of the order id, which anyone who knows that id can
+    /// compute.
     /// </summary>
     public static string ReservationId(string orderId) =>
         $"order-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"shop order {orderId}")).AsSpan(0, 16))}";
@@ -127,7 +127,7 @@ internal enum OrderStep
     /// <summary>Reserve every line.</summary>
     Reserve = 1,
 
-    /// <summary>Give every reservation back.</summary>
+    /// <summary>Release every reservation.</summary>
     Release = 2,
 
     /// <summary>Nothing: it is final.</summary>

@@ -5,7 +5,7 @@ using Shop.Contracts;
 
 namespace Shop.Grains;
 
-/// <summary>Puts together what the grains of all streams have counted, at most once a second.</summary>
+/// <summary>Aggregates the counts of all streams' grains, at most once a second.</summary>
 [GrainType("shop.best-sellers"), Reentrant]
 internal sealed class BestSellersGrain(
     ShopStreams streams, IGrainFactory grains, TimeProvider time, IGrainContext context) : IGrainBase, IBestSellersGrain

@@ -9,9 +9,7 @@ using Shop.Contracts;
 
 namespace Shop.Grains;
 
-/// <summary>
-/// Tells all sites of confirmed orders. An order may be told more than once, in more than one hub. A singleton.
-/// </summary>
+/// <summary>Publishes confirmed orders to all sites. An order may be published more than once, in more than one hub. A singleton.</summary>
 internal sealed class ConfirmedOrders(ShopStreams streams, IServiceProvider services, TimeProvider time)
 {
     /// <summary>Namespace of the streams.</summary>
@@ -26,15 +24,15 @@ internal sealed class ConfirmedOrders(ShopStreams streams, IServiceProvider serv
     /// <summary>Keys of the streams.</summary>
     public static IEnumerable<string> Keys => Enumerable.Range(0, Shares).Select(KeyOf);
 
-    /// <summary>Key of the stream that an order is told in, always the same.</summary>
+    /// <summary>Key of the stream an order is published to; stable.</summary>
     public static string KeyOf(string orderId) => KeyOf(SHA256.HashData(Encoding.UTF8.GetBytes(orderId))[0] % Shares);
 
     /// <summary>Today (UTC).</summary>
     public DateOnly Today => DateOnly.FromDateTime(time.GetUtcNow().UtcDateTime);
 
-    /// <summary>Tells of an order.</summary>
-    /// <exception cref="SiteUnavailableException">No hub took it, or none said so.</exception>
-    /// <exception cref="ObjectDisposedException">The activation that tells has ended: its next one is to tell again.</exception>
+    /// <summary>Publishes an order.</summary>
+    /// <exception cref="SiteUnavailableException">No hub accepted it, or none acknowledged it.</exception>
+    /// <exception cref="ObjectDisposedException">The publishing activation has ended; the next one must publish again.</exception>
     public async Task TellAsync(string orderId, DateOnly? confirmedOn, IReadOnlyList<OrderLine> lines)
     {
         if (streams.Providers.Count == 0) return;

@@ -7,18 +7,18 @@ using Shop.Contracts;
 
 namespace Shop.Grains;
 
-/// <summary>What was sold in one share of the orders. Key: that of its stream.</summary>
+/// <summary>Sales in one shard of the orders. Key: its stream's key.</summary>
 [Alias("shop.ISalesGrain")]
 internal interface ISalesGrain : IGrainWithStringKey
 {
-    /// <summary>Pieces sold on a day, by SKU.</summary>
+    /// <summary>Units sold on a day, by SKU.</summary>
     [ReadOnly, Alias("Of")]
     Task<Dictionary<string, long>> Of(DateOnly day);
 }
 
 /// <summary>
-/// Counts the confirmed orders of one stream, as every site does for itself. An ordinary Orleans grain: state of this site, and a stream of
-/// Orleans' own provider, which delivers at least once as long as a subscriber is not away for too long.
+/// Counts the confirmed orders of one stream; each site does so independently. An ordinary Orleans grain, with site-local state and
+/// Orleans' own stream provider, which delivers at least once unless a subscriber is away too long.
 /// </summary>
 [GrainType("shop.sales"), ImplicitStreamSubscription(ConfirmedOrders.Namespace), SiteLocal]
 internal sealed class SalesGrain(
@@ -35,13 +35,13 @@ internal sealed class SalesGrain(
 
     public async Task OnNextAsync(OrderConfirmed item, StreamSequenceToken? token = null)
     {
-        // A write that failed may be in the store, or not.
+        // A failed write may or may not have been stored.
         if (_isUnsure) await sales.ReadStateAsync();
         _isUnsure = true;
         if (sales.State.Count(item, DateOnly.FromDateTime(time.GetUtcNow().UtcDateTime))) await sales.WriteStateAsync();
         _isUnsure = false;
     }
 
-    /// <summary>What failed is delivered again.</summary>
+    /// <summary>Failed events are redelivered.</summary>
     public Task OnErrorAsync(Exception ex) => Task.CompletedTask;
 }

@@ -5,7 +5,7 @@ using ActiveActive;
 
 namespace Shop.Grains;
 
-/// <summary>What was sold today and yesterday, and in which orders, so that one that is delivered again does not count twice.</summary>
+/// <summary>Today's and yesterday's sales and their orders, so that a redelivered order is not counted twice.</summary>
 [StateSchema(1)]
 internal sealed class SalesState
 {
@@ -15,18 +15,18 @@ internal sealed class SalesState
     /// <summary>The days, by their date.</summary>
     public Dictionary<string, SalesOfADay> Days { get; set; } = [];
 
-    /// <summary>Pieces sold on a day, by SKU.</summary>
+    /// <summary>Units sold on a day, by SKU.</summary>
     public Dictionary<string, long> Of(DateOnly day) => Days.TryGetValue(Name(day), out var found) ? new(found.Sold) : [];
 
     /// <summary>Counts an order.</summary>
-    /// <param name="order">The order, perhaps not for the first time.</param>
-    /// <param name="today">Today; what is older than yesterday is forgotten.</param>
+    /// <param name="order">The order; may be a duplicate.</param>
+    /// <param name="today">Today; days before yesterday are dropped.</param>
     /// <returns>Whether that changed anything.</returns>
     public bool Count(OrderConfirmed order, DateOnly today)
     {
         var oldest = today.AddDays(-1);
         var id = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(order.OrderId)).AsSpan(0, DigestBytes));
-        // Told again after midnight, it has another day.
+        // If republished after midnight, it has a different day.
         if (order.Day < oldest || Days.Values.Any(d => d.Orders.Contains(id))) return false;
         foreach (var over in Days.Keys.Where(d => string.CompareOrdinal(d, Name(oldest)) < 0).ToArray()) Days.Remove(over);
         if (!Days.TryGetValue(Name(order.Day), out var day)) Days[Name(order.Day)] = day = new();
@@ -41,7 +41,7 @@ internal sealed class SalesState
 /// <summary>What was sold on one day.</summary>
 internal sealed class SalesOfADay
 {
-    /// <summary>Pieces by SKU.</summary>
+    /// <summary>Units by SKU.</summary>
     public Dictionary<string, long> Sold { get; set; } = [];
 
     /// <summary>Digests of the ids of the orders that are counted.</summary>

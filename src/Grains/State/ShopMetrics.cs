@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Shop.Grains;
 
-/// <summary>Meter <c>ActiveActive.Shop</c>: what became of orders that could not be kept as they were confirmed.</summary>
+/// <summary>Meter <c>ActiveActive.Shop</c>: outcomes of orders that could not be kept as confirmed.</summary>
 internal sealed class ShopMetrics : IDisposable
 {
     /// <summary>Name of the meter.</summary>

@@ -8,10 +8,10 @@ namespace Shop.Grains;
 /// <summary>How a reservation ended.</summary>
 internal enum ReservationEnd
 {
-    /// <summary>Given back before it arrived.</summary>
+    /// <summary>Released before it arrived.</summary>
     Barred = 0,
 
-    /// <summary>Given back.</summary>
+    /// <summary>Released.</summary>
     Released = 1,
 
     /// <summary>Part of a confirmed order.</summary>
@@ -19,15 +19,15 @@ internal enum ReservationEnd
 }
 
 /// <summary>
-/// The reservations that ended last, so that a request for one of them that arrives late changes nothing. Eight bytes each, the oldest
-/// forgotten beyond <see cref="Remembered"/>. Immutable.
+/// The most recently ended reservations, so that a late request for one changes nothing. Eight bytes each; beyond <see cref="Remembered"/>
+/// the oldest are dropped. Immutable.
 /// </summary>
 [JsonConverter(typeof(Json))]
 internal sealed class EndedReservations
 {
     /// <summary>
-    /// Most that are remembered. A late request can only come from a coordinator that lost its order while it was under way; this many ends
-    /// of one SKU have to pass it to make it count.
+    /// How many are remembered. A late request can only come from a coordinator that lost its order mid-flight; it takes effect only if
+    /// this many reservations of the SKU end before it arrives.
     /// </summary>
     public const int Remembered = 512;
 
@@ -57,7 +57,7 @@ internal sealed class EndedReservations
         return false;
     }
 
-    /// <summary>With one more, the youngest.</summary>
+    /// <summary>Adds one as the newest.</summary>
     public EndedReservations With(ReservationDigest reservation, ReservationEnd end)
     {
         var kept = Math.Min(_ended.Length, Remembered - 1);

@@ -5,9 +5,9 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>Stock of one product, owned by one site at a time.</summary>
-/// <remarks>Every decision is made within its write, so that what many callers want of one SKU at once becomes one write. The epoch is read
-/// there too: when a write is answered, ownership may be gone. Expiry needs no timer: each call looks at the stock as it is
-/// now, and the next write stores that.</remarks>
+/// <remarks>Every decision is made inside its write, so concurrent calls for one SKU become one write. The epoch is read there too: by the
+/// time a write completes, ownership may be gone. Expiry needs no timer: each call evaluates the stock as of now, and the next write stores
+/// that.</remarks>
 [GrainType("shop.stock")]
 internal sealed class StockGrain(
     [StrongState("stock")] IStrongState<StockState> stock, IGrainContext context, ISiteIdentity site, TimeProvider time)

@@ -17,16 +17,16 @@ namespace Shop.Grains;
 /// <remarks>
 /// <para>Immutable: a change returns a new value, or this one when there is nothing to change. The shop ships nothing: what an order
 /// reserved stays reserved.</para>
-/// <para>Bounded, since every write carries all of it: <see cref="ShopLimits.OpenReservations"/> open ones,
-/// <see cref="EndedReservations.Remembered"/> that ended, and what is settled as one number.</para>
+/// <para>Bounded, since every write carries all of it: <see cref="ShopLimits.OpenReservations"/> open reservations,
+/// <see cref="EndedReservations.Remembered"/> ended ones, and one total for those settled.</para>
 /// </remarks>
 [StateSchema(1)]
 internal sealed record StockState
 {
-    /// <summary>Bytes of JSON that <see cref="Ids"/> may take: what is left of a state when all else is full.</summary>
+    /// <summary>JSON bytes allowed for <see cref="Ids"/>: the space left in a state when all else is full.</summary>
     private const int RoomForIds = 4000;
 
-    /// <summary>What newer code wrote beside this: kept as it is, so that taking that code back loses nothing.</summary>
+    /// <summary>Members written by newer code; preserved, so that a rollback loses nothing.</summary>
     [JsonExtensionData]
     public IDictionary<string, JsonElement>? Newer { get; set; }
 
@@ -42,7 +42,7 @@ internal sealed record StockState
     /// <summary>Quantity of the open reservations by <see cref="ReservationDigest.Key"/>.</summary>
     public ImmutableDictionary<string, long> Reservations { get; init; } = ImmutableDictionary<string, long>.Empty;
 
-    /// <summary>Those that ended lately.</summary>
+    /// <summary>Recently ended reservations.</summary>
     public EndedReservations Ended { get; init; } = EndedReservations.None;
 
     /// <summary>
@@ -58,7 +58,7 @@ internal sealed record StockState
         OnHand is { } onHand ? new StockLevel(onHand, Reserved, onHand - Reserved, Version, epoch, owner.Value) : null;
 
     /// <summary>Sets the quantity on hand.</summary>
-    /// <exception cref="ConflictException">Fewer than are reserved.</exception>
+    /// <exception cref="ConflictException">Less than is reserved.</exception>
     public StockState Set(long onHand) =>
         onHand < Reserved ? throw new ConflictException($"{Reserved} are reserved; onHand cannot be {onHand}.")
         : OnHand == onHand ? this
@@ -85,7 +85,7 @@ internal sealed record StockState
         return this with { Version = Version + 1, Reserved = Reserved + quantity, Reservations = Reservations.Add(digest.Key, quantity) };
     }
 
-    /// <summary>Reserves until a moment. Repeating it does not prolong it.</summary>
+    /// <summary>Reserves until a given time. A retry does not extend it.</summary>
     /// <inheritdoc cref="Reserve(string, long)"/>
     public StockState Reserve(string id, long quantity, DateTimeOffset until)
     {
@@ -100,7 +100,7 @@ internal sealed record StockState
         };
     }
 
-    /// <summary>The stock at a moment: what has expired by then is given back.</summary>
+    /// <summary>The stock at a given time, with expired reservations released.</summary>
     public StockState At(DateTimeOffset now)
     {
         if (Expiries is null) return this;
@@ -108,7 +108,7 @@ internal sealed record StockState
         foreach (var key in Reservations.Keys)
             if (Expiries.TryGetValue(ReservationDigest.TagOf(key), out var until) && until < now.ToUnixTimeSeconds())
                 state = state.Release(ReservationDigest.FromKey(key));
-        // Here and not where a reservation ends, because earlier releases end them, too.
+        // Done here, not where a reservation ends, because older versions end them too.
         var ended = Expiries.Keys.Except(state.Reservations.Keys.Select(ReservationDigest.TagOf)).ToArray();
         return ended.Length == 0 ? state
             : ended.Length == Expiries.Count ? state with { Expiries = null, Ids = null }
@@ -126,8 +126,8 @@ internal sealed record StockState
                Expiries?.TryGetValue(digest.Tag, out var until) == true ? DateTimeOffset.FromUnixTimeSeconds(until) : null),
     ];
 
-    /// <summary>Gives back an open reservation, named by its handle or else by its id.</summary>
-    /// <exception cref="NotFoundException">None such is open.</exception>
+    /// <summary>Releases an open reservation, identified by its handle or else its id.</summary>
+    /// <exception cref="NotFoundException">No such reservation is open.</exception>
     /// <exception cref="ConflictException">It may be an order's, and is not forced.</exception>
     public StockState ReleaseListed(string handle, bool force)
     {
@@ -140,7 +140,7 @@ internal sealed record StockState
                 $"'{handle}' has no expiry and may belong to an order under way. If it is still listed in a minute, use --force.");
     }
 
-    /// <summary>Gives a reservation back, and bars its id.</summary>
+    /// <summary>Releases a reservation and blocks its id.</summary>
     /// <returns>The state after it, and whether a reservation of that id was ever held (as far as is remembered).</returns>
     /// <exception cref="ConflictException">It belongs to a confirmed order.</exception>
     public (StockState State, bool Known) Release(string id)
@@ -165,10 +165,9 @@ internal sealed record StockState
     }
 
     /// <summary>
-    /// Counts an open reservation among what is reserved for good. One that is neither open nor remembered was settled before so many
-    /// others ended.
+    /// Makes an open reservation permanent. One that is neither open nor remembered was settled so long ago that it was forgotten.
     /// </summary>
-    /// <exception cref="ConflictException">It was given back.</exception>
+    /// <exception cref="ConflictException">It was released.</exception>
     public StockState Settle(string id)
     {
         var digest = ReservationDigest.Of(id);

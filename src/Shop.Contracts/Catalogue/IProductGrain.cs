@@ -11,7 +11,7 @@ public interface IProductGrain : IGrainWithStringKey
     [ReadOnly, Alias("Get")]
     Task<Product?> Get(CancellationToken cancellationToken = default);
 
-    /// <summary>Creates the product, and lists it in the catalogue, or replaces its details.</summary>
+    /// <summary>Creates the product and lists it in the catalogue, or replaces its details.</summary>
     /// <param name="details">The new details.</param>
     /// <param name="operation">Deduplicates a retry within this site; the default value does not.</param>
     /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
@@ -21,8 +21,8 @@ public interface IProductGrain : IGrainWithStringKey
     Task<Product> Put(ProductDetails details, OperationId operation = default, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Takes the product out of the catalogue, in both sites. Carts, stock and views of it stay, and orders of it are refused. A change
-    /// that the other site made without having seen this keeps the product.
+    /// Removes the product from the catalogue, in both sites. Its carts, stock and views stay; orders for it are rejected. A concurrent
+    /// change in the other site keeps the product.
     /// </summary>
     /// <param name="operation">Deduplicates a retry within this site; the default value does not.</param>
     /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
@@ -32,7 +32,7 @@ public interface IProductGrain : IGrainWithStringKey
     Task Remove(OperationId operation = default, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException("this grain's products cannot be removed.");
 
-    /// <summary>Whether there was such a product, and it was removed.</summary>
+    /// <summary>Whether the product existed and was removed.</summary>
     [ReadOnly, Alias("IsRemoved")]
     Task<bool> IsRemoved(CancellationToken cancellationToken = default) => Task.FromResult(false);
 }
@@ -41,7 +41,7 @@ public interface IProductGrain : IGrainWithStringKey
 /// <param name="Sku">Stock keeping unit: the product's key.</param>
 /// <param name="Name">Display name.</param>
 /// <param name="PriceCents">Price in cents.</param>
-/// <param name="Version">Grows with every change; comparable within one product only.</param>
+/// <param name="Version">Increases with every change; comparable within one product only.</param>
 [GenerateSerializer, Immutable, Alias("shop.Product")]
 public sealed record Product(
     [property: Id(0)] string Sku,
@@ -49,7 +49,7 @@ public sealed record Product(
     [property: Id(2)] long PriceCents,
     [property: Id(3)] long Version);
 
-/// <summary>What can be set about a product.</summary>
+/// <summary>The editable details of a product.</summary>
 /// <param name="Name">Display name: 1 to <see cref="ShopLimits.NameLength"/> characters.</param>
 /// <param name="PriceCents">Price in cents: 0 to <see cref="ShopLimits.PriceCents"/>.</param>
 [GenerateSerializer, Immutable, Alias("shop.ProductDetails")]
@@ -68,22 +68,22 @@ public interface ICatalogueGrain : IGrainWithStringKey
     [ReadOnly, Alias("List")]
     Task<IReadOnlyList<string>> List(CancellationToken cancellationToken = default);
 
-    /// <summary>Registers a SKU. One that is registered stays so, also when the other site removes it without having seen this.</summary>
+    /// <summary>Registers a SKU. It stays registered even if the other site removes it concurrently.</summary>
     /// <exception cref="ActiveActive.ConflictException">The catalogue is full.</exception>
     [Alias("Add")]
     Task Add(string sku, CancellationToken cancellationToken = default);
 
-    /// <summary>Takes a SKU out, if it is there.</summary>
+    /// <summary>Removes a SKU, if present.</summary>
     [Alias("Remove")]
     Task Remove(string sku, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException("nothing can be removed from this catalogue.");
 }
 
-/// <summary>How often a product page was looked at. Key: the SKU. Consistency: replicated, counter.</summary>
+/// <summary>View count of a product page. Key: the SKU. Consistency: replicated, counter.</summary>
 [Alias("shop.IProductViewsGrain")]
 public interface IProductViewsGrain : IGrainWithStringKey
 {
-    /// <summary>The count; 0 for a product nobody looked at.</summary>
+    /// <summary>The count; 0 for a product never viewed.</summary>
     [ReadOnly, Alias("Get")]
     Task<long> Get(CancellationToken cancellationToken = default);
 

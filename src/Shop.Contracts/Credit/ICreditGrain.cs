@@ -11,9 +11,9 @@ public interface ICreditGrain : IGrainWithStringKey
     [ReadOnly, Alias("Get")]
     Task<Credit?> Get(CancellationToken cancellationToken = default);
 
-    /// <summary>Sets it.</summary>
+    /// <summary>Sets the credit.</summary>
     /// <param name="cents">0 to <see cref="ShopLimits.CreditCents"/>.</param>
-    /// <param name="operation">Same id and amount: same effect once, at either site, within 24 h.</param>
+    /// <param name="operation">The same id and amount apply only once, at either site, within 24 h.</param>
     /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
     /// <exception cref="ConflictException">The operation id was used for another change.</exception>
     [Alias("Set")]
@@ -21,14 +21,12 @@ public interface ICreditGrain : IGrainWithStringKey
 }
 
 /// <summary>
-/// Moves credit between customers, each time in one transaction. Keeps nothing: any key will do, and several spread the load.
+/// Moves credit between customers, one transaction per transfer. Stateless: any key works, and several keys spread the load.
 /// </summary>
 [Alias("shop.ICreditTransfersGrain")]
 public interface ICreditTransfersGrain : IGrainWithIntegerKey
 {
-    /// <summary>
-    /// Takes from one and gives to the other, or does neither. The same transfer again, within 24 h, answers as the first time.
-    /// </summary>
+    /// <summary>Debits one customer and credits the other, atomically. A retry within 24 h returns the original result.</summary>
     /// <returns>The transfer, and whether this call made it.</returns>
     /// <exception cref="ConflictException">The sender has too little, the receiver would have too much, or the id was used for another
     /// transfer.</exception>
@@ -36,28 +34,28 @@ public interface ICreditTransfersGrain : IGrainWithIntegerKey
     Task<(CreditTransfer Transfer, bool IsNew)> Transfer(
         string transferId, string from, string to, long cents, CancellationToken cancellationToken = default);
 
-    /// <summary>A transfer of the last 24 h; null when it has not happened. Attempts at it that are under way then fail.</summary>
+    /// <summary>A transfer from the last 24 h; null if it has not happened, in which case attempts in flight fail.</summary>
     [Alias("Settle")]
     Task<CreditTransfer?> Settle(string transferId, CancellationToken cancellationToken = default);
 
-    /// <summary>The same, but attempts that are under way go on.</summary>
+    /// <summary>The same lookup, but attempts in flight continue.</summary>
     [ReadOnly, Alias("Find")]
     Task<CreditTransfer?> Find(string transferId, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Store credit as callers see it.</summary>
-/// <param name="Cents">How much; never below 0.</param>
+/// <param name="Cents">The balance; never negative.</param>
 /// <param name="Version">Grows by one with every change.</param>
 [GenerateSerializer, Immutable, Alias("shop.Credit")]
 public sealed record Credit([property: Id(0)] long Cents, [property: Id(1)] long Version);
 
-/// <summary>A transfer that has happened. Stored: names and types must stay.</summary>
+/// <summary>A completed transfer. Persisted: names and types must not change.</summary>
 /// <param name="TransferId">Its id, chosen by the caller.</param>
-/// <param name="From">Who gave.</param>
-/// <param name="To">Who got.</param>
-/// <param name="Cents">How much.</param>
+/// <param name="From">The sender.</param>
+/// <param name="To">The receiver.</param>
+/// <param name="Cents">The amount.</param>
 /// <param name="FromCredit">The sender's credit right after it.</param>
-/// <param name="ToCredit">The receiver's credit right after it. The gateway tells it to staff and to the receiver only.</param>
+/// <param name="ToCredit">The receiver's credit right after it. The gateway shows it only to staff and the receiver.</param>
 [GenerateSerializer, Immutable, Alias("shop.CreditTransfer")]
 public sealed record CreditTransfer(
     [property: Id(0)] string TransferId,

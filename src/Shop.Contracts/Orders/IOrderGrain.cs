@@ -13,15 +13,15 @@ public interface IOrderGrain : IGrainWithStringKey
     Task<Order?> Get(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Checks a cart out: freezes what was seen in it, reserves every line, confirms, and takes what was frozen out of the cart. All or
-    /// nothing: on a line that cannot be had every reservation is given back and the order is rejected. Once frozen it is finished by
-    /// whoever owns it, whatever dies.
+    /// Checks out a cart: freezes its observed contents, reserves every line, confirms, and removes the frozen items from the cart. All or
+    /// nothing: if a line is unavailable, all reservations are released and the order is rejected. Once frozen, the order is finished by
+    /// its current owner, despite any crash.
     /// </summary>
-    /// <param name="placement">What it is made from. For an order that was placed already only the cart's id counts.</param>
+    /// <param name="placement">The order's input. If the order is already placed, only the cart id matters.</param>
     /// <param name="cancellationToken">Gives up waiting; the order may still be placed.</param>
-    /// <returns>The order, <see cref="OrderStatus.Confirmed"/>; again with the same cart: the same order.</returns>
-    /// <exception cref="ConflictException">The cart is empty or holds a product that was removed, a line cannot be had (the order is then
-    /// rejected for good), or the order id was used for another cart.</exception>
+    /// <returns>The order, <see cref="OrderStatus.Confirmed"/>; a retry with the same cart returns it again.</returns>
+    /// <exception cref="ConflictException">The cart is empty or holds a removed product, a line is unavailable (the order is then
+    /// permanently rejected), or the order id was used for another cart.</exception>
     [Alias("Place")]
     Task<PlaceOrderResult> Place(OrderPlacement placement, CancellationToken cancellationToken = default);
 }
@@ -29,8 +29,8 @@ public interface IOrderGrain : IGrainWithStringKey
 /// <summary>An order as callers see it.</summary>
 /// <param name="OrderId">Its id.</param>
 /// <param name="Cart">The cart it was made from.</param>
-/// <param name="Status">How far it is.</param>
-/// <param name="Lines">What was ordered, in ordinal order of SKU, at the price of that moment.</param>
+/// <param name="Status">Its status.</param>
+/// <param name="Lines">What was ordered, in ordinal order of SKU, at the prices of the time.</param>
 /// <param name="TotalCents">Sum of the lines in cents.</param>
 /// <param name="Reason">Why it was rejected; null otherwise.</param>
 [GenerateSerializer, Immutable, Alias("shop.Order")]
@@ -42,7 +42,7 @@ public sealed record Order(
     [property: Id(4)] long TotalCents,
     [property: Id(5)] string? Reason);
 
-/// <summary>How far an order is.</summary>
+/// <summary>Status of an order.</summary>
 [GenerateSerializer, Alias("shop.OrderStatus")]
 [JsonConverter(typeof(JsonStringEnumConverter<OrderStatus>))]
 public enum OrderStatus
@@ -53,15 +53,15 @@ public enum OrderStatus
     /// <summary>Every line is reserved. Final.</summary>
     [JsonStringEnumMemberName("confirmed")] Confirmed = 1,
 
-    /// <summary>Some line could not be had; everything was given back. Final.</summary>
+    /// <summary>A line was unavailable; all reservations were released. Final.</summary>
     [JsonStringEnumMemberName("rejected")] Rejected = 2,
 }
 
-/// <summary>Answer to a checkout.</summary>
+/// <summary>Result of a checkout.</summary>
 /// <param name="Order">The confirmed order.</param>
-/// <param name="Created">False when it was confirmed already: the call was a repeat.</param>
-/// <param name="Observation">What the order takes out of the cart, for <see cref="ICartGrain.RemoveObserved"/>. The order does so itself,
-/// in its own site; whoever wants to see the cart empty in another site at once does it there too.</param>
+/// <param name="Created">False if it was already confirmed: the call was a retry.</param>
+/// <param name="Observation">What the order removes from the cart, for <see cref="ICartGrain.RemoveObserved"/>. The order does this in its
+/// own site; to see the cart empty in another site immediately, call it there too.</param>
 [GenerateSerializer, Immutable, Alias("shop.PlaceOrderResult")]
 public sealed record PlaceOrderResult(
     [property: Id(0)] Order Order,
@@ -69,8 +69,8 @@ public sealed record PlaceOrderResult(
     [property: Id(2)] string Observation);
 
 /// <summary>
-/// What an order is made from. Seen at the caller's site, whose copy of the cart has what the caller put into it; the order's owner may be
-/// in the other site.
+/// The input of an order. Observed at the caller's site, whose copy of the cart has the caller's writes; the order's owner may be in the
+/// other site.
 /// </summary>
 /// <param name="Cart">The cart's id.</param>
 /// <param name="Observed">What it held.</param>
@@ -81,7 +81,7 @@ public sealed record OrderPlacement(
     [property: Id(1)] ObservedCart Observed,
     [property: Id(2)] IReadOnlyDictionary<string, long> UnitPrices)
 {
-    /// <summary>SKUs in the cart whose product was removed: they cannot be ordered. Null when nobody looked.</summary>
+    /// <summary>SKUs in the cart whose product was removed: they cannot be ordered. Null if not checked.</summary>
     [Id(3)]
     public IReadOnlyList<string>? Removed { get; init; }
 }

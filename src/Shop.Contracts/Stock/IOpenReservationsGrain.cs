@@ -12,22 +12,22 @@ public interface IOpenReservationsGrain : IGrainWithStringKey
     [ReadOnly, Alias("List")]
     Task<OpenReservation[]> List(CancellationToken cancellationToken = default);
 
-    /// <summary>Gives back an open reservation, named by its <see cref="OpenReservation.Handle"/> or its id.</summary>
-    /// <param name="handle">Which.</param>
-    /// <param name="force">Also one without an expiry, which may belong to an order under way: that order could end up without
+    /// <summary>Releases an open reservation, identified by its <see cref="OpenReservation.Handle"/> or its id.</summary>
+    /// <param name="handle">The handle or id.</param>
+    /// <param name="force">Release it even if it has no expiry. It may then belong to a pending order, which could end up without
     /// stock.</param>
     /// <param name="cancellationToken">Gives up waiting; it may still be released.</param>
     /// <exception cref="ConflictException">It has no expiry, and is not forced.</exception>
-    /// <exception cref="NotFoundException">None such is open.</exception>
+    /// <exception cref="NotFoundException">No such reservation is open.</exception>
     [Alias("ReleaseListed")]
     Task<StockLevel> ReleaseListed(string handle, bool force, CancellationToken cancellationToken = default);
 }
 
-/// <summary>A reservation that holds, and is not part of a confirmed order.</summary>
-/// <param name="Handle">Names it whether or not its id is known.</param>
-/// <param name="ReservationId">Its id, where that was kept.</param>
+/// <summary>An active reservation that is not part of a confirmed order.</summary>
+/// <param name="Handle">Identifies it even if its id is unknown.</param>
+/// <param name="ReservationId">Its id, if stored.</param>
 /// <param name="Quantity">How many.</param>
-/// <param name="ExpiresAt">When it is given back; null for one of an order under way, or of an earlier release.</param>
+/// <param name="ExpiresAt">When it expires; null if a pending order or an earlier release made it.</param>
 [GenerateSerializer, Immutable, Alias("shop.OpenReservation")]
 public sealed record OpenReservation(
     [property: Id(0)] string Handle,
@@ -35,11 +35,11 @@ public sealed record OpenReservation(
     [property: Id(2)] long Quantity,
     [property: Id(3)] DateTimeOffset? ExpiresAt);
 
-/// <summary>How long what <see cref="IStockGrain.Reserve"/> reserves is held.</summary>
-/// <remarks>In the request context and not an argument, so that silos of earlier releases take the call during an update.</remarks>
+/// <summary>How long a reservation made by <see cref="IStockGrain.Reserve"/> is held.</summary>
+/// <remarks>Passed in the request context, not as an argument, so that older silos accept the call during an update.</remarks>
 public static class ReservationLife
 {
-    /// <summary>For callers of the gateway who do not say: a day.</summary>
+    /// <summary>The default for gateway callers: one day.</summary>
     public const long DefaultSeconds = 24 * 60 * 60;
 
     /// <summary>30 days.</summary>
@@ -47,7 +47,7 @@ public static class ReservationLife
 
     private const string Key = "shop.reservation-seconds";
 
-    /// <summary>For the calls that follow; null holds until it is released or settled, as an order does.</summary>
+    /// <summary>Applies to subsequent calls; null means until released or settled, as for an order.</summary>
     public static long? Seconds
     {
         get => RequestContext.Get(Key) as long?;

@@ -13,30 +13,28 @@ public interface IStockGrain : IGrainWithStringKey
 
     /// <summary>Sets the quantity on hand.</summary>
     /// <param name="onHand">0 to <see cref="ShopLimits.Quantity"/>.</param>
-    /// <param name="operation">Same id and value: same effect once, within 24 h.</param>
+    /// <param name="operation">The same id and value apply only once, within 24 h.</param>
     /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
-    /// <exception cref="ConflictException">Fewer than are reserved.</exception>
+    /// <exception cref="ConflictException">Less than is reserved.</exception>
     [Alias("Set")]
     Task<StockLevel> Set(long onHand, OperationId operation = default, CancellationToken cancellationToken = default);
 
-    /// <summary>
-    /// Reserves a quantity. The reservation's id makes it idempotent: the same id and quantity again answers as the first time.
-    /// </summary>
+    /// <summary>Reserves a quantity. Idempotent: a retry with the same reservation id and quantity returns the original result.</summary>
     /// <exception cref="NotFoundException">The stock was never set.</exception>
     /// <exception cref="ConflictException">Not enough available, the id was used with another quantity, it was released before, or too many
     /// are open.</exception>
     [Alias("Reserve")]
     Task<ReservationResult> Reserve(string reservationId, long quantity, CancellationToken cancellationToken = default);
 
-    /// <summary>Gives a reservation back; again, or before the reservation arrived, changes nothing more and bars a late arrival.</summary>
+    /// <summary>Releases a reservation. Idempotent; if the reservation has not arrived yet, this blocks its late arrival.</summary>
     /// <returns>The stock and whether a reservation of that id was ever held; the stock is null when it was never set.</returns>
     /// <exception cref="ConflictException">It belongs to a confirmed order.</exception>
     [Alias("Release")]
     Task<ReleaseResult> Release(string reservationId, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Turns a reservation into part of an order for good: it stays reserved, cannot be released, and is no longer one of the open ones.
-    /// Again, or for one that is not known, changes nothing.
+    /// Makes a reservation a permanent part of an order: it stays reserved, cannot be released, and no longer counts as open. Idempotent;
+    /// does nothing for an unknown id.
     /// </summary>
     /// <exception cref="ConflictException">It was released: nothing is reserved under that id.</exception>
     [Alias("Settle")]
@@ -48,7 +46,7 @@ public interface IStockGrain : IGrainWithStringKey
 /// <param name="Reserved">Part of it promised to reservations and orders.</param>
 /// <param name="Available"><paramref name="OnHand"/> minus <paramref name="Reserved"/>; never negative.</param>
 /// <param name="Version">Grows by one with every change.</param>
-/// <param name="Epoch">Ownership epoch under which it was read or written; grows with every change of owner.</param>
+/// <param name="Epoch">Ownership epoch under which it was read or written; increases with every change of owner.</param>
 /// <param name="Owner">Id of the site that owns it.</param>
 [GenerateSerializer, Immutable, Alias("shop.StockLevel")]
 public sealed record StockLevel(
@@ -59,10 +57,10 @@ public sealed record StockLevel(
     [property: Id(4)] long Epoch,
     [property: Id(5)] string Owner);
 
-/// <summary>A reservation that holds.</summary>
+/// <summary>An active reservation.</summary>
 /// <param name="ReservationId">Its id.</param>
 /// <param name="Quantity">Its quantity.</param>
-/// <param name="Created">False when it was held already: the call was a repeat.</param>
+/// <param name="Created">False if it was already held: the call was a retry.</param>
 /// <param name="Stock">The stock after it.</param>
 [GenerateSerializer, Immutable, Alias("shop.ReservationResult")]
 public sealed record ReservationResult(
@@ -71,8 +69,8 @@ public sealed record ReservationResult(
     [property: Id(2)] bool Created,
     [property: Id(3)] StockLevel Stock);
 
-/// <summary>Answer to a release.</summary>
-/// <param name="Known">True when a reservation of that id was ever held; false bars it from being made later.</param>
+/// <summary>Result of a release.</summary>
+/// <param name="Known">True if a reservation with that id was ever held; if false, the id is now blocked.</param>
 /// <param name="Stock">The stock after it; null when it was never set.</param>
 [GenerateSerializer, Immutable, Alias("shop.ReleaseResult")]
 public sealed record ReleaseResult(

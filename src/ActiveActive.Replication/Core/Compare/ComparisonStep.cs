@@ -20,17 +20,17 @@ public readonly record struct ComparisonStep(ComparisonStepKind Kind)
 /// <summary>Kinds of <see cref="ComparisonStep"/>.</summary>
 public enum ComparisonStepKind
 {
-    /// <summary>It is over.</summary>
+    /// <summary>It is finished.</summary>
     Done = 0,
 
-    /// <summary>Read the digests of the own buckets; answer with <see cref="PartitionComparison.OnDigests"/>.</summary>
+    /// <summary>Read the local bucket digests; answer with <see cref="PartitionComparison.OnDigests"/>.</summary>
     ReadDigests = 1,
 
     /// <summary>Ask the other site which groups of buckets differ; answer with <see cref="PartitionComparison.OnBuckets"/>.</summary>
     CompareBuckets = 2,
 
     /// <summary>
-    /// List the own grains of the first of these buckets, or of several; answer with <see cref="PartitionComparison.OnListed"/>.
+    /// List the local grains of the first one or more of these buckets; answer with <see cref="PartitionComparison.OnListed"/>.
     /// </summary>
     List = 3,
 
@@ -38,34 +38,33 @@ public enum ComparisonStepKind
     CompareGrains = 4,
 
     /// <summary>
-    /// Send the own states of the first of these grains, or of several; answer with <see cref="PartitionComparison.OnPushed"/>.
+    /// Send the local states of the first one or more of these grains; answer with <see cref="PartitionComparison.OnPushed"/>.
     /// </summary>
     Push = 5,
 
     /// <summary>
-    /// Fetch the states of the first of these grains, or of several, and merge them; answer with
-    /// <see cref="PartitionComparison.OnPulled"/>.
+    /// Fetch and merge the states of the first one or more of these grains; answer with <see cref="PartitionComparison.OnPulled"/>.
     /// </summary>
     Pull = 6,
 
     /// <summary>
-    /// Recount the own digests of these buckets: they differ although their grains do not. Answer with
+    /// Recount the local digests of these buckets, which differ although their grains do not. Answer with
     /// <see cref="PartitionComparison.OnRecounted"/>.
     /// </summary>
     Recount = 7,
 
-    /// <summary>Wait for as long as a write takes to cross, and longer; then call <see cref="PartitionComparison.OnWaited"/>.</summary>
+    /// <summary>Wait longer than a write takes to reach the other site; then call <see cref="PartitionComparison.OnWaited"/>.</summary>
     Wait = 8,
 }
 
-/// <summary>What one site holds of a bucket, as it asks another about it.</summary>
+/// <summary>One site's contents of a bucket, as sent to another for comparison.</summary>
 /// <param name="Bucket">The bucket.</param>
 /// <param name="Marks">One mark (<see cref="StateMark"/>) for each grain it lists.</param>
 public sealed record AskedBucket(int Bucket, IReadOnlyList<ulong> Marks);
 
 /// <summary>How another site's grains of a bucket differ from those it was asked about.</summary>
 /// <param name="Bucket">The bucket.</param>
-/// <param name="Unknown">Places of the marks that it does not hold.</param>
+/// <param name="Unknown">Indexes of the marks it does not hold.</param>
 /// <param name="Others">Grains whose states it holds and was not asked about, with their marks.</param>
 public sealed record AnsweredBucket(int Bucket, IReadOnlyList<int> Unknown, IReadOnlyList<MarkedGrain> Others)
 {
@@ -79,29 +78,29 @@ public sealed record AnsweredBucket(int Bucket, IReadOnlyList<int> Unknown, IRea
 public readonly record struct MarkedGrain(string Key, ulong Mark);
 
 /// <summary>
-/// A grain as its partition's index and its hash name it. One that counts nothing (<see cref="GrainDigest.Absent"/>) is not listed.
+/// A grain as its partition's index and its hash list it. One with digest <see cref="GrainDigest.Absent"/> is not listed.
 /// </summary>
 /// <param name="Key">The grain's key in the store.</param>
-/// <param name="Digest">What its state counts.</param>
+/// <param name="Digest">Its state's digest.</param>
 public readonly record struct ListedGrain(string Key, long Digest);
 
-/// <summary>What came of fetching a grain's state from the other site.</summary>
+/// <summary>Outcome of fetching a grain's state from the other site.</summary>
 public enum PullOutcome
 {
-    /// <summary>It is part of the own state, or there is none any more.</summary>
+    /// <summary>It is part of the local state, or no longer exists.</summary>
     Merged = 0,
 
-    /// <summary>It cannot be merged yet, and will be when this site runs newer code or its clock has come near.</summary>
+    /// <summary>It cannot be merged until this site runs newer code or its clock catches up.</summary>
     NotYet = 1,
 
-    /// <summary>It cannot be merged here, however long one waits.</summary>
+    /// <summary>It can never be merged here.</summary>
     Refused = 2,
 }
 
-/// <summary>What came of sending a grain's state to the other site.</summary>
+/// <summary>Outcome of sending a grain's state to the other site.</summary>
 public enum PushOutcome
 {
-    /// <summary>The other site has merged it and holds the very same now.</summary>
+    /// <summary>The other site merged it and now holds the same state.</summary>
     Same = 0,
 
     /// <summary>The other site has merged it and holds more.</summary>
@@ -114,12 +113,12 @@ public enum PushOutcome
     Refused = 3,
 }
 
-/// <summary>What a site answers another that compares a partition with it. Pure.</summary>
+/// <summary>A site's replies to another site's partition comparison. Pure.</summary>
 public static class ComparisonReply
 {
     /// <summary>Which groups of buckets differ.</summary>
     /// <param name="marks">The other site's marks, one per group.</param>
-    /// <param name="digests">Digests of the own buckets.</param>
+    /// <param name="digests">The local bucket digests.</param>
     /// <param name="salt">The comparison's salt.</param>
     public static bool[] Differing(IReadOnlyList<uint> marks, IReadOnlyList<long> digests, ulong salt)
     {
@@ -127,9 +126,9 @@ public static class ComparisonReply
         return [.. marks.Zip(StateMark.OfBuckets(digests, marks.Count, salt), (theirs, own) => theirs != own)];
     }
 
-    /// <summary>How the own grains of a bucket differ from those asked about.</summary>
+    /// <summary>How a bucket's local grains differ from those asked about.</summary>
     /// <param name="asked">What the other site holds.</param>
-    /// <param name="own">All own grains of the bucket.</param>
+    /// <param name="own">All local grains of the bucket.</param>
     /// <param name="salt">The comparison's salt.</param>
     public static AnsweredBucket Answer(AskedBucket asked, IReadOnlyList<ListedGrain> own, ulong salt)
     {

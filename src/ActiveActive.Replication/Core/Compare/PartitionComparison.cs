@@ -4,16 +4,15 @@ using System.Text;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// One comparison of one partition with another site: finds what differs, from digests of the whole down to single grains, and has it
-/// exchanged until both hold the same. What only this site has goes first, since it is nowhere else.
+/// One comparison of one partition with another site: narrows differences down from overall digests to single grains, and has them
+/// exchanged until both sites match. Data that only this site has goes first, since it has no other copy.
 /// </summary>
 /// <remarks>
-/// <para>May be broken off anywhere and begun anew: what is repaired is equal by then, so nothing is done twice. Merging is what repairs,
-/// never replacing.</para>
-/// <para>When it is over and <see cref="IsWhole"/>, this site has everything the other one had when it was first asked: buckets with equal
-/// digests hold the same, and of the others every state that is not held here was merged.</para>
-/// <para>Not for concurrent use. Merkle's tree (CRYPTO 1987) with three levels, as Dynamo repairs its replicas (SOSP 2007, section
-/// 4.7).</para>
+/// <para>Can be aborted anywhere and restarted: what was repaired then compares equal, so no work is repeated. Repairs always merge, never
+/// replace.</para>
+/// <para>When it is finished and <see cref="IsWhole"/>, this site has everything the other had when first asked: buckets with equal digests
+/// are identical, and in the rest every state missing here was merged.</para>
+/// <para>Not thread-safe. A three-level Merkle tree (CRYPTO 1987), as in Dynamo's replica repair (SOSP 2007, section 4.7).</para>
 /// </remarks>
 public sealed class PartitionComparison
 {
@@ -37,9 +36,9 @@ public sealed class PartitionComparison
     /// <summary>Begins.</summary>
     /// <param name="scope">What counts as a difference.</param>
     /// <param name="limits">Bounds.</param>
-    /// <param name="salt">Random; another one for every comparison.</param>
-    /// <param name="inspected">Buckets to look into whatever their digests say, ascending. Both sites read the states themselves then, and
-    /// find those that were damaged since they were written: digests do not tell.</param>
+    /// <param name="salt">Random; new for every comparison.</param>
+    /// <param name="inspected">Buckets to examine regardless of their digests, ascending. Both sites then read the states themselves, which
+    /// finds damage since the write; digests do not show that.</param>
     public PartitionComparison(ComparisonScope scope, ComparisonLimits limits, ulong salt, IEnumerable<int>? inspected)
     {
         ArgumentNullException.ThrowIfNull(limits);
@@ -64,7 +63,7 @@ public sealed class PartitionComparison
         Over,
     }
 
-    /// <summary>Under which marks are made.</summary>
+    /// <summary>The salt used for marks.</summary>
     public ulong Salt { get; }
 
     /// <summary>Grains found to differ.</summary>
@@ -79,18 +78,18 @@ public sealed class PartitionComparison
     /// <summary>States that one of the sites could not merge.</summary>
     public int Refused { get; private set; }
 
-    /// <summary>Share of the grains of the partition that is still to be looked at, 0 to 1, and grains that wait to be exchanged.</summary>
+    /// <summary>The fraction of the partition's grains still to check, 0 to 1, and the grains waiting to be exchanged.</summary>
     public (double Unseen, int Waiting) Left =>
         (_phase is Phase.Digests or Phase.Whole or Phase.Buckets ? 1 : (double)_buckets.Count / Math.Max(1, _digests.Count),
             Math.Max(_push.Count, _pull.Count));
 
     /// <summary>
-    /// True when it is over and nothing the other site had is missing here that may still be had: waiting for what can never be merged
-    /// would hold up all the rest.
+    /// True when finished and nothing obtainable that the other site had is missing here. Waiting for states that can never merge would
+    /// block all the rest.
     /// </summary>
     public bool IsWhole => _phase == Phase.Over && _scope == ComparisonScope.Everything && !_isMissing;
 
-    /// <summary>The bucket a comparison goes on with that continues this one, which was broken off: all before it are done.</summary>
+    /// <summary>The bucket at which to resume if this comparison is aborted: all before it are done.</summary>
     public int Reached => _phase is Phase.Digests or Phase.Whole or Phase.Buckets ? _inspected.FirstOrDefault()
         : _push.Count + _pull.Count + _asked.Count > 0 ? _listing
         : _buckets.TryPeek(out var next) ? next : _digests.Count;
@@ -108,7 +107,7 @@ public sealed class PartitionComparison
         _ => new ComparisonStep(ComparisonStepKind.Done),
     };
 
-    /// <summary>Digests of the own buckets, counted since the store's server started.</summary>
+    /// <summary>The local bucket digests, counted since the store's server started.</summary>
     public void OnDigests(IReadOnlyList<long> digests) => (_digests, _phase) = (digests, Phase.Whole);
 
     /// <summary>Which groups of buckets differ.</summary>
@@ -125,7 +124,7 @@ public sealed class PartitionComparison
         Look([.. Enumerable.Range(0, differing.Count).Where(bucket => differing[bucket])]);
     }
 
-    /// <summary>The own grains of the first buckets asked for, at least one; all of each.</summary>
+    /// <summary>All local grains of the first requested buckets, at least one bucket.</summary>
     public void OnListed(IReadOnlyList<IReadOnlyList<ListedGrain>> buckets)
     {
         ArgumentNullException.ThrowIfNull(buckets);
@@ -135,7 +134,7 @@ public sealed class PartitionComparison
         _phase = Phase.Asking;
     }
 
-    /// <summary>How the other site's grains differ: of the first buckets asked about, at least one.</summary>
+    /// <summary>How the other site's grains differ in the first requested buckets, at least one.</summary>
     public void OnGrains(IReadOnlyList<AnsweredBucket> answers)
     {
         ArgumentNullException.ThrowIfNull(answers);
@@ -151,7 +150,7 @@ public sealed class PartitionComparison
         _phase = Phase.Grains;
     }
 
-    /// <summary>What came of sending the first grains asked for, at least one.</summary>
+    /// <summary>Outcomes of sending the first requested grains, at least one.</summary>
     public void OnPushed(IReadOnlyList<PushOutcome> outcomes)
     {
         ArgumentNullException.ThrowIfNull(outcomes);
@@ -164,7 +163,7 @@ public sealed class PartitionComparison
         }
     }
 
-    /// <summary>What came of fetching the first grains asked for, at least one.</summary>
+    /// <summary>Outcomes of fetching the first requested grains, at least one.</summary>
     public void OnPulled(IReadOnlyList<PullOutcome> outcomes)
     {
         ArgumentNullException.ThrowIfNull(outcomes);
@@ -177,10 +176,10 @@ public sealed class PartitionComparison
         }
     }
 
-    /// <summary>They were counted, or could not be: nothing depends on it.</summary>
+    /// <summary>The recount finished or failed; nothing depends on which.</summary>
     public void OnRecounted() => _equal.Clear();
 
-    /// <summary>Time has passed: what still differs as it did is a difference.</summary>
+    /// <summary>The wait is over: differences that are unchanged are real.</summary>
     public void OnWaited() => _phase = Phase.Grains;
 
     private void Look(HashSet<int> differing)
@@ -192,7 +191,7 @@ public sealed class PartitionComparison
 
     private ComparisonStep NextOfGrains()
     {
-        // What is found by reading everything is exchanged at once: whoever goes on later need not read it again.
+        // What a full read finds is exchanged at once, so a resumed comparison need not reread it.
         _isExchanging |= _buckets.Count == 0 || _push.Count + _pull.Count >= (_inspected.Length > 0 ? 1 : _limits.MaxDifferences);
         if (_isExchanging && _push.Count > 0)
             return new ComparisonStep(ComparisonStepKind.Push) { Grains = [.. _push.Take(_limits.GrainsAtOnce)] };
@@ -244,8 +243,8 @@ public sealed class PartitionComparison
 /// The digest of one grain's state. A bucket's digest is the sum of those of its grains, so a write updates it by the difference alone,
 /// and two sites with the same grains get the same sum. Pure.
 /// </summary>
-/// <remarks>A sum and not an exclusive or, so that a difference that was added twice does not look like none. 40 bits with a sign: sums
-/// stay exact in the doubles of a store's scripts for any number of grains, and one difference in 10^12 would be missed.</remarks>
+/// <remarks>A sum rather than XOR, so that a difference added twice does not cancel out. 40 bits, signed: sums stay exact in the doubles of
+/// store scripts for any number of grains, and one difference in 10^12 is missed.</remarks>
 public static class GrainDigest
 {
     /// <summary>The digest of a grain that is missing or empty. So collecting a tombstone changes no digest.</summary>
@@ -263,7 +262,7 @@ public static class GrainDigest
     /// <summary>The digest of a bucket that holds these grains and no other.</summary>
     public static long Sum(IEnumerable<ListedGrain> grains) => grains.Aggregate(0L, static (sum, grain) => unchecked(sum + grain.Digest));
 
-    /// <summary>What a state counts; never <see cref="Absent"/>.</summary>
+    /// <summary>A state's digest; never <see cref="Absent"/>.</summary>
     /// <param name="key">Digest of the grain's key.</param>
     /// <param name="state">The encoded state. Its value is not empty.</param>
     public static long Of(ulong key, ReadOnlySpan<byte> state) =>

@@ -1,8 +1,8 @@
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// Short names of states and buckets for the length of one comparison, under a salt that is drawn for it: what two of them hide by being
-/// equal by chance, the next comparison finds. Both sites come to the same ones. Pure.
+/// Short hashes of states and buckets, valid for one comparison and salted per comparison, so the next one finds what a collision hides.
+/// Both sites compute the same marks. Pure.
 /// </summary>
 public static class StateMark
 {
@@ -11,14 +11,14 @@ public static class StateMark
     /// <param name="readsStates">Whether they are.</param>
     public static ulong SaltOf(ulong random, bool readsStates) => random & ~1UL | (readsStates ? 1UL : 0);
 
-    /// <summary>Whether a comparison under a salt is one for which the states themselves are to be read.</summary>
+    /// <summary>Whether a salt asks for the states themselves to be read.</summary>
     public static bool ReadsStates(ulong salt) => (salt & 1) == 1;
 
-    /// <summary>Names a grain with its state. Never 0, which stands for no state.</summary>
+    /// <summary>The mark of a grain and its state. Never 0, which means no state.</summary>
     public static ulong Of(ListedGrain grain, ulong salt) =>
         Mix(GrainDigest.KeyOf(grain.Key) ^ Mix((ulong)grain.Digest + salt)) is not 0 and var mark ? mark : 1;
 
-    /// <summary>Names what groups of consecutive buckets hold.</summary>
+    /// <summary>Marks for groups of consecutive buckets.</summary>
     /// <param name="digests">Digest of each bucket.</param>
     /// <param name="groups">Number of groups; divides the number of buckets.</param>
     /// <param name="salt">The salt.</param>

@@ -3,10 +3,10 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// Where a grain keeps which conflict: a ring of slots, each a field of the grain's hash. A conflict that is met again, or that takes the
-/// place of one a site has settled for itself meanwhile, keeps its slot, so that the ring holds the same whatever travelled together.
+/// Assigns a grain's conflicts to a ring of slots, each a field of the grain's hash. A conflict that recurs, or supersedes one that a site
+/// has since resolved locally, reuses that slot, so the ring's content does not depend on batching.
 /// </summary>
-/// <remarks>Holds ids only; the records stay in the store. Not for concurrent use.</remarks>
+/// <remarks>Holds ids only; the records stay in the store. Not thread-safe.</remarks>
 public sealed class ConflictMemory
 {
     private readonly string _key;
@@ -15,7 +15,7 @@ public sealed class ConflictMemory
     /// <summary>Restores what was stored.</summary>
     /// <param name="key">The grain's key in the store, the same in all sites.</param>
     /// <param name="slots">The filled slots.</param>
-    /// <param name="count">How many records there ever were.</param>
+    /// <param name="count">Total records ever written.</param>
     public ConflictMemory(string key, IReadOnlyList<ConflictSlot> slots, long count)
     {
         _key = key;
@@ -23,10 +23,10 @@ public sealed class ConflictMemory
         Count = count;
     }
 
-    /// <summary>How many records there ever were.</summary>
+    /// <summary>Total records ever written.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Finds places for conflicts. Nothing is remembered yet.</summary>
+    /// <summary>Assigns slots to conflicts. Nothing is remembered yet.</summary>
     /// <param name="found">The conflicts of one write, in the order of its merges.</param>
     /// <param name="schema">Schema of the state.</param>
     /// <param name="isOneField">Whether the state has one field only.</param>
@@ -93,11 +93,10 @@ public sealed class ConflictMemory
 /// <param name="Content">The stored form of a <see cref="ConflictRecord"/>.</param>
 public readonly record struct ConflictSlot(int Slot, long At, ReadOnlyMemory<byte> Content);
 
-/// <summary>What a write adds to the conflict ledger. It is part of the write: durable exactly when the merge is.</summary>
-/// <param name="Slots">The records to store; none when there was nothing but writes that add up.</param>
+/// <summary>What a write adds to the conflict ledger. Part of the write, so durable exactly when the merge is.</summary>
+/// <param name="Slots">The records to store; empty if all writes just added up.</param>
 /// <param name="Count">How many records the grain ever had, these included.</param>
-/// <param name="Lost">Records that fall out because the grain keeps as many as it may, and discarded values that are too long to be
-/// kept.</param>
+/// <param name="Lost">Records evicted because the grain is at its limit, and discarded values too long to keep.</param>
 /// <param name="Found">Every conflict of the write, recorded or only counted.</param>
 public sealed record ConflictEntries(IReadOnlyList<ConflictSlot> Slots, long Count, int Lost, IReadOnlyList<MergeConflict> Found)
 {
@@ -108,26 +107,21 @@ public sealed record ConflictEntries(IReadOnlyList<ConflictSlot> Slots, long Cou
 /// <summary>Which conflicts of a grain are kept, and how they are shown.</summary>
 public sealed record ConflictRules
 {
-    /// <summary>Most records one grain may ever keep.</summary>
+    /// <summary>Upper limit on records per grain.</summary>
     public const int MostPerGrain = 64;
 
     /// <summary>The defaults.</summary>
     public static ConflictRules Default { get; } = new();
 
-    /// <summary>
-    /// Records kept per grain; a further one takes the place of the oldest. Default 16, at most <see cref="MostPerGrain"/>.
-    /// </summary>
+    /// <summary>Records kept per grain; a new one replaces the oldest. Default 16, at most <see cref="MostPerGrain"/>.</summary>
     public int PerGrain { get; init; } = 16;
 
     /// <summary>
-    /// Longest discarded value that is kept, encoded, in bytes. Of a longer one the record tells the beginning only, and it cannot be
-    /// replayed. Default 64 KiB.
+    /// Largest discarded value kept, in encoded bytes. A longer one is recorded truncated and cannot be replayed. Default 64 KiB.
     /// </summary>
     public int MaxValueBytes { get; init; } = 64 << 10;
 
-    /// <summary>
-    /// Whether writes that a merge combined without losing anything are recorded as well. They are counted either way. Default false.
-    /// </summary>
+    /// <summary>Whether to also record writes that a merge combined without loss. They are counted either way. Default false.</summary>
     public bool RecordsCombined { get; init; }
 
     /// <summary>Names of the state's fields, in order.</summary>

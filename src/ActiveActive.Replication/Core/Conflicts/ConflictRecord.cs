@@ -6,12 +6,12 @@ using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
 
-/// <summary>One conflict as the ledger keeps it: readable without the code that wrote it, but for what a replay needs.</summary>
+/// <summary>One conflict in the ledger. Readable without the code that wrote it, except for the replay data.</summary>
 public sealed record ConflictRecord
 {
     private const int IdLength = 24;
 
-    /// <summary>Names the conflict; the same in every site.</summary>
+    /// <summary>The conflict's id; the same in every site.</summary>
     [JsonIgnore]
     public string Id { get; init; } = "";
 
@@ -21,19 +21,19 @@ public sealed record ConflictRecord
     /// <summary>The rule that decided: <c>latest-wins</c>, <c>keeps-all</c>, <c>adds-up</c>, <c>add-wins</c>.</summary>
     public required string Rule { get; init; }
 
-    /// <summary>Field and keys within the state; empty when it has but one value.</summary>
+    /// <summary>Field and keys within the state; empty if it has only one value.</summary>
     public required string Path { get; init; }
 
-    /// <summary>The write that is shown.</summary>
+    /// <summary>The visible write.</summary>
     public required ConflictSide Kept { get; init; }
 
     /// <summary>The write that was discarded, or combined with it.</summary>
     public required ConflictSide Discarded { get; init; }
 
-    /// <summary>Schema that <see cref="Replay"/> is of.</summary>
+    /// <summary>Schema of <see cref="Replay"/>.</summary>
     public int Schema { get; init; }
 
-    /// <summary>What writes the discarded value again; null when nothing does.</summary>
+    /// <summary>Data to replay the discarded value; null if there is none.</summary>
     public byte[]? Replay { get; init; }
 
     /// <summary>Name of a rule in records and metrics.</summary>
@@ -67,10 +67,10 @@ public sealed record ConflictRecord
     public byte[] Encode() =>
         [.. Encoding.ASCII.GetBytes(Id), .. JsonSerializer.SerializeToUtf8Bytes(this, ConflictRecordJson.Default.ConflictRecord)];
 
-    /// <summary>The id in a stored form; null when it is none.</summary>
+    /// <summary>The id in a stored form; null if it is invalid.</summary>
     public static string? IdOf(ReadOnlySpan<byte> bytes) => bytes.Length > IdLength ? Encoding.ASCII.GetString(bytes[..IdLength]) : null;
 
-    /// <summary>Reads a stored form; null when it is none.</summary>
+    /// <summary>Reads a stored form; null if it is invalid.</summary>
     public static ConflictRecord? Decode(ReadOnlySpan<byte> bytes)
     {
         try

@@ -18,10 +18,10 @@ public sealed record GrainRecord
     /// <summary>Encoded state with its causal context; empty when the grain does not exist.</summary>
     public ReadOnlyMemory<byte> State { get; init; }
 
-    /// <summary>What <see cref="State"/> counts in the digest of its bucket (<see cref="GrainDigest"/>).</summary>
+    /// <summary>What <see cref="State"/> contributes to its bucket's digest (<see cref="GrainDigest"/>).</summary>
     public long Digest { get; init; }
 
-    /// <summary>Life under which this store's own writes were named last; empty when there was none.</summary>
+    /// <summary>The life of this store's latest local writes; empty if there were none.</summary>
     public string Life { get; init; } = "";
 
     /// <summary>What is not known to be in the hub: the merged deltas of dots after <see cref="From"/> up to <see cref="To"/>.</summary>
@@ -39,7 +39,7 @@ public sealed record GrainRecord
     /// <summary>Highest dot of <see cref="Life"/> known to be in the hub.</summary>
     public long Shipped { get; init; }
 
-    /// <summary>Operations applied lately, as <see cref="OperationMemory"/> keeps them.</summary>
+    /// <summary>Recently applied operations, as <see cref="OperationMemory"/> keeps them.</summary>
     public IReadOnlyList<OperationSlot> Operations { get; init; } = [];
 
     /// <summary>How many operations were ever remembered.</summary>
@@ -48,29 +48,28 @@ public sealed record GrainRecord
     /// <summary>The conflicts on record, as <see cref="ConflictMemory"/> places them.</summary>
     public IReadOnlyList<ConflictSlot> Conflicts { get; init; } = [];
 
-    /// <summary>How many conflicts there ever were on record.</summary>
+    /// <summary>Total conflicts ever recorded.</summary>
     public long ConflictCount { get; init; }
 }
 
 /// <summary>
-/// One write of one grain, as the store is asked to accept it. Immutable: sending it twice has its effect at most once, because the first
-/// time raises the version.
+/// One write of one grain, as sent to the store. Immutable and idempotent: if sent twice it applies at most once, because the first raises
+/// the version.
 /// </summary>
 public sealed record GrainWrite
 {
     /// <summary>The grain's hash.</summary>
     public required string Key { get; init; }
 
-    /// <summary>Incarnation of the store the version was read from. A store of another one refuses it.</summary>
+    /// <summary>The store incarnation the version was read from. Any other incarnation rejects the write.</summary>
     public required string Incarnation { get; init; }
 
-    /// <summary>Version the write was made from; the store refuses it when another write came between.</summary>
+    /// <summary>The version the write is based on; the store rejects it if another write came in between.</summary>
     public required long ExpectedVersion { get; init; }
 
     /// <summary>
-    /// When the write makes the grain, removes it, or brings it a life of another site: version of the partition's
-    /// <see cref="RetiredLives"/> it was made under. The store refuses it when lives were retired since, because one of them may be among
-    /// what it brings.
+    /// Set if the write creates the grain, removes it, or adds another site's life: the version of the partition's
+    /// <see cref="RetiredLives"/> it is based on. The store rejects it if lives were retired since, because it may contain one of them.
     /// </summary>
     public long? Retired { get; init; }
 
@@ -78,8 +77,8 @@ public sealed record GrainWrite
     public long Version => (ExpectedVersion == 0 ? Retired ?? 0 : ExpectedVersion) + 1;
 
     /// <summary>
-    /// Names this write among all writes of all activations, so that its writer can find out whether it was accepted: another activation
-    /// may have written the very same bytes from the same version.
+    /// Identifies this write across all activations, so that its writer can find out whether it was accepted: another activation may have
+    /// written identical bytes from the same version.
     /// </summary>
     public required string Name { get; init; }
 
@@ -89,19 +88,19 @@ public sealed record GrainWrite
     /// <summary>Encoded state after the write; empty when the grain is to be removed.</summary>
     public required ReadOnlyMemory<byte> State { get; init; }
 
-    /// <summary>What the state it was made from counts in the digest of its bucket.</summary>
+    /// <summary>What the previous state contributes to its bucket's digest.</summary>
     public long DigestBefore { get; init; }
 
-    /// <summary>What <see cref="State"/> counts there (<see cref="GrainDigest"/>).</summary>
+    /// <summary>What <see cref="State"/> contributes (<see cref="GrainDigest"/>).</summary>
     public long Digest { get; init; }
 
     /// <summary>Life of this site's own writes; empty when it has made none.</summary>
     public required string Life { get; init; }
 
-    /// <summary>Whether the store knows another life or none: nothing of this one is in the hub.</summary>
+    /// <summary>Whether the store has another life or none, so nothing of this one is in the hub.</summary>
     public bool BeginsLife { get; init; }
 
-    /// <summary>Whether that life ends with this write, which has nothing to ship then: the store knows none after it.</summary>
+    /// <summary>Whether this write ends that life. It then has nothing to ship, and the store keeps no life after it.</summary>
     public bool EndsLife { get; init; }
 
     /// <summary>Last dot of <see cref="Life"/> after the write.</summary>
@@ -119,16 +118,16 @@ public sealed record GrainWrite
     /// <summary>What it adds to the conflict ledger; null when it merged nothing that conflicts.</summary>
     public ConflictEntries? Conflicts { get; init; }
 
-    /// <summary>Whether <see cref="State"/> holds nothing but what it has seen.</summary>
+    /// <summary>Whether <see cref="State"/> holds only its causal context.</summary>
     public bool IsTombstone { get; init; }
 
-    /// <summary>Whether it removes the grain with everything the store knows of it.</summary>
+    /// <summary>Whether it deletes the grain and all its data from the store.</summary>
     public bool Removes => State.IsEmpty;
 
     /// <summary>Whether the pending delta is the state itself, so that it need not be sent and stored twice.</summary>
     public bool ShipsState => Pending is { } pending && pending.Delta.Equals(State);
 
-    /// <summary>Bytes that travel to the store, without small change.</summary>
+    /// <summary>Bytes sent to the store, ignoring overhead.</summary>
     public int Size =>
         State.Length + (Pending is null || ShipsState ? 0 : Pending.Delta.Length) + Operations.Count * OperationSlot.Bytes
         + (Conflicts?.Size ?? 0);
@@ -149,15 +148,14 @@ public enum GrainCommitStatus
     /// <summary>Not applied: another activation wrote since the version was read. Read again.</summary>
     Conflict = 1,
 
-    /// <summary>Not applied: the store is another incarnation than the writer thinks. Read again and begin a new life.</summary>
+    /// <summary>Not applied: the store's incarnation is not the expected one. Read again and begin a new life.</summary>
     NewIncarnation = 2,
 
-    /// <summary>Not applied: as many grains of the partition wait for being shipped as may. Grains that wait already may go on.</summary>
+    /// <summary>Not applied: the partition's outbox is full. Grains already in it may still write.</summary>
     OutboxFull = 3,
 
     /// <summary>
-    /// Not applied: lives of the partition were retired since the write was made, and it may bring one of them. Read them and the grain
-    /// again.
+    /// Not applied: lives of the partition were retired since the write was made, and it may contain one. Reread them and the grain.
     /// </summary>
     LivesRetired = 4,
 }

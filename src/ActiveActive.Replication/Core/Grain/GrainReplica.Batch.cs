@@ -12,7 +12,7 @@ public sealed partial class GrainReplica<T>
     {
         while (_queue is { Count: > 0 } queue)
         {
-            // Another activation may have written since: what is buried is what the store has now.
+            // Another activation may have written since: bury what the store has now.
             if (queue.Peek() is BurialChange<T> burial && burial.AskedAt == _readings)
             {
                 Unload();
@@ -69,9 +69,7 @@ public sealed partial class GrainReplica<T>
         }
     }
 
-    /// <summary>
-    /// Answers the retry of an operation that is durable: it takes no part in what becomes of the changes it waited with.
-    /// </summary>
+    /// <summary>Answers a retry of a durable operation, regardless of the outcome of the changes it was queued with.</summary>
     private bool TryAnswer(ReplicaChange<T> change, DateTimeOffset now)
     {
         if (change is not LocalChange<T> { Operation: { } operation } local || !TryFind(operation, now, out var fingerprint)
@@ -103,7 +101,7 @@ public sealed partial class GrainReplica<T>
             }
             catch (Exception error)
             {
-                // The change itself failed. Its caller is told once that is certain, and the others go on.
+                // The change itself failed. Its caller gets the error once that is certain; the others continue.
                 batch.Changes.Add(new Made(change, ChangeOutcome.NotApplied, error));
             }
 
@@ -123,8 +121,8 @@ public sealed partial class GrainReplica<T>
         }
 
         var mutation = batch.State.Mutate(_life!.Value, change.Mutate, _clock.Next(now));
-        // Also one that changed nothing: an earlier attempt may still be on its way, and would find something to change later. For that
-        // alone no grain is made.
+        // Remember no-ops too: an earlier attempt may still be in flight and find something to change later. But no grain is created just
+        // for that.
         if (change.Operation is { } applied && !mutation.State.Context.IsEmpty)
             batch.Operations.Add(
                 (_operations ??= new OperationMemory([], 0)).Place(batch.Operations.Count, applied, change.Fingerprint, now));
@@ -171,8 +169,7 @@ public sealed partial class GrainReplica<T>
     }
 
     /// <summary>
-    /// Encodes the write, unless one change alone makes it too large; false when it has to be tried in smaller steps until that one is
-    /// found.
+    /// Encodes the write, unless a single change makes it too large; false if it must be retried in smaller steps to find that change.
     /// </summary>
     private bool TryCompose(Batch batch, DateTimeOffset now)
     {
@@ -189,16 +186,15 @@ public sealed partial class GrainReplica<T>
         }
         catch (Exception error)
         {
-            // A value that cannot be written, e.g. half a surrogate pair, or more gaps than may be pending: only the change that brought it
-            // is refused.
+            // An unwritable value, e.g. an unpaired surrogate, or too many pending gaps: only the offending change is rejected.
             unwritable = error;
         }
 
         var largest = Math.Max(state.Length, pending?.Delta.Length ?? 0);
-        // One that was written under a higher limit may shrink, and forget what is over.
+        // A state written under a higher limit may still shrink and forget retired lives.
         if (unwritable is null && largest <= Math.Max(_limits.MaxStateBytes, _size))
         {
-            // Whatever is pending is shipped as this life's, also what was there before it.
+            // Everything pending is shipped under this life, even what predates it.
             if (pending is not null) _unsent = null;
             batch.Write = new GrainWrite
             {
@@ -244,14 +240,14 @@ public sealed partial class GrainReplica<T>
         foreach (var change in later ?? []) _queue.Enqueue(change);
     }
 
-    /// <summary>As many grains wait for the hub as may: this site's writes are refused, what comes from elsewhere goes on.</summary>
+    /// <summary>The outbox is full: local writes are rejected, remote merges continue.</summary>
     private void RefuseLocal()
     {
         var batch = _batch!;
         _batch = null;
         var refused = batch.TakeLocal();
         PutBack(batch);
-        // Only what older code had left pending can have been in the way, and the store has it no more.
+        // The only possible obstacle was a delta left pending by older code, which the store no longer has.
         if (refused.Count == 0) Unload();
         foreach (var change in refused)
         {
@@ -260,7 +256,7 @@ public sealed partial class GrainReplica<T>
         }
     }
 
-    /// <summary>Changes that travel in one write, and what the state will be.</summary>
+    /// <summary>The changes in one write, and the resulting state.</summary>
     private sealed class Batch
     {
         public List<Made> Changes { get; } = [];
@@ -280,7 +276,7 @@ public sealed partial class GrainReplica<T>
             foreach (var (change, outcome, error) in Changes) change.Complete(outcome, error);
         }
 
-        /// <summary>Takes out this site's writes, of which the outcome is another one than that of the rest.</summary>
+        /// <summary>Takes out the local writes, whose outcome differs from the rest.</summary>
         public List<LocalChange<T>> TakeLocal()
         {
             List<LocalChange<T>> taken =

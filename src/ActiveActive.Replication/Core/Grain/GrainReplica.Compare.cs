@@ -8,26 +8,26 @@ namespace ActiveActive.Protocol.Replication;
 public sealed partial class GrainReplica<T>
 {
     /// <summary>
-    /// Tells the write that made <see cref="State"/> from all others: a version that a store lost may have been given to another write
-    /// since.
+    /// Identifies the write that produced <see cref="State"/>: a version the store lost may since have been reused by another write.
     /// </summary>
     private ulong _madeBy;
 
     private bool _isComparisonWanted;
 
     /// <summary>
-    /// How often the store has answered that <see cref="State"/> is what it has: by a reading, a write that it took, or a comparison. When
-    /// the question behind the latest of them was sent is for how long the state can be relied on.
+    /// How often the store has confirmed <see cref="State"/>: by a read, an accepted write, or a comparison. The send time of the latest
+    /// such request determines how long the state can be trusted.
     /// </summary>
     public long Confirmations { get; private set; }
 
-    /// <summary>Asks that what is loaded be compared with the store, unless a write does that first.</summary>
+    /// <summary>Requests a comparison of the loaded state with the store, unless a write confirms it first.</summary>
     public void Compare() => _isComparisonWanted = true;
 
     /// <summary>What the store has, in answer to a step that <see cref="ReplicaStep.IsComparison"/>.</summary>
-    /// <param name="found">The grain as the store has it, of which version, name of the last write and digest are enough.</param>
+    /// <param name="found">The stored grain; version, last write name and digest suffice.</param>
     /// <param name="incarnation">The store's incarnation, as known before it was asked.</param>
-    /// <returns>Whether <see cref="State"/> is that. If not, the next step reads it, and what waits is made anew on what is read.</returns>
+    /// <returns>Whether <see cref="State"/> matches. If not, the next step reads it, and waiting changes are reapplied to the
+    /// result.</returns>
     public bool OnCompared(GrainRecord found, string incarnation)
     {
         ArgumentNullException.ThrowIfNull(found);
@@ -46,10 +46,10 @@ public sealed partial class GrainReplica<T>
     }
 
     /// <summary>
-    /// Whether <see cref="State"/> is what the store had when it answered. Also for answers to questions that no step asked, such as one
-    /// about many grains; they change nothing here.
+    /// Whether <see cref="State"/> matches what the store had when it answered. Also works for requests that no step made, such as a batch
+    /// query; those change nothing here.
     /// </summary>
-    /// <param name="found">The grain as the store has it, of which version, name of the last write and digest are enough.</param>
+    /// <param name="found">The stored grain; version, last write name and digest suffice.</param>
     /// <param name="incarnation">The store's incarnation, as known before it was asked.</param>
     public bool IsWhatStoreHas(GrainRecord found, string incarnation)
     {
@@ -80,13 +80,11 @@ public sealed partial class GrainReplica<T>
         _loadWanted = true;
     }
 
-    /// <summary>
-    /// Notes from when on an answer of the store counts for a change: a question that is under way was sent before it was asked for.
-    /// </summary>
+    /// <summary>Records which confirmations count for a change: a request already in flight predates the change.</summary>
     private void Stamp(ReplicaChange<T> change) =>
         change.AskedAfter = Confirmations
         + (_phase is Phase.Reading or Phase.Comparing or Phase.Writing or Phase.SettleReading or Phase.SettleWriting ? 1 : 0);
 
-    /// <summary>Whether the store has said since all of these were asked for that they were made from what it has.</summary>
+    /// <summary>Whether the store has confirmed the base state since all these changes were requested.</summary>
     private bool IsConfirmed(Batch batch) => batch.Changes.TrueForAll(made => Confirmations > made.Change.AskedAfter);
 }

@@ -5,7 +5,7 @@ namespace ActiveActive.Protocol.Replication;
 public sealed partial class GrainReplica<T>
 {
     /// <summary>
-    /// Whether the write of unknown outcome may still be applied: then it is sent again, and either of the two raises the version.
+    /// Whether the write with unknown outcome may still be applied. If so it is resent, and one of the two raises the version.
     /// </summary>
     private bool StillOpen(GrainRecord record, string incarnation)
     {
@@ -16,10 +16,7 @@ public sealed partial class GrainReplica<T>
         return true;
     }
 
-    /// <summary>
-    /// The version has moved or the store is another incarnation: the write was applied, or never will be. Says which, where it can be
-    /// told.
-    /// </summary>
+    /// <summary>The version or the incarnation changed, so the write was applied or never will be. Determines which, if possible.</summary>
     private void Settle(GrainRecord record)
     {
         var batch = _batch!;
@@ -34,13 +31,14 @@ public sealed partial class GrainReplica<T>
 
         if (batch.Delta is null || IsKnownNotApplied(record, write))
         {
-            // Merges may be repeated; another write took this one's place; and a dot that is not there was not minted: not applied.
+            // Merges are idempotent; if another write took this one's place, or its dot is absent and so was never minted, it was not
+            // applied.
             PutBack(batch);
             return;
         }
 
-        // Either the dot is there and more was written since: it is this write's, unless another activation minted it from the same
-        // version. Or the store lost its tail.
+        // Either the dot is there and more was written since (it is this write's, unless another activation minted it from the same
+        // version), or the store lost its tail.
         var told = batch.TakeLocal();
         PutBack(batch);
         foreach (var change in told)
@@ -55,13 +53,12 @@ public sealed partial class GrainReplica<T>
     private bool IsKnownNotApplied(GrainRecord record, GrainWrite write)
     {
         var life = GrainLife.Parse(write.Life);
-        // A store that went back in time may have had it, and may have let it go to the other site before. A grain that was removed since
-        // does not remember what it had.
+        // A rolled-back store may have had the write and already shipped it. A grain removed since does not remember what it had.
         if (_incarnation != write.Incarnation || record.Version < write.ExpectedVersion || _retired.Lives.Contains(life)) return false;
         return record.Version == write.Version || !State.Context.Contains(new Dot(life, (ulong)write.LastDot));
     }
 
-    /// <summary>Ends what waits and was never sent.</summary>
+    /// <summary>Fails the waiting changes that were never sent.</summary>
     private void SendAway(Exception reason)
     {
         _unanswered = reason;
@@ -71,8 +68,8 @@ public sealed partial class GrainReplica<T>
     }
 
     /// <summary>
-    /// Whether a change is known not to have been applied as long as it waits. Not so the retry of an operation that was applied, or is
-    /// part of the write in question. What comes from other sites has nowhere else to go.
+    /// Whether a waiting change is known not to be applied. False for a retry of an operation that was applied or is part of the write in
+    /// doubt. Remote merges have nowhere else to go.
     /// </summary>
     private bool NeedNotWait(ReplicaChange<T> change) => change is LocalChange<T> local
         && !(local.Operation is { } operation

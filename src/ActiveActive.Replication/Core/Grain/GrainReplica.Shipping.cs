@@ -2,21 +2,21 @@ namespace ActiveActive.Protocol.Replication;
 
 public sealed partial class GrainReplica<T>
 {
-    /// <summary>Says that everything of a life up to a dot is being sent to the hub.</summary>
+    /// <summary>Notes that a life's dots up to the given one are being sent to the hub.</summary>
     public void OnShipping(string life, long to)
     {
         if (_life is not null && _lifeName == life) _underWay = to;
     }
 
     /// <summary>
-    /// Says that everything of a life up to a dot is in the hub. The store need not know: the next write leaves it out and says so, and who
-    /// reads the grain before that ships it again.
+    /// Notes that a life's dots up to the given one are in the hub. The store need not know: the next write omits them and records that,
+    /// and anyone who reads the grain earlier ships them again.
     /// </summary>
     public void OnShipped(string life, long to)
     {
         if (_life is null || _lifeName != life) return;
         _underWay = Math.Max(_underWay, to);
-        // What older code wrote stays until a write has replaced it: the store may have it still.
+        // A delta written by older code stays until a write replaces it: the store may still have it.
         if (_isPendingOlder) return;
         _pending = _pending.WithShipped(to);
         if (_pending.IsEmpty) _shipment = null;
@@ -27,7 +27,7 @@ public sealed partial class GrainReplica<T>
     {
         if (_shipment is not { } shipment || shipment.Life != life || shipment.Delta.To > to
             || Interlocked.CompareExchange(ref _shipment, null, shipment) != shipment) return;
-        // A step that changes them at the same time wins, and hears of it later.
+        // A concurrent step that changes them wins, and is notified later.
         if (shipment.Parts is { } parts) Interlocked.CompareExchange(ref _pending, parts.WithShipped(to), parts);
     }
 

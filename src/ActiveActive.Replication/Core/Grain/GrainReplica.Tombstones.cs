@@ -10,14 +10,13 @@ public sealed partial class GrainReplica<T>
     private bool _isLifeOver;
 
     /// <summary>
-    /// A life that was reserved and that no write carries which may have happened: it may be given to another grain. Null when there is
-    /// none. For the end of the activation.
+    /// A reserved life not used by any write that may have been applied, so another grain can have it; null if none. For deactivation.
     /// </summary>
     public GrainLife? UnusedLife => _unsent ?? _spare;
 
     /// <summary>
-    /// A delta without its retired lives. A life that this grain does not hold is either new or retired. If it is retired, that part of
-    /// the delta is out of date: it is from a late event, or from a site that was away. The rest of the delta counts.
+    /// A delta without its retired lives. A life this grain does not hold is either new or retired. If retired, that part of the delta is
+    /// stale: it comes from a late event or a site that was away. The rest applies.
     /// </summary>
     private Causal<T> Living(Batch batch, Causal<T> delta)
     {
@@ -63,17 +62,17 @@ public sealed partial class GrainReplica<T>
         SeeWhetherLifeIsOver();
     }
 
-    /// <summary>A site that others went on without writes under lives that they have retired since; it has to begin new ones.</summary>
+    /// <summary>A site that the others left behind writes under lives they have since retired; it must begin new ones.</summary>
     private void SeeWhetherLifeIsOver() => _isLifeOver = _life is { } life && _retired.Lives.Contains(life);
 
-    /// <summary>What is left in memory after a write that ended something.</summary>
+    /// <summary>Updates memory after a write that ended a life or the grain.</summary>
     private void End(Ending ends)
     {
         if (ends == Ending.None) return;
-        // A number that is never used would be missing for ever between those that are retired.
+        // An unused number would leave a permanent gap among the retired ones.
         (_spare, _unsent) = (UnusedLife, null);
         (_life, _lifeName, _storedLife, _pending, _shipment) = (null, "", "", PendingParts<T>.None, null);
-        // Removed: the next change reads that there is none, and from which version it may begin.
+        // Removed: the next change reads that the grain is absent, and which version to start from.
         if (ends == Ending.Grain) Unload();
     }
 

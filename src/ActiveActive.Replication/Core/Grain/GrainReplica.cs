@@ -3,24 +3,24 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// One activation's view of one grain's replicated state: what is durable, what waits, and what to ask of the store next. Changes that
-/// queue while a write is under way become the next write, so that a hot grain writes once per round trip and not once per call.
+/// One activation's view of one grain's replicated state: what is durable, what is queued, and the next store request. Changes that queue
+/// while a write is in flight form the next write, so a hot grain writes once per round trip, not once per call.
 /// </summary>
 /// <typeparam name="T">The state.</typeparam>
 /// <remarks>
-/// <para>Life: unloaded → reading → ready ⇄ writing. A failed read goes back to unloaded. A write of unknown outcome goes to settling:
-/// read, and either find it there, or send the very same write again, which the version makes harmless; what cannot be told apart in the
-/// end is reported as unknown.</para>
-/// <para>Ready ⇄ comparing, when that is asked for, and before a change is answered that comes to no write: it came to none on what is
-/// remembered, which may be older than what the store has. A failed comparison goes back to ready, with everything that was there.</para>
-/// <para>Nothing is visible before the store has it: <see cref="State"/> is what was read or committed. A dot is minted by the store's
-/// acceptance (G5): the write carries the version it was made from and the incarnation that version belongs to; refused, the changes are
-/// made anew on what is read then.</para>
-/// <para>Not for concurrent use. Time is an argument.</para>
+/// <para>Phases: unloaded → reading → ready ⇄ writing. A failed read returns to unloaded. A write with unknown outcome leads to settling:
+/// read, and either find the write or resend it unchanged, which the version makes safe. An outcome that stays ambiguous is reported as
+/// unknown.</para>
+/// <para>Ready ⇄ comparing: on request, and before answering a change that needs no write, since that was decided on memory that may be
+/// stale. A failed comparison returns to ready, with nothing dropped.</para>
+/// <para>Nothing is visible before the store has it: <see cref="State"/> is what was read or committed. A dot is minted only when the store
+/// accepts it (G5): the write carries its base version and that version's incarnation. If it is rejected, the changes are reapplied to a
+/// fresh read.</para>
+/// <para>Not thread-safe. Time is an argument.</para>
 /// </remarks>
 public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
 {
-    /// <summary>Failed attempts to learn a write's outcome before the changes behind it are refused: about 0.7 s.</summary>
+    /// <summary>Failed attempts to learn a write's outcome before the changes queued behind it are rejected: about 0.7 s.</summary>
     private const int PatientAttempts = 3;
 
     private readonly string _key;
@@ -32,7 +32,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
 
     private HybridLogicalClock _clock;
 
-    // An idle grain is to be small: it has none of these, and most never have the latter two.
+    // Keeps idle grains small: they have none of these, and most never have the last two.
     private Queue<ReplicaChange<T>>? _queue;
     private OperationMemory? _operations;
     private ConflictMemory? _conflicts;
@@ -50,7 +50,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     private int _readings;
     private TimeSpan _settling;
 
-    /// <summary>Why the store does not tell what became of a write; null while it has not been asked in vain.</summary>
+    /// <summary>Why the store is not reporting a write's outcome; null until a request for it has failed.</summary>
     private Exception? _unanswered;
     private long _writes;
     private long _digest;
@@ -59,7 +59,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     private volatile Outgoing? _shipment;
 
     /// <summary>
-    /// Whether the store has the pending delta as older code wrote it: the next write, which raises the schema of both, has to replace it.
+    /// Whether the stored pending delta was written by older code: the next write, which raises both schemas, must replace it.
     /// </summary>
     private bool _isPendingOlder;
 
@@ -67,8 +67,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     /// <param name="key">The grain's key in the store.</param>
     /// <param name="schema">Schema number the grain class declares; at least 1.</param>
     /// <param name="limits">Bounds.</param>
-    /// <param name="activation">Random name of this activation, by which its writes are told from those of another one.</param>
-    /// <param name="conflicts">What of its conflicts is recorded; the defaults when null.</param>
+    /// <param name="activation">Random id of this activation, to tell its writes from another's.</param>
+    /// <param name="conflicts">Which conflicts to record; the defaults when null.</param>
     public GrainReplica(string key, int schema, ReplicaLimits limits, ulong activation, ConflictRules? conflicts = null)
     {
         ArgumentNullException.ThrowIfNull(limits);
@@ -100,14 +100,14 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     /// <summary>True when <see cref="State"/> is what the store has, as far as this activation knows.</summary>
     public bool IsLoaded { get; private set; }
 
-    /// <summary>True when nothing waits and nothing is under way.</summary>
+    /// <summary>True when nothing is queued or in flight.</summary>
     public bool IsIdle => _queue is not { Count: > 0 } && _batch is null && _phase is Phase.Ready or Phase.Unloaded;
 
-    /// <summary>Changes that wait or are under way.</summary>
+    /// <summary>Changes queued or in flight.</summary>
     public int Waiting => (_queue?.Count ?? 0) + (_batch?.Changes.Count ?? 0);
 
     /// <summary>
-    /// What is durable and not known to be in the hub, under which life; null when nothing is. Immutable, and from any thread.
+    /// What is durable but not known to be in the hub, with its life; null if nothing. Immutable; readable from any thread.
     /// </summary>
     public PendingShipment? Pending => _shipment;
 
@@ -115,8 +115,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     public void Load() => _loadWanted = true;
 
     /// <summary>
-    /// Sets the store's incarnation. State that was read under another one is read again first: a store that went back in time has lost
-    /// what this activation still holds, so a merge that changes nothing here might change the store.
+    /// Sets the store's incarnation. State read under another one is reread first: a rolled-back store has lost what this activation still
+    /// holds, so a merge that is a no-op here might change the store.
     /// </summary>
     /// <returns>True when it will be read again.</returns>
     public bool Expect(string incarnation)
@@ -126,10 +126,10 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     }
 
     /// <summary>
-    /// Queues a change. While the outcome of a write is unknown and the store is silent, a change behind it fails at once as not applied:
-    /// its caller can try another site, and would time out here.
+    /// Queues a change. While a write's outcome is unknown and the store is silent, later changes fail fast as not applied: their callers
+    /// can try another site instead of timing out here.
     /// </summary>
-    /// <returns>False when too many wait; the change was not taken.</returns>
+    /// <returns>False if the queue is full; the change was not queued.</returns>
     public bool TryEnqueue(ReplicaChange<T> change)
     {
         if (_unanswered is { } reason && NeedNotWait(change))
@@ -160,7 +160,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     /// <summary>
     /// Discards the state that was read. It is read again before anything else, and the waiting changes fail as not applied.
     /// </summary>
-    /// <returns>False while a write is under way whose outcome is not known; nothing changed then.</returns>
+    /// <returns>False while a write with unknown outcome is in flight; nothing changes then.</returns>
     public bool TryAbandon(Exception error)
     {
         if (_batch is not null) return false;
@@ -170,9 +170,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         return true;
     }
 
-    /// <summary>
-    /// True while it is read what became of a write, under the incarnation it was made from: nothing can be missing that was not before.
-    /// </summary>
+    /// <summary>True while reading a write's outcome under the write's own incarnation: nothing can have gone missing since.</summary>
     public bool IsSettling(string incarnation) => _phase == Phase.SettleReading && _incarnation == incarnation;
 
     /// <summary>Whether a stamp may be merged now; one too far ahead of the wall clock is to be quarantined.</summary>
@@ -191,7 +189,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         switch (_phase)
         {
             case Phase.Unloaded when _loadWanted || _isComparisonWanted || _queue is { Count: > 0 }:
-                // What is expected from now on is not met by this reading.
+                // This read does not satisfy later expectations.
                 (_phase, _expected) = (Phase.Reading, null);
                 _readings++;
                 return new ReplicaStep(ReplicaStepKind.Read);
@@ -227,8 +225,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     /// <param name="record">The grain as the store has it.</param>
     /// <param name="incarnation">The store's incarnation, as known before it was read.</param>
     /// <param name="retired">The partition's retired lives, as known before it was read; null where nothing is ever removed.</param>
-    /// <exception cref="CrdtFormatException">The stored bytes are damaged; nothing changed, and the reading failed.</exception>
-    /// <exception cref="SchemaTooNewException">The state was written by newer code; nothing changed, and the reading failed.</exception>
+    /// <exception cref="CrdtFormatException">The stored bytes are damaged; nothing changed, and the read failed.</exception>
+    /// <exception cref="SchemaTooNewException">The state was written by newer code; nothing changed, and the read failed.</exception>
     public void OnRead(GrainRecord record, string incarnation, RetiredLives? retired = null)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -273,7 +271,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
                 }
                 else
                 {
-                    // Begun for this very write, it names nothing. One that the grain had before is in use.
+                    // A life begun for this write is still unused. One the grain had before is in use.
                     if (commit.Status == GrainCommitStatus.LivesRetired && _batch!.Write!.BeginsLife) _spare = _life;
                     Requeue();
                     Unload();
@@ -283,12 +281,12 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         }
     }
 
-    /// <summary>The store did not do what it was asked for.</summary>
+    /// <summary>A store request failed.</summary>
     /// <param name="error">Why.</param>
     /// <param name="mayHaveHappened">Whether it may still have been done. Irrelevant for a read.</param>
     /// <param name="took">How long the failed step took.</param>
-    /// <returns>How long after the failed step began the next one may, at the earliest. While it is unknown what became of a write, longer
-    /// each time: a store that is being connected to again refuses at once, and all attempts would be over before it answers.</returns>
+    /// <returns>Minimum delay from the start of the failed step to the next. It backs off while a write's outcome is unknown: a store that
+    /// is being reconnected refuses at once, and all attempts would be used up before it answers.</returns>
     public TimeSpan OnStoreFailed(Exception error, bool mayHaveHappened, TimeSpan took = default)
     {
         switch (_phase)
@@ -298,7 +296,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
                 _settling += took;
                 if (++_attempts <= _limits.SettleAttempts && _settling < _limits.SettleTime)
                 {
-                    // A few refusals may be a connection that broke, or a store that is back in a moment; silence is more than that.
+                    // A few refusals may be a broken connection or a brief outage; silence is more serious.
                     if (_attempts > PatientAttempts || took > _limits.SettlePause) SendAway(error);
                     _phase = Phase.SettleRead;
                     return _limits.SettlePause * (1 << Math.Min(_attempts - 1, 4));
@@ -311,7 +309,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
                 Finish(ChangeOutcome.NotApplied, error);
                 break;
             case Phase.Comparing:
-                // What is remembered may be as good as before, and what waits may be written yet.
+                // Memory may still be valid, and queued changes may still be written.
                 (_phase, _isComparisonWanted) = (Phase.Ready, false);
                 if (_batch is not null) Finish(ChangeOutcome.NotApplied, error);
                 break;
@@ -329,7 +327,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         var state = record.Version == 0 ? Causal<T>.Empty : Causal<T>.Decode(record.State, _limits.Decoding, isOlder);
         var delta = record.Delta.IsEmpty ? null : Causal<T>.Decode(record.Delta, _limits.Decoding, isOlder);
         var life = record.Life.Length == 0 ? (GrainLife?)null : GrainLife.Parse(record.Life);
-        // One that was begun for a change that came to no write is there for the next one.
+        // A life begun for a change that needed no write is kept for the next.
         (_spare, _unsent) = (UnusedLife, null);
         State = state;
         Version = record.Version;
@@ -340,7 +338,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         _underWay = 0;
         _pending = PendingParts<T>.Of(record.Shipped, delta, record.To, record.Since);
         _isPendingOlder = isOlder && delta is not null;
-        // It is shipped under the schema of this code, and has to be written as that says.
+        // It is shipped under this code's schema, so it must be encoded in that schema.
         _shipment = delta is null ? null : new Outgoing(
             record.Life, new PendingDelta(isOlder ? delta.Encode() : record.Delta, record.From, record.To, record.Since),
             isOlder ? null : _pending);
@@ -368,7 +366,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         {
             _storedLife = batch.Write.Life;
             _isPendingOlder = false;
-            // What was shipped while this write was under way is part of it; the store keeps it until the next one.
+            // This write includes what was shipped while it was in flight; the store keeps that until the next write.
             _pending = batch.Pending.WithShipped(Math.Max(shipped, _pending.Shipped));
             _shipment = _pending.IsEmpty ? null : new Outgoing(batch.Write.Life, written, _pending);
         }

@@ -5,11 +5,10 @@ using System.Text;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// The operations a grain applied lately at this site, so that a retry has no second effect here. A ring of slots, each a field of the
-/// grain's hash: remembering one writes one field, whatever the number of those remembered. Not replicated: the same operation sent to two
-/// sites counts twice.
+/// The operations a grain recently applied at this site, which makes retries idempotent here. A ring of slots, each a field of the grain's
+/// hash, so remembering one always writes one field. Not replicated: the same operation sent to two sites applies twice.
 /// </summary>
-/// <remarks>Kept for <see cref="Retention"/>, and of these the newest <see cref="Capacity"/>. Not for concurrent use.</remarks>
+/// <remarks>Keeps the newest <see cref="Capacity"/>, for at most <see cref="Retention"/>. Not thread-safe.</remarks>
 public sealed class OperationMemory
 {
     /// <summary>Most operations remembered by one grain.</summary>
@@ -20,7 +19,7 @@ public sealed class OperationMemory
 
     private const int FirstRoom = 4;
 
-    /// <summary>Most grains remember none, and few of the others many: neither takes more room than it needs.</summary>
+    /// <summary>Most grains remember none and few remember many, so neither is larger than needed.</summary>
     private Dictionary<UInt128, OperationSlot>? _byId;
 
     private UInt128[] _ring = [];
@@ -46,7 +45,7 @@ public sealed class OperationMemory
         return BinaryPrimitives.ReadUInt128LittleEndian(hash);
     }
 
-    /// <summary>Whether the operation was applied within <see cref="Retention"/>, and what it was to do.</summary>
+    /// <summary>Whether the operation was applied within <see cref="Retention"/>, and its fingerprint.</summary>
     public bool TryFind(UInt128 operation, DateTimeOffset now, out ulong fingerprint)
     {
         fingerprint = 0;
@@ -56,10 +55,10 @@ public sealed class OperationMemory
         return true;
     }
 
-    /// <summary>The form in which an operation would be stored next, in the place of the oldest one. Nothing is remembered yet.</summary>
-    /// <param name="ahead">How many that are not remembered yet come before it.</param>
+    /// <summary>The slot an operation would be stored in next, replacing the oldest. Nothing is remembered yet.</summary>
+    /// <param name="ahead">How many operations not yet remembered precede it.</param>
     /// <param name="operation">Its digest.</param>
-    /// <param name="fingerprint">What it is to do.</param>
+    /// <param name="fingerprint">Digest of its content.</param>
     /// <param name="now">Wall time now.</param>
     public OperationSlot Place(int ahead, UInt128 operation, ulong fingerprint, DateTimeOffset now) =>
         new((int)((Count + ahead) % Capacity), operation, fingerprint, now.ToUnixTimeMilliseconds());
@@ -85,7 +84,7 @@ public sealed class OperationMemory
 /// <summary>One remembered operation and where it is kept.</summary>
 /// <param name="Slot">Place in the ring, 0 to <see cref="OperationMemory.Capacity"/> - 1.</param>
 /// <param name="Operation">First 128 bits of the SHA-256 of its id.</param>
-/// <param name="Fingerprint">What it was to do, as the caller digested it.</param>
+/// <param name="Fingerprint">The caller's digest of its content.</param>
 /// <param name="At">When it was applied, in ms of Unix time.</param>
 public readonly record struct OperationSlot(int Slot, UInt128 Operation, ulong Fingerprint, long At)
 {

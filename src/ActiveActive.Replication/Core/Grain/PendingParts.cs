@@ -3,8 +3,8 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// The deltas of one life that are not known to be in the hub. Merged into one as they come, except across a boundary that is being
-/// shipped, so that what was shipped can be left out of the next write.
+/// One life's deltas that are not known to be in the hub. They are merged as they arrive, except across a boundary being shipped, so that
+/// the next write can omit the shipped part.
 /// </summary>
 /// <remarks>Immutable, so that a write that fails changes nothing.</remarks>
 internal sealed class PendingParts<T> where T : class, IDotStore<T>
@@ -29,12 +29,12 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
     /// <param name="delta">The delta.</param>
     /// <param name="to">Its last dot.</param>
     /// <param name="since">When it was made.</param>
-    /// <param name="boundary">What lies at or below it may be under way to the hub, and is not merged with what comes behind it.</param>
+    /// <param name="boundary">Dots up to this may be in flight to the hub, and are not merged with later ones.</param>
     public PendingParts<T> Add(Causal<T> delta, long to, long since, long boundary)
     {
         var added = new Part(delta, to, since);
         if (_parts.Length == 0) return new PendingParts<T>(Shipped, [added]);
-        // At most two: the part that may be under way, and the rest. Only the latest boundary counts; shipping twice is harmless.
+        // At most two: the part that may be in flight, and the rest. Only the latest boundary counts; shipping twice is harmless.
         if (_parts[^1].To <= boundary) return new PendingParts<T>(Shipped, [new Part(Everything(), _parts[^1].To, _parts[0].Since), added]);
         var last = _parts[^1];
         return new PendingParts<T>(Shipped, [.. _parts[..^1], new Part(last.Delta.Merge(delta), to, last.Since)]);
@@ -46,16 +46,16 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
         : new PendingParts<T>(dot, _parts.Length > 0 && _parts[0].To <= dot ? Array.FindAll(_parts, p => p.To > dot) : _parts);
 
     /// <summary>
-    /// Everything pending as one delta; null when nothing is. A state is a delta too: where the delta is no smaller it takes its place, and
-    /// the store has to keep it once only.
+    /// Everything pending as one delta; null if nothing is. A state is a delta too: if the delta is no smaller, the state replaces it and
+    /// is stored only once.
     /// </summary>
-    /// <param name="state">The state that the parts are part of.</param>
+    /// <param name="state">The state that includes the parts.</param>
     /// <param name="encoded">Its encoding.</param>
     public PendingDelta? ToPending(Causal<T> state, byte[] encoded)
     {
         if (_parts.Length == 0) return null;
         var everything = Everything();
-        // Of the same value only the dots that were seen differ, and those are few bytes.
+        // With the same value, only the contexts differ, and they are small.
         var delta = ReferenceEquals(everything.Value, state.Value) ? encoded : everything.Encode();
         return new PendingDelta(encoded.Length <= delta.Length ? encoded : delta, Shipped, To, _parts[0].Since);
     }

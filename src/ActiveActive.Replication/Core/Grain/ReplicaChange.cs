@@ -7,8 +7,7 @@ namespace ActiveActive.Protocol.Replication;
 public abstract class ReplicaChange<T> where T : class, IDotStore<T>
 {
     /// <summary>
-    /// How many confirmations of the state (<see cref="GrainReplica{T}.Confirmations"/>) may be of questions that were sent before the
-    /// change was asked for.
+    /// How many confirmations (<see cref="GrainReplica{T}.Confirmations"/>) may come from requests sent before the change was requested.
     /// </summary>
     internal long AskedAfter { get; set; }
 
@@ -24,9 +23,7 @@ public enum ChangeOutcome
     /// <summary>It is part of the durable state.</summary>
     Applied = 0,
 
-    /// <summary>
-    /// It changed nothing, because it was part of the durable state already: a repeated operation, or dots that were seen.
-    /// </summary>
+    /// <summary>It changed nothing, because the durable state already had it: a retried operation, or dots already seen.</summary>
     AlreadyApplied = 1,
 
     /// <summary>It is not part of the state and never will be; the error says why.</summary>
@@ -36,12 +33,12 @@ public enum ChangeOutcome
     Unknown = 3,
 }
 
-/// <summary>A write of this site.</summary>
+/// <summary>A local write.</summary>
 /// <typeparam name="T">The state.</typeparam>
-/// <param name="mutate">Gets the value it is applied to and returns the delta. May be called again on a newer value when another activation
-/// wrote in between, so it must depend on nothing but its arguments.</param>
+/// <param name="mutate">Gets the current value and returns the delta. May be called again on a newer value if another activation wrote in
+/// between, so it must depend only on its arguments.</param>
 /// <param name="operation">Digest of the operation's id; null when it is not deduplicated.</param>
-/// <param name="fingerprint">What the operation is to do; the same id with another one is refused.</param>
+/// <param name="fingerprint">Digest of the operation's content; the same id with another is rejected.</param>
 public abstract class LocalChange<T>(
     Func<T, MutationContext, T> mutate, UInt128? operation = null, ulong fingerprint = 0) : ReplicaChange<T>
     where T : class, IDotStore<T>
@@ -71,8 +68,8 @@ public abstract class MergeChange<T>(Causal<T> delta) : ReplicaChange<T> where T
 public readonly record struct ReplicaStep(ReplicaStepKind Kind, GrainWrite? Write = null)
 {
     /// <summary>
-    /// For <see cref="ReplicaStepKind.Read"/>: the grain is remembered, and it is asked whether the store has it like that. Answered by
-    /// <see cref="GrainReplica{T}.OnCompared"/>, for which a part of the grain is enough; a host that reads all of it answers with that.
+    /// For <see cref="ReplicaStepKind.Read"/>: checks whether the store matches the grain in memory. Answer with
+    /// <see cref="GrainReplica{T}.OnCompared"/>, which needs only part of the grain; a host that reads all of it answers with that.
     /// </summary>
     public bool IsComparison { get; init; }
 }

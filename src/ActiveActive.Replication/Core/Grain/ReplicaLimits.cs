@@ -9,23 +9,23 @@ public sealed record ReplicaLimits
     public static ReplicaLimits Default { get; } = new();
 
     /// <summary>
-    /// Largest encoded state, and largest delta, in bytes; a state that is larger already may not grow. Default 512 KiB. Twice this, with
-    /// what surrounds it, must fit what the store takes in one write, and once what the hub carries in one event.
+    /// Largest encoded state, and largest delta, in bytes; a state already larger cannot grow. Default 512 KiB. With overhead, twice this
+    /// must fit in one store write, and once this in one hub event.
     /// </summary>
     public int MaxStateBytes { get; init; } = 512 << 10;
 
-    /// <summary>Most changes in one write. Default 256.</summary>
+    /// <summary>Maximum changes per write. Default 256.</summary>
     public int MaxChangesPerWrite { get; init; } = 256;
 
-    /// <summary>Most changes that wait. Default 4,096; one more is refused.</summary>
+    /// <summary>Maximum queued changes; more are rejected. Default 4,096.</summary>
     public int MaxQueue { get; init; } = 4096;
 
-    /// <summary>How often a write of unknown outcome is looked into before its callers are told that it is unknown. Default 7.</summary>
+    /// <summary>Attempts to learn a write's outcome before it is reported to its callers as unknown. Default 7.</summary>
     public int SettleAttempts { get; init; } = 7;
 
     /// <summary>
-    /// Pause before the first of these attempts; before each further one it is twice as long, up to 16 times. Default 100 ms, which makes
-    /// 6.3 s of seven: the client library has taken up to 3.2 s to connect to a store that was restarted at once.
+    /// Pause before the first of these attempts; it doubles each time, up to 16 times as long. Default 100 ms, or 6.3 s for seven attempts:
+    /// the client library has taken up to 3.2 s to reconnect to a store that restarted immediately.
     /// </summary>
     public TimeSpan SettlePause { get; init; } = TimeSpan.FromMilliseconds(100);
 
@@ -38,45 +38,44 @@ public sealed record ReplicaLimits
     public TimeSpan MaxClockAhead { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Caps on decoding. Not below what may ever have been written: a grain stays readable when <see cref="MaxStateBytes"/> is lowered, or
-    /// lower here than in the site that wrote.
+    /// Decoding limits. Never below what may have been written, so a grain stays readable if <see cref="MaxStateBytes"/> is lowered, or is
+    /// lower here than in the site that wrote it.
     /// </summary>
     public CrdtLimits Decoding => CrdtLimits.Default with { MaxBytes = Math.Max(CrdtLimits.Default.MaxBytes, MaxStateBytes) };
 }
 
 /// <summary>
-/// How old what an activation remembers of its store may be when a call begins (G8). Pure: instants and spans are in any one unit of a
-/// clock that only goes forward.
+/// How stale an activation's copy of the stored state may be when a call begins (G8). Pure: instants and spans use any one unit of a
+/// monotonic clock.
 /// </summary>
-/// <param name="Most">The oldest that may be shown.</param>
-/// <remarks>It is as old as the question behind the store's last confirmation (<see cref="GrainReplica{T}.Confirmations"/>), counted from
-/// before that was sent: an answer may lie about for longer than its content is true, in a process that was halted for instance.</remarks>
+/// <param name="Most">Maximum age a call may see.</param>
+/// <remarks>Age counts from just before the request behind the store's last confirmation was sent
+/// (<see cref="GrainReplica{T}.Confirmations"/>): a reply can go stale before it is processed, e.g. in a paused process.</remarks>
 public readonly record struct MemoryAge(long Most)
 {
     /// <summary>
-    /// Whether nothing need be done: so that a grain that is in use waits for no comparison, one is made ahead of time, in the last fifth.
+    /// Whether no action is needed. A comparison starts early, in the last fifth, so that a grain in use never waits for one.
     /// </summary>
-    /// <param name="confirmed">Before the question was sent.</param>
+    /// <param name="confirmed">Just before the request was sent.</param>
     /// <param name="now">Now.</param>
     public bool IsRecent(long confirmed, long now) => now - confirmed < Most / 5 * 4;
 
-    /// <summary>Whether it may be shown to a call.</summary>
-    /// <param name="confirmed">Before the question was sent.</param>
+    /// <summary>Whether a call may see it.</summary>
+    /// <param name="confirmed">Just before the request was sent.</param>
     /// <param name="began">When the call began.</param>
     public bool MayBeShown(long confirmed, long began) => began - confirmed < Most;
 
     /// <summary>
-    /// Whether the store should be asked before a call has to: early enough that its answer is there when <see cref="IsRecent"/> ends.
+    /// Whether to ask the store ahead of any call: early enough for the reply to arrive before <see cref="IsRecent"/> ends.
     /// </summary>
-    /// <param name="confirmed">Before the question was sent.</param>
+    /// <param name="confirmed">Just before the request was sent.</param>
     /// <param name="now">Now.</param>
     public bool IsAging(long confirmed, long now) => now - confirmed >= Most / 5 * 3;
 
     /// <summary>
-    /// Whether a grain is called so often that the store is asked ahead of its calls. Bounds what is asked in vain behind the last of them:
-    /// ten questions at most.
+    /// Whether a grain is called often enough to ask the store ahead of its calls. Limits wasted requests after the last call to ten.
     /// </summary>
-    /// <param name="called">When a call began last.</param>
+    /// <param name="called">When the last call began.</param>
     /// <param name="now">Now.</param>
     public bool IsInUse(long called, long now) => now - called < Most * 6;
 }

@@ -1,15 +1,14 @@
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// What one site knows of the events of one partition of another: up to where they are applied, and whether any are missing.
+/// What one site knows about one partition of another site's events: how far they are applied, and whether any are missing.
 /// </summary>
-/// <remarks>Events are fed in the order of the log. Nothing is ever discarded by number or offset, only by the dots of the delta; a
-/// duplicate or an old event passes without a sound. Not for concurrent use.</remarks>
+/// <remarks>Events are fed in log order. They are never discarded by number or offset, only by the delta's dots; duplicates and old events
+/// pass silently. Not thread-safe.</remarks>
 public sealed class PartitionInbox
 {
     /// <summary>
-    /// Most incarnations remembered; older ones are forgotten, and an event of one is then a gap, which costs a transfer of state and
-    /// nothing else.
+    /// Maximum incarnations remembered. An event from a forgotten one counts as a gap, which only costs a state transfer.
     /// </summary>
     public const int MaxChains = 8;
 
@@ -29,10 +28,10 @@ public sealed class PartitionInbox
     /// <summary>Last offset applied with everything before it; -1 when none is.</summary>
     public long Offset { get; private set; }
 
-    /// <summary>Takes note of an event that was met.</summary>
+    /// <summary>Records an event.</summary>
     /// <param name="incarnation">Incarnation of the store it was shipped from.</param>
-    /// <param name="number">Its place.</param>
-    /// <returns>True when an event before it is missing here: the state of the partition is to be asked for.</returns>
+    /// <param name="number">Its ship number.</param>
+    /// <returns>True if an earlier event is missing here: the partition's state must be requested.</returns>
     public bool Meet(string incarnation, ShipNumber number)
     {
         var at = _chains.FindIndex(c => c.Incarnation == incarnation);
@@ -59,11 +58,11 @@ public sealed class PartitionInbox
         return new InboxCheckpoint(Hub, Offset, [.. _chains]);
     }
 
-    /// <summary>Highest number applied of an incarnation; 0 when none was.</summary>
+    /// <summary>Highest applied number of an incarnation; 0 if none.</summary>
     public long Highest(string incarnation) => _chains.Find(c => c.Incarnation == incarnation).Number;
 }
 
-/// <summary>Up to where one partition of another site's hub is applied here.</summary>
+/// <summary>How far one partition of another site's hub is applied here.</summary>
 /// <param name="Hub">Identity of the hub's present life.</param>
 /// <param name="Offset">Last offset that is applied or durably parked, with everything before it; -1 when none is.</param>
 /// <param name="Chains">Highest ship number applied, by the incarnation of the store it was shipped from; the newest last, at most

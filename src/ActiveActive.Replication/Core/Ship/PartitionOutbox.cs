@@ -1,12 +1,11 @@
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// What one silo ships from one partition: which grains are dirty, which are under way, and the numbers of their events. Holds keys and no
-/// deltas, so that what is written to a grain while it waits is shipped with it: a backlog is as long as the list of dirty grains, whatever
-/// the number of writes.
+/// What one silo ships from one partition: which grains are dirty, which are in flight, and their event numbers. Holds keys, not deltas, so
+/// writes to a waiting grain ship with it: the backlog grows with the number of dirty grains, not of writes.
 /// </summary>
-/// <remarks>One batch is under way at a time; what becomes dirty meanwhile is the next one. Two silos shipping the same partition for a
-/// while are harmless: numbers come from the store and are given out once, and receivers discard by dots. Not for concurrent use.</remarks>
+/// <remarks>One batch is in flight at a time; grains that become dirty meanwhile form the next. Two silos may safely ship the same
+/// partition for a while: the store issues each number once, and receivers deduplicate by dots. Not thread-safe.</remarks>
 public sealed class PartitionOutbox
 {
     private readonly int _batchSize;
@@ -27,13 +26,13 @@ public sealed class PartitionOutbox
         _batchSize = batchSize;
     }
 
-    /// <summary>Grains that wait or are under way.</summary>
+    /// <summary>Grains queued or in flight.</summary>
     public int Depth => _waiting.Count + (_underWay?.Count ?? 0);
 
     /// <summary>Last number known to be in the hub, with everything this silo sent before it.</summary>
     public long Confirmed { get; private set; }
 
-    /// <summary>Says that a grain has something to ship. A grain under way is queued again, since it may have more by now.</summary>
+    /// <summary>Marks a grain as dirty. A grain in flight is queued again, since it may have new writes.</summary>
     public void Mark(string grain)
     {
         if (_waiting.Add(grain)) _order.Enqueue(grain);
@@ -61,7 +60,7 @@ public sealed class PartitionOutbox
         return new OutboxStep(OutboxStepKind.Ship, _underWay);
     }
 
-    /// <summary>The number of the next event of the batch under way; at most one per grain of it.</summary>
+    /// <summary>The next event number for the batch in flight; at most one per grain.</summary>
     public ShipNumber TakeNumber()
     {
         if (_underWay is null || _used == _underWay.Count)
@@ -79,7 +78,7 @@ public sealed class PartitionOutbox
         _next--;
     }
 
-    /// <summary>Numbers reserved in the store; numbers left of an earlier reservation are given up.</summary>
+    /// <summary>Numbers were reserved in the store; leftovers from an earlier reservation are dropped.</summary>
     /// <param name="first">First number, higher than any reserved before under this incarnation.</param>
     /// <param name="last">Last number.</param>
     /// <param name="confirmed">Last number any silo has recorded as being in the hub.</param>
@@ -98,7 +97,7 @@ public sealed class PartitionOutbox
         _underWay = null;
     }
 
-    /// <summary>What was asked for failed: the batch, if there was one, waits again, and its events may or may not be in the hub.</summary>
+    /// <summary>The step failed: the batch, if any, is requeued, and its events may or may not be in the hub.</summary>
     public void OnFailed()
     {
         _reserving = false;
@@ -136,16 +135,15 @@ public enum OutboxStepKind
 }
 
 /// <summary>
-/// Place of an event among those a site ships from one partition under one store incarnation. Finds gaps, and is never used to discard
-/// anything.
+/// An event's position among those a site ships from one partition under one store incarnation. Used to detect gaps, never to discard.
 /// </summary>
-/// <param name="Number">Rises from event to event; numbers may be left out.</param>
+/// <param name="Number">Increases from event to event; may skip numbers.</param>
 /// <param name="After">An earlier number whose event was in the log before this one was sent; 0 when there was none.</param>
-/// <remarks>A chain and not a count, because a number whose event may or may not have reached the log (its sender died) must not look like
-/// a loss: the next event names the last one that is known to be there.</remarks>
+/// <remarks>A chain rather than a count, because a number whose sender died may or may not have reached the log, and must not look like a
+/// loss: the next event names the last one known to be there.</remarks>
 public readonly record struct ShipNumber(long Number, long After);
 
-/// <summary>What one event of the log says: this happened to that grain. Immutable.</summary>
+/// <summary>The content of one log event: a change to one grain. Immutable.</summary>
 public sealed record ShippedDelta
 {
     /// <summary>Site that wrote.</summary>
@@ -157,7 +155,7 @@ public sealed record ShippedDelta
     /// <summary>The grain's partition.</summary>
     public required int Partition { get; init; }
 
-    /// <summary>Place among what was shipped from the partition.</summary>
+    /// <summary>Position among the partition's shipments.</summary>
     public required ShipNumber Number { get; init; }
 
     /// <summary>Type and key of the grain.</summary>
@@ -169,7 +167,7 @@ public sealed record ShippedDelta
     /// <summary>Schema of <see cref="Delta"/>, as the grain class declares it; at least 1.</summary>
     public required int Schema { get; init; }
 
-    /// <summary>Which dots of the origin's life the delta brings.</summary>
+    /// <summary>The dots of the origin's life that the delta contains.</summary>
     public required ShipInterval Interval { get; init; }
 
     /// <summary>When the oldest write in it was made, in ms of Unix time at the origin.</summary>

@@ -3,16 +3,16 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// Decides what of some grains may be forgotten. A tombstone is buried here first, then at every other registered site. Once all have done
-/// so, all lives any of them remembers of it are over: their sites write under others by then, and nothing that was written under them is
-/// held anywhere. A site may have written, and removed that again, after it had answered and before another one did: a life that a site did
-/// not name itself is over only when that site has buried the tombstone once more.
+/// Decides what some grains may forget. A tombstone is buried here first, then at every other registered site. After that, every life that
+/// any site remembers for it is over: its site now writes under another, and none of its writes is held anywhere. But a site may have
+/// written and removed something between its own answer and another site's. So a life that its site did not name is over only once that
+/// site has buried the tombstone again.
 /// </summary>
 /// <remarks>
-/// <para>What is decided stays true whatever is written meanwhile, and may be carried out by any site, at any time, any number of times. It
-/// is noted here, then carried out at the other sites, then here: whatever is lost or dies in between, what a grain still remembers of
-/// retired lives is the reminder to go on.</para>
-/// <para>Not for concurrent use.</para>
+/// <para>A decision stays valid despite later writes, and any site may apply it at any time, repeatedly. It is recorded here, then applied
+/// at the other sites, then here. After any loss or crash in between, the retired lives a grain still remembers are the cue to
+/// continue.</para>
+/// <para>Not thread-safe.</para>
 /// </remarks>
 public sealed class CollectionPlan
 {
@@ -25,7 +25,7 @@ public sealed class CollectionPlan
     /// <summary>Begins with what this site has found.</summary>
     /// <param name="site">This site.</param>
     /// <param name="grains">Keys of grains that were tombstones once.</param>
-    /// <param name="here">What came of burying each of them here.</param>
+    /// <param name="here">The result of burying each one here.</param>
     /// <param name="others">Every other registered site.</param>
     public CollectionPlan(SiteId site, IReadOnlyList<string> grains, IReadOnlyList<Burial> here, IEnumerable<SiteId> others)
     {
@@ -49,15 +49,13 @@ public sealed class CollectionPlan
     /// <summary>Tombstones to be buried at the other sites.</summary>
     public IReadOnlyList<string> Tombstones { get; }
 
-    /// <summary>Grains that hold something again, and their versions: no tombstones, unless they were written to since.</summary>
+    /// <summary>Grains that hold data again, with their versions: not tombstones, unless written to since.</summary>
     public IReadOnlyList<(string Grain, long Version)> Living { get; }
 
-    /// <summary>
-    /// Tombstones that are busy here, or that another site does not let go: it holds something, is busy, or has not answered.
-    /// </summary>
+    /// <summary>Tombstones that are busy here, or blocked by another site: it holds data, is busy, or has not answered.</summary>
     public IReadOnlyList<string> Postponed => [.. Tombstones.Where(grain => !IsOver(grain)), .. _busy];
 
-    /// <summary>Grains that are to forget <see cref="Retired"/>, at every site.</summary>
+    /// <summary>Grains that must forget <see cref="Retired"/>, at every site.</summary>
     public IReadOnlyList<string> Forgetting => [.. Tombstones.Where(IsOver), .. _reminders.Keys];
 
     /// <summary>The lives that are over.</summary>
@@ -67,7 +65,7 @@ public sealed class CollectionPlan
 
     /// <summary>Another site has answered.</summary>
     /// <param name="site">The site.</param>
-    /// <param name="burials">What came of each of <see cref="Tombstones"/> there.</param>
+    /// <param name="burials">The result for each of <see cref="Tombstones"/> there.</param>
     public void Answer(SiteId site, IReadOnlyList<Burial> burials)
     {
         ArgumentNullException.ThrowIfNull(burials);
@@ -95,21 +93,21 @@ public sealed class CollectionPlan
 
     /// <summary>A site has answered once more.</summary>
     /// <param name="grains">What it was asked.</param>
-    /// <param name="burials">What came of each.</param>
+    /// <param name="burials">The result for each.</param>
     public void Confirm(IReadOnlyList<string> grains, IReadOnlyList<Burial> burials)
     {
         ArgumentNullException.ThrowIfNull(grains);
         ArgumentNullException.ThrowIfNull(burials);
-        // What it names now may be younger than what the others have answered: only that it is still a tombstone counts.
+        // The lives it names now may be newer than the others' answers; all that counts is that it is still a tombstone.
         for (var i = 0; i < grains.Count; i++)
             if (burials[i].Outcome != BurialOutcome.Buried) _tombstones[grains[i]] = null;
     }
 
     /// <summary>
-    /// How old a tombstone must be for a site to begin. One of the sites begins, the next one only when that takes as long again, so that
-    /// they do not do the same work twice; both at once are harmless.
+    /// How old a tombstone must be before a site starts collecting it. One site goes first, and the next only after the same time again, to
+    /// avoid duplicate work; both at once is harmless.
     /// </summary>
-    /// <param name="leastAge">How long a tombstone is kept at least.</param>
+    /// <param name="leastAge">Minimum time a tombstone is kept.</param>
     /// <param name="partition">Its partition.</param>
     /// <param name="site">The site.</param>
     /// <param name="others">Every other registered site.</param>
