@@ -6,11 +6,11 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace ActiveActive.Analyzers;
 
-/// <summary>Reports a constructor parameter that asks for replicated state of a class which cannot merge. A silo would not start with it.</summary>
+/// <summary>Reports a constructor parameter for replicated state whose class cannot merge. A silo would not start with it.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class MergeAnalyzer : DiagnosticAnalyzer
 {
-    /// <summary>The id of what is reported.</summary>
+    /// <summary>The diagnostic id.</summary>
     public const string Id = "AA0001";
 
     private const string StateName = "ActiveActive.Replication.IReplicatedState`1";

@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis;
 namespace ActiveActive.Analyzers;
 
 /// <summary>
-/// What of a class cannot merge. The silo looks at the same when it starts, and has the last word: this knows types only as code shows them,
-/// and says nothing where it is not sure.
+/// Finds the parts of a class that cannot be merged. The silo's check at startup is authoritative: this one sees only compile-time types
+/// and stays silent when unsure.
 /// </summary>
 internal static class MergeRules
 {
@@ -61,7 +61,7 @@ internal static class MergeRules
         }
     }
 
-    /// <summary>What is stored of a class: its fields, by the name of the property that shows them.</summary>
+    /// <summary>The stored members of a class: its fields, named after the properties that expose them.</summary>
     private static IEnumerable<(ISymbol Named, ITypeSymbol Type)> MembersOf(ITypeSymbol type)
     {
         for (var level = type; level is not null && level.SpecialType != SpecialType.System_Object; level = level.BaseType)
@@ -72,7 +72,7 @@ internal static class MergeRules
                 var named = member switch
                 {
                     _ when member.IsStatic => null,
-                    // Of a compiled class private fields may not be there to see.
+                    // Private fields of a compiled class may not be visible.
                     IPropertySymbol { IsIndexer: false, SetMethod: not null } property when ofCompiled => property,
                     IFieldSymbol field => field.AssociatedSymbol ?? field,
                     _ => null,
@@ -87,7 +87,7 @@ internal static class MergeRules
         member is IEventSymbol || Has(member, "JsonIgnoreAttribute") || Has(member, "NonSerializedAttribute")
         || (member.DeclaredAccessibility != Accessibility.Public && Has(member.ContainingType, "GenerateSerializerAttribute") && !Has(member, "IdAttribute"));
 
-    /// <summary>What is kept as a whole.</summary>
+    /// <summary>Whether a type is kept whole.</summary>
     private static bool IsValue(ITypeSymbol type) =>
         type.IsValueType || type.SpecialType is SpecialType.System_String or SpecialType.System_Object || type.TypeKind == TypeKind.Delegate
         || type is IArrayTypeSymbol { ElementType.SpecialType: SpecialType.System_Byte }

@@ -9,20 +9,20 @@ namespace Aspire.Hosting;
 /// <summary>Runs an Orleans application in two sites from an app host.</summary>
 public static class ActiveActiveBuilderExtensions
 {
-    /// <summary>Most silos of one site.</summary>
+    /// <summary>Maximum silos per site.</summary>
     private const int MaxSilos = 9;
 
     /// <summary>
-    /// Adds two sites, with all that the silos of an application need: a store and a hub in each, and the three members of the arbiter.
-    /// They are processes of this machine; no container is started. Name the application with <see cref="WithSilo{TProject}"/>.
+    /// Adds two sites with everything the silos need: a store and a hub in each, and the three arbiter members. They run as local
+    /// processes, not containers. Add the application with <see cref="WithSilo{TProject}"/>.
     /// </summary>
     /// <param name="builder">The app host.</param>
     /// <param name="name">Name of the resource, e.g. <c>shop</c>.</param>
-    /// <returns>The two sites. A resource that waits for them starts when every silo and every gateway serves.</returns>
+    /// <returns>The two sites. A resource that waits for them starts once all silos and gateways are ready.</returns>
     /// <remarks>
     /// <para>State survives a restart of the app host: it is in the app host's own store (<c>obj/.aspire</c>), unless
     /// <see cref="WithDataFolder"/> says otherwise.</para>
-    /// <para>This is for development. Nothing of it is part of what the app host publishes.</para>
+    /// <para>For development only. None of it is included when the app host publishes.</para>
     /// </remarks>
     /// <example><code>
     /// var builder = DistributedApplication.CreateBuilder(args);
@@ -43,15 +43,15 @@ public static class ActiveActiveBuilderExtensions
     }
 
     /// <summary>
-    /// Names the application, which runs in both sites. It calls <c>AddActiveActiveSilo</c>, and is given the settings of each silo.
+    /// Adds the application, which runs in both sites. It calls <c>AddActiveActiveSilo</c> and receives each silo's settings.
     /// </summary>
-    /// <typeparam name="TProject">Its project, of which the app host has a reference.</typeparam>
+    /// <typeparam name="TProject">Its project, which the app host references.</typeparam>
     /// <param name="builder">The two sites.</param>
     /// <param name="silosPerSite">Silos of each site, 1 to 9.</param>
     /// <param name="configure">Called with each silo, <c>NAME-a-1</c> and so on: adds references to other resources, or settings.</param>
     /// <returns>The two sites.</returns>
-    /// <exception cref="ArgumentOutOfRangeException">There cannot be so many silos.</exception>
-    /// <exception cref="InvalidOperationException">The application has been named already.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The number of silos is out of range.</exception>
+    /// <exception cref="InvalidOperationException">The application was already added.</exception>
     public static IResourceBuilder<ActiveActiveResource> WithSilo<TProject>(
         this IResourceBuilder<ActiveActiveResource> builder, int silosPerSite = 1,
         Action<IResourceBuilder<ProjectResource>>? configure = null)
@@ -64,7 +64,7 @@ public static class ActiveActiveBuilderExtensions
         if (sites.SilosPerSite > 0)
             throw new InvalidOperationException($"'{sites.Name}' has its silos already: call WithSilo once, with their number.");
         sites.SilosPerSite = silosPerSite;
-        // One may be told where another is.
+        // A silo may be given another's address.
         var silos = (from site in ActiveActiveResource.Sites
                      from number in Enumerable.Range(1, silosPerSite)
                      select WorldParts.AddSilo<TProject>(builder, site, number)).ToArray();
@@ -75,7 +75,7 @@ public static class ActiveActiveBuilderExtensions
     /// <summary>
     /// Adds a gateway to each site: an application that calls <c>AddActiveActiveGateway</c>. It comes with the operators' console.
     /// </summary>
-    /// <typeparam name="TProject">Its project, of which the app host has a reference.</typeparam>
+    /// <typeparam name="TProject">Its project, which the app host references.</typeparam>
     /// <param name="builder">The two sites.</param>
     /// <param name="configure">Called with each gateway, <c>NAME-gateway-a</c> and <c>NAME-gateway-b</c>.</param>
     /// <returns>The two sites.</returns>
@@ -93,11 +93,9 @@ public static class ActiveActiveBuilderExtensions
         return builder;
     }
 
-    /// <summary>
-    /// Keeps the data of both sites in a folder of your choice. To begin anew, delete it while the app host does not run.
-    /// </summary>
+    /// <summary>Stores both sites' data in a folder of your choice. To start over, delete it while the app host is stopped.</summary>
     /// <param name="builder">The two sites.</param>
-    /// <param name="path">The folder; made when it does not exist. A relative one begins at the app host's project.</param>
+    /// <param name="path">The folder; created if missing. A relative path is resolved against the app host's project.</param>
     /// <returns>The two sites.</returns>
     public static IResourceBuilder<ActiveActiveResource> WithDataFolder(this IResourceBuilder<ActiveActiveResource> builder, string path)
     {
@@ -108,11 +106,10 @@ public static class ActiveActiveBuilderExtensions
     }
 
     /// <summary>
-    /// Names the service id of the application, <c>shop</c> when it is not named. An application that moves in finds its old data under the
-    /// one it had.
+    /// Sets the application's service id; <c>shop</c> by default. A migrating application needs its previous id to find its old data.
     /// </summary>
     /// <param name="builder">The two sites.</param>
-    /// <param name="serviceId">The id. It stays the same for the same data.</param>
+    /// <param name="serviceId">The id. Keep it the same for the same data.</param>
     /// <returns>The two sites.</returns>
     public static IResourceBuilder<ActiveActiveResource> WithServiceId(this IResourceBuilder<ActiveActiveResource> builder, string serviceId)
     {
@@ -127,7 +124,7 @@ public static class ActiveActiveBuilderExtensions
     /// <param name="site"><c>a</c> or <c>b</c>.</param>
     /// <returns>The address, for <c>WithEnvironment</c> and <c>WithReference</c> of another resource.</returns>
     /// <exception cref="ArgumentException">There is no such site.</exception>
-    /// <exception cref="InvalidOperationException">The application has not been named yet.</exception>
+    /// <exception cref="InvalidOperationException">The application has not been added yet.</exception>
     public static EndpointReference GetSiteEndpoint(this IResourceBuilder<ActiveActiveResource> builder, string site)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -138,8 +135,8 @@ public static class ActiveActiveBuilderExtensions
     }
 
     /// <summary>
-    /// Tells another resource where the application is, for service discovery: <c>http://NAME</c> is in either site, <c>http://NAME-a</c>
-    /// and <c>http://NAME-b</c> are in one. These are its gateways, or its silos where there are none.
+    /// Adds the application to another resource's service discovery: <c>http://NAME</c> reaches either site, <c>http://NAME-a</c> and
+    /// <c>http://NAME-b</c> a specific one. They resolve to the gateways, or to the silos if there are none.
     /// </summary>
     /// <param name="builder">The other resource.</param>
     /// <param name="source">The two sites.</param>
@@ -153,7 +150,7 @@ public static class ActiveActiveBuilderExtensions
         var sites = source.Resource;
         return builder.WithReferenceRelationship(sites).WithEnvironment(context =>
         {
-            // What is published must not refer to what is not.
+            // Nothing published may refer to unpublished resources.
             if (context.ExecutionContext.IsPublishMode) return;
             var number = 0;
             foreach (var site in ActiveActiveResource.Sites)

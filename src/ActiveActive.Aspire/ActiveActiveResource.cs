@@ -8,7 +8,7 @@ namespace Aspire.Hosting.ApplicationModel;
 /// </summary>
 public sealed class ActiveActiveResource : Resource
 {
-    /// <summary>The names of all its parts begin with its own.</summary>
+    /// <summary>The name prefixes the names of all its parts.</summary>
     internal ActiveActiveResource(string name) : base(name)
     {
     }
@@ -19,7 +19,7 @@ public sealed class ActiveActiveResource : Resource
     /// <summary>Everything that runs, by its name in the launcher's plan.</summary>
     internal Dictionary<string, IResourceWithEnvironment> Parts { get; } = [];
 
-    /// <summary>Silos of each site; 0 until the application is named.</summary>
+    /// <summary>Silos per site; 0 until the application is added.</summary>
     internal int SilosPerSite { get; set; }
 
     /// <summary>Whether there are gateways.</summary>
@@ -28,7 +28,7 @@ public sealed class ActiveActiveResource : Resource
     /// <summary>Folder of the data; null for one in the app host's own store.</summary>
     internal string? DataFolder { get; set; }
 
-    /// <summary>Service id of the application; null for the usual one.</summary>
+    /// <summary>Service id of the application; null for the default.</summary>
     internal string? ServiceId { get; set; }
 
     /// <summary>The launcher's plan; null until the app host starts.</summary>
@@ -42,7 +42,7 @@ public sealed class ActiveActiveResource : Resource
     }
 
     /// <summary>What the plan says of a part.</summary>
-    /// <exception cref="DistributedApplicationException">It does not know it.</exception>
+    /// <exception cref="DistributedApplicationException">It is not in the plan.</exception>
     internal PlannedProcess Planned(string part) =>
         Plan?.Processes.FirstOrDefault(process => process.Name == part) ?? throw new DistributedApplicationException(
             $"The launcher of '{Name}' does not know '{part}': it is of another version than ActiveActive.Aspire.");

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Aspire.Hosting;
 
 /// <summary>
-/// The resources of two sites, and who waits for whom. What each runs, its settings and its addresses are the launcher's to say: they are
-/// read from its plan when the app host starts.
+/// The resources of two sites and their start order. Their commands, settings and addresses come from the launcher's plan when the app host
+/// starts.
 /// </summary>
 internal static class WorldParts
 {
@@ -24,13 +24,13 @@ internal static class WorldParts
         foreach (var part in asked) groups.WaitFor(Find(sites, part));
     }
 
-    /// <summary>Adds a silo. It waits for what is in its own site alone: with the other one stopped it starts all the same.</summary>
+    /// <summary>Adds a silo. It waits only for resources in its own site, so it starts even if the other site is down.</summary>
     public static IResourceBuilder<ProjectResource> AddSilo<TProject>(
         IResourceBuilder<ActiveActiveResource> sites, string site, int number) where TProject : IProjectMetadata, new()
     {
         var silo = AddProject<TProject>(sites, $"{site}-{number}")
             .WaitFor(Find(sites, $"store-{site}")).WaitFor(Find(sites, $"hub-{site}"));
-        // Two silos cannot both have the ports that the project names.
+        // Two silos cannot share the project's ports.
         foreach (var endpoint in silo.Resource.Annotations.OfType<EndpointAnnotation>()) endpoint.Port = null;
         if (silo.Resource.GetEndpoints().All(endpoint => endpoint.EndpointName != "http")) silo.WithHttpEndpoint();
         return silo.WithEndpointsInEnvironment(endpoint => endpoint.Name != "operations")
@@ -42,14 +42,14 @@ internal static class WorldParts
         where TProject : IProjectMetadata, new()
     {
         var gateway = AddProject<TProject>(sites, $"gateway-{site}");
-        // It listens where its settings say, and there alone.
+        // It listens only where its settings say.
         foreach (var endpoint in gateway.Resource.Annotations.OfType<EndpointAnnotation>().ToArray())
             gateway.Resource.Annotations.Remove(endpoint);
         return gateway.WithEndpointsInEnvironment(_ => false)
             .WithUrlForEndpoint("console", url => Show(url, "Console", $"/?key={sites.Resource.Plan?.Key}"));
     }
 
-    /// <summary>Adds a check that some parts serve.</summary>
+    /// <summary>Adds a health check for some parts.</summary>
     /// <returns>Its key.</returns>
     public static string Check(IResourceBuilder<ActiveActiveResource> sites, string name, Func<IEnumerable<string>> parts)
     {

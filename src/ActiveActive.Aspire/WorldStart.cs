@@ -9,7 +9,7 @@ namespace Aspire.Hosting;
 /// <summary>What happens to two sites when the app host starts.</summary>
 internal static class WorldStart
 {
-    /// <summary>Has the launcher plan everything before anything starts, and shows the state of the whole.</summary>
+    /// <summary>Runs the launcher's planning before anything starts, and shows the overall state.</summary>
     public static void AddTo(IResourceBuilder<ActiveActiveResource> sites)
     {
         var builder = sites.ApplicationBuilder;

@@ -4,14 +4,14 @@ using Microsoft.Extensions.Hosting;
 namespace Aspire.Hosting;
 
 /// <summary>
-/// Stops silos and gateways while their stores still answer. Aspire stops all resources at once. A silo that can neither write nor leave
-/// its cluster takes long to end, and the next start has to wait until its ownership of strong state has run out.
+/// Stops silos and gateways while their stores are still up; Aspire would stop all resources at once. A silo that can neither write nor
+/// leave its cluster is slow to exit, and the next start must wait for its ownership of strong state to expire.
 /// </summary>
 internal sealed class WorldStop(
     DistributedApplicationModel model, ResourceCommandService commands, ResourceNotificationService states, TimeProvider time)
     : IHostedLifecycleService
 {
-    /// <summary>Somebody waits at a terminal: what has not ended by then is stopped with the rest.</summary>
+    /// <summary>A user is waiting at a terminal: anything still running then is stopped with the rest.</summary>
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc/>
@@ -23,11 +23,11 @@ internal sealed class WorldStop(
         await Task.WhenAll(parts.OfType<ProjectResource>().Select(application => StopAsync(application, either.Token)));
     }
 
-    /// <summary>The command looks whether it is done at ever longer intervals; the state is told at once.</summary>
+    /// <summary>The command polls for completion with backoff; state changes are reported at once.</summary>
     private async Task StopAsync(ProjectResource application, CancellationToken cancellationToken)
     {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        // One that does not run cannot be stopped, which is as good: the command then ends first.
+        // One that is not running cannot be stopped, which is fine: the command then ends first.
         await Task.WhenAny(
             commands.ExecuteCommandAsync(application, KnownResourceCommands.StopCommand, done.Token),
             states.WaitForResourceAsync(application.Name, KnownResourceStates.TerminalStates, done.Token));

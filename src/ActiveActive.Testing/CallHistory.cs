@@ -4,16 +4,16 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Testing;
 
 /// <summary>
-/// What callers were told while things broke, and whether one object, used by one caller after the other, could have told them the same: then nothing that was acknowledged was
-/// lost, and nothing counted twice. Safe for concurrent use.
+/// Records calls and their responses during faults, and checks that they are linearizable, so no acknowledged write was lost or applied
+/// twice. Thread-safe.
 /// </summary>
 public sealed class CallHistory
 {
     private readonly HistoryRecorder _recorder = new(TimeProvider.System);
 
-    /// <summary>A call that adds to a number, which is 0 at first.</summary>
+    /// <summary>Records a call that adds to a number, initially 0.</summary>
     /// <param name="key">The number.</param>
-    /// <param name="summand">What it adds; negative takes.</param>
+    /// <param name="summand">The amount to add; may be negative.</param>
     /// <param name="call">Makes the call, and returns the number afterwards.</param>
     /// <returns>Whether it is known to have taken effect.</returns>
     public Task<bool> AddAsync(string key, long summand, Func<Task<long>> call) =>
@@ -30,15 +30,15 @@ public sealed class CallHistory
         return told;
     });
 
-    /// <summary>A call that reads a number, or a value, which is absent at first.</summary>
+    /// <summary>Records a read of a number, or of a value (initially absent).</summary>
     /// <param name="key">Its name.</param>
     /// <param name="call">Makes the call, and returns what it read.</param>
     /// <returns>Whether it was answered.</returns>
     public Task<bool> ReadAsync(string key, Func<Task<long?>> call) =>
         RecordAsync(key, OperationKind.Read, null, async told => told with { Result = await call().ConfigureAwait(false) });
 
-    /// <summary>Looks for an answer that cannot be right.</summary>
-    /// <returns>What is wrong, for people; null when everything can be explained.</returns>
+    /// <summary>Searches for an impossible response.</summary>
+    /// <returns>A description of the anomaly; null if there is none.</returns>
     public string? FindAnomaly()
     {
         var keys = _recorder.Operations.ToLookup(operation => operation.Key, StringComparer.Ordinal);

@@ -3,9 +3,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Testing;
 
-/// <summary>
-/// A silo that its cluster has given up ends its process: here that would be the test's. So only the silo ends.
-/// </summary>
+/// <summary>A silo declared dead by its cluster exits its process, which here is the test's. So stop only the silo.</summary>
 internal sealed partial class FatalErrors(Action end, ILogger<FatalErrors> logger) : IFatalErrorHandler
 {
     /// <inheritdoc/>

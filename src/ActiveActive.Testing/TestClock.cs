@@ -1,8 +1,8 @@
 namespace ActiveActive.Testing;
 
 /// <summary>
-/// The machine's clock, ahead by as much as a test says: it goes on by itself, and <see cref="Advance"/> lets hours pass at once, with every timer that ends meanwhile.
-/// Safe for concurrent use.
+/// The system clock plus an offset that the test controls. It runs on its own; <see cref="Advance"/> skips ahead and fires every timer due
+/// in between. Thread-safe.
 /// </summary>
 public sealed class TestClock : TimeProvider
 {
@@ -11,14 +11,14 @@ public sealed class TestClock : TimeProvider
     private long _aheadTicks;
     private long _skewTicks;
 
-    /// <summary>By how much the wall clock is wrong. Durations and timers know nothing of it.</summary>
+    /// <summary>Wall clock skew. Does not affect durations or timers.</summary>
     public TimeSpan Skew
     {
         get => TimeSpan.FromTicks(Interlocked.Read(ref _skewTicks));
         set => Interlocked.Exchange(ref _skewTicks, value.Ticks);
     }
 
-    /// <summary>Lets time pass at once.</summary>
+    /// <summary>Skips time forward.</summary>
     /// <param name="time">How much; not negative.</param>
     public void Advance(TimeSpan time)
     {
@@ -51,7 +51,7 @@ public sealed class TestClock : TimeProvider
         return timer;
     }
 
-    /// <summary>A timer of the machine that is set anew when time passes at once.</summary>
+    /// <summary>A system timer that is rescheduled when time skips ahead.</summary>
     private sealed class AdvancedTimer : ITimer
     {
         private readonly TestClock _clock;
@@ -98,7 +98,7 @@ public sealed class TestClock : TimeProvider
             return ValueTask.CompletedTask;
         }
 
-        /// <summary>Whether it is time; a timer that was set anew meanwhile may still come for the time before.</summary>
+        /// <summary>Whether it is due; a rescheduled timer may still fire for its old due time.</summary>
         private bool Elapsed()
         {
             lock (_clock._gate)
@@ -106,7 +106,7 @@ public sealed class TestClock : TimeProvider
                 if (_dueAt == long.MaxValue) return false;
                 var now = _clock.GetTimestamp();
                 if (now < _dueAt) return !Set();
-                // Of the ends that it missed because time passed at once, one counts.
+                // Ticks missed because time skipped ahead collapse into one.
                 _dueAt = _period > TimeSpan.Zero ? Math.Max(_dueAt + _period.Ticks, now) : long.MaxValue;
                 if (_dueAt == long.MaxValue) _clock._timers.Remove(this);
                 Set();

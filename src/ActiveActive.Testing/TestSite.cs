@@ -36,25 +36,25 @@ public sealed class TestSite
     public bool IsRunning => Array.Exists(_silos, silo => silo is not null);
 
     /// <summary>Calls grains of this site.</summary>
-    /// <exception cref="InvalidOperationException">None of its silos runs.</exception>
+    /// <exception cref="InvalidOperationException">No silo is running.</exception>
     public IGrainFactory Grains => Services.GetRequiredService<IGrainFactory>();
 
-    /// <summary>The services of its first silo that runs.</summary>
-    /// <exception cref="InvalidOperationException">None of its silos runs.</exception>
+    /// <summary>The services of its first running silo.</summary>
+    /// <exception cref="InvalidOperationException">No silo is running.</exception>
     public IServiceProvider Services =>
         Array.Find(_silos, silo => silo is not null)?.Services ?? throw new InvalidOperationException($"no silo of site {Id} runs: start it.");
 
-    /// <summary>Starts what does not run of its silos.</summary>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Starts any silos that are not running.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         for (var i = 0; i < _silos.Length; i++) await StartSiloAsync(i, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Settings of silos that start from now on, beside those of both sites.</summary>
+    /// <summary>Settings for silos started from now on, in addition to the shared ones.</summary>
     internal Dictionary<string, string?> Settings { get; } = [];
 
-    /// <summary>Completes when it has received whatever the other site may have that its store lacks: until then it answers for no grain alone.</summary>
+    /// <summary>Completes once its store has all it may be missing from the other site; until then it serves no grain alone.</summary>
     internal async Task WhenCompleteAsync(SiteId other, CancellationToken cancellationToken)
     {
         var store = Services.GetRequiredService<ReplicationRuntime>().Store;
@@ -63,7 +63,7 @@ public sealed class TestSite
                 await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>What it has outside its silos.</summary>
+    /// <summary>Its parts outside the silos.</summary>
     internal InMemorySite Memory => _memory;
 
     /// <summary>The services of one silo.</summary>
@@ -82,14 +82,14 @@ public sealed class TestSite
         await app.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Stops its silos in good order: they finish what they do, and hand over what they own.</summary>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Stops its silos gracefully: they finish their work and hand over what they own.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task StopAsync(CancellationToken cancellationToken = default) => EndAsync(isInOrder: true, cancellationToken);
 
-    /// <summary>Ends its silos at once, as when the power fails. What its store acknowledged is there when they start again.</summary>
+    /// <summary>Kills its silos, as in a power failure. Writes that its store acknowledged survive the restart.</summary>
     public Task KillAsync() => EndAsync(isInOrder: false, CancellationToken.None);
 
-    /// <summary>Its store forgets everything, and goes on as a new one that the other site has to fill.</summary>
+    /// <summary>Wipes its store, which continues as a new incarnation for the other site to refill.</summary>
     public void LoseStore()
     {
         _memory.Store.Stop();
@@ -102,20 +102,20 @@ public sealed class TestSite
         for (var i = 0; i < _silos.Length; i++) await EndSiloAsync(i, isInOrder, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>What one silo is configured by.</summary>
+    /// <summary>The settings of one silo.</summary>
     internal SiloSettings ReadSettings(int silo) => SiloSettings.Read(Configure(new ConfigurationBuilder(), silo).Build(), _memory);
 
     private IConfigurationBuilder Configure(IConfigurationBuilder configuration, int silo) => configuration.AddInMemoryCollection(new Dictionary<string, string?>
     {
         ["Silo:Name"] = $"{Id}-{silo + 1}", ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
-        // Whoever is only slow, on a busy machine, is not to count as dead.
+        // A silo that is merely slow on a busy machine must not count as dead.
         ["Membership:ProbeTimeout"] = "00:00:20", ["Store:CommandTimeout"] = "00:00:20", ["Silo:ResponseTimeout"] = "00:01:00",
     }).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
 
     private async Task<WebApplication> StartAsync(int silo, CancellationToken cancellationToken)
     {
         var builder = WebApplication.CreateSlimBuilder();
-        // What the test says counts, and not what lies around on the machine.
+        // Use only the test's settings, not the machine's.
         builder.Configuration.Sources.Clear();
         Configure(builder.Configuration, silo);
         builder.Logging.ClearProviders();
@@ -123,7 +123,7 @@ public sealed class TestSite
         builder.AddSilo(SiloSettings.Read(builder.Configuration, _memory), Clock);
         WebApplication? app = null;
         builder.Services.Replace(ServiceDescriptor.Singleton<IFatalErrorHandler>(provider => new FatalErrors(
-            // One that is being stopped finds itself dead as well, and another may have taken its place by now.
+            // A stopping silo also sees itself as dead, and may have been replaced by now.
             () => _ = ReferenceEquals(_silos[silo], app) ? EndSiloAsync(silo, isInOrder: false, CancellationToken.None) : Task.CompletedTask,
             provider.GetRequiredService<ILogger<FatalErrors>>())));
         builder.Extend(_configure);

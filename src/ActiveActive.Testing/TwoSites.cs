@@ -5,8 +5,8 @@ using Orleans.Hosting;
 namespace ActiveActive.Testing;
 
 /// <summary>
-/// An application in two sites, in the process of a test: the silos are those of production, and everything outside them is in memory. The network between the sites and the
-/// clocks are in the test's hands.
+/// Runs an application in two sites inside the test process: production silos, with everything else in memory. The test controls the clocks
+/// and the network between the sites.
 /// </summary>
 /// <example><code>
 /// await using var sites = await TwoSites.StartAsync();
@@ -35,9 +35,9 @@ public sealed class TwoSites : IAsyncDisposable
     public TestSite B { get; }
 
     /// <summary>Starts both sites, empty.</summary>
-    /// <param name="configure">Adds to each silo what the application adds in production.</param>
-    /// <param name="options">How they are to be.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="configure">Configures each silo as the application does in production.</param>
+    /// <param name="options">Options for both sites.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public static async Task<TwoSites> StartAsync(
         Action<ISiloBuilder>? configure = null, TwoSitesOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -61,7 +61,7 @@ public sealed class TwoSites : IAsyncDisposable
     /// <summary>Cuts the network between the sites: nothing passes until <see cref="Heal"/>.</summary>
     public void Cut() => OnNetworks(network => network.Cut());
 
-    /// <summary>Everything between the sites arrives so much later, until <see cref="Heal"/>.</summary>
+    /// <summary>Delays all traffic between the sites until <see cref="Heal"/>.</summary>
     /// <param name="delay">One way.</param>
     public void Delay(TimeSpan delay)
     {
@@ -70,7 +70,7 @@ public sealed class TwoSites : IAsyncDisposable
     }
 
     /// <summary>
-    /// Connections between the sites break with so large a share of their messages, until <see cref="Heal"/>: of a call that meets it nobody knows whether it took effect.
+    /// Drops this fraction of cross-site messages, with their connections, until <see cref="Heal"/>. An affected call's outcome is unknown.
     /// </summary>
     /// <param name="share">0 to 1.</param>
     public void Lose(double share)
@@ -80,10 +80,10 @@ public sealed class TwoSites : IAsyncDisposable
         OnNetworks(network => network.Lose(share));
     }
 
-    /// <summary>The network is as it was at first.</summary>
+    /// <summary>Removes all network faults.</summary>
     public void Heal() => OnNetworks(network => network.Heal());
 
-    /// <summary>Lets time pass at once in both sites, with every timer and reminder that ends meanwhile.</summary>
+    /// <summary>Skips time forward in both sites, firing every timer and reminder due in between.</summary>
     /// <param name="time">How much.</param>
     public void Advance(TimeSpan time)
     {
@@ -92,8 +92,8 @@ public sealed class TwoSites : IAsyncDisposable
     }
 
     /// <summary>Waits until everything that was written in one site before this call can be read in the other.</summary>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="TimeoutException">It did not come to that within a minute, e.g. because the network is cut.</exception>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="TimeoutException">The sites did not converge within a minute, e.g. because the network is cut.</exception>
     public async Task SettledAsync(CancellationToken cancellationToken = default)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

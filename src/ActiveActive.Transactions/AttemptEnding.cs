@@ -1,13 +1,13 @@
 namespace ActiveActive.Transactions;
 
-/// <summary>Ends an attempt for whoever began it. Keeps nothing: the caller may die at any point, and others finish.</summary>
+/// <summary>Ends an attempt on behalf of its initiator. Stateless: the caller may die at any point, and others finish.</summary>
 /// <param name="coordinators">Finds a coordinator by its number.</param>
 /// <param name="participants">Finds the owner of a state.</param>
 /// <param name="time">The clock.</param>
 internal sealed class AttemptEnding(
     Func<int, ITransactionCoordinator> coordinators, Func<StateAddress, ITransactionParticipant> participants, TimeProvider time)
 {
-    /// <summary>An owner that is silent for longer is not waited for when locks are dropped: they end by themselves.</summary>
+    /// <summary>How long to wait for an owner when releasing locks; they expire on their own anyway.</summary>
     private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(5);
 
     public ITransactionCoordinator CoordinatorOf(OperationId id) => coordinators(Coordinators.NumberOf(id));
@@ -46,7 +46,7 @@ internal sealed class AttemptEnding(
     }
 
     /// <summary>Drops the locks of an attempt, which aborts one that wrote and commits one that only read.</summary>
-    /// <returns>Why what it read may not be true any more; null when it is.</returns>
+    /// <returns>Why its reads may be stale; null if they are still valid.</returns>
     public async Task<TransactionRefusedException?> ReleaseAsync(Guid attempt, IEnumerable<Enlistment> states) =>
         Array.Find(await Task.WhenAll(states.Select(state => ReleaseAsync(attempt, state))), refusal => refusal is not null);
 

@@ -4,13 +4,13 @@ using Orleans.Concurrency;
 namespace ActiveActive.Transactions;
 
 /// <summary>
-/// Decides the transactions whose ids hash to it, and remembers what committed. No grain interface itself: Orleans would take every class
-/// that has it for a grain class, whose name an application could then not use.
+/// Decides the transactions whose ids hash to it, and records commits. Not a grain interface itself: Orleans would treat every
+/// implementation as a grain class, whose name applications could then not use.
 /// </summary>
 [Alias("aa.ITransactionCoordinator")]
 internal interface ITransactionCoordinator
 {
-    /// <summary>Says whether the transaction has committed already, and else under which round it may.</summary>
+    /// <summary>Returns whether the transaction already committed, or else the round in which it may.</summary>
     [ReadOnly, Alias("Begin")]
     Task<TransactionStart> BeginAsync(OperationId id);
 
@@ -20,9 +20,9 @@ internal interface ITransactionCoordinator
     [Alias("Commit")]
     Task<CommitRecord> CommitAsync(CommitRequest request);
 
-    /// <summary>Says whether a transaction has committed. If not, no attempt that has begun will.</summary>
+    /// <summary>Returns whether a transaction has committed. If not, no attempt already started will.</summary>
     /// <param name="id">The transaction.</param>
-    /// <param name="attempt">The only attempt that is to be ended; null: all.</param>
+    /// <param name="attempt">The only attempt to abort; null for all.</param>
     [Alias("Settle")]
     Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt);
 
@@ -40,7 +40,7 @@ internal static class Coordinators
 {
     public const string GrainType = "aa.transactions";
 
-    /// <summary>Each remembers <c>Strong:MaxResultsPerState</c> commits, and only those in use are in memory.</summary>
+    /// <summary>Each remembers <c>Strong:MaxResultsPerState</c> commits; only coordinators in use are in memory.</summary>
     public const int Count = 1024;
 
     public static int NumberOf(OperationId id) => StrongGroups.Of(GrainId.Create(GrainType, id.Value), Count).Value;
@@ -51,7 +51,7 @@ internal static class Coordinators
 
 /// <summary>What a transaction finds when it begins.</summary>
 /// <param name="Round">The coordinator's round. A fence of a later round keeps the transaction from committing.</param>
-/// <param name="Committed">Its commit, when it is a repeat.</param>
+/// <param name="Committed">Its commit, if this is a retry.</param>
 [GenerateSerializer, Immutable, Alias("aa.TransactionStart")]
 internal sealed record TransactionStart([property: Id(0)] long Round, [property: Id(1)] CommitRecord? Committed);
 
@@ -69,8 +69,8 @@ internal sealed record CommitRequest(
     [property: Id(3)] TimeSpan Age,
     [property: Id(4)] Enlistment[] States);
 
-/// <summary>What is remembered of a transaction that committed. Stored: names and types must stay.</summary>
-/// <param name="Attempt">The attempt that did. Orleans calls it the transaction's id.</param>
+/// <summary>The record of a committed transaction. Stored: do not change names or types.</summary>
+/// <param name="Attempt">The attempt that committed; Orleans' transaction id.</param>
 /// <param name="Digest">See <see cref="Operation.Digest"/>.</param>
 /// <param name="Result">The encoded result; empty for a transaction without a name.</param>
 [GenerateSerializer, Immutable, Alias("aa.CommitRecord")]

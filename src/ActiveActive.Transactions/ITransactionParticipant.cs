@@ -9,21 +9,21 @@ namespace ActiveActive.Transactions;
 internal interface ITransactionParticipant : IGrainExtension
 {
     /// <summary>Drops a lock and its changes, unless they are prepared. Safe at any time.</summary>
-    /// <returns>Whether the lock was held without a break, so that what was read under it is still true.</returns>
+    /// <returns>Whether the lock was held continuously, so reads under it are still valid.</returns>
     [Alias("Release")]
     Task<bool> ReleaseAsync(Guid attempt, Enlistment enlistment);
 
-    /// <summary>Stores the changes beside the state. From then on only the coordinator can say which of the two counts.</summary>
+    /// <summary>Stores the changes next to the state. From then on, only the coordinator decides which version is valid.</summary>
     /// <returns>False when the lock was lost.</returns>
     [Alias("Prepare")]
     Task<bool> PrepareAsync(Guid attempt, Enlistment enlistment, int coordinator);
 
-    /// <summary>Takes the decision over and unlocks at once. Completes when the stored state needs the coordinator no more.</summary>
+    /// <summary>Applies the decision and unlocks at once. Completes when the stored state no longer depends on the coordinator.</summary>
     [Alias("Finish")]
     Task FinishAsync(Guid attempt, string state, bool isCommitted);
 }
 
-/// <summary>One state of one grain. Stored: names and types must stay.</summary>
+/// <summary>One state of one grain. Stored: do not change names or types.</summary>
 /// <param name="Type">The grain's type.</param>
 /// <param name="Key">The grain's key.</param>
 /// <param name="State">The state's name.</param>
@@ -35,34 +35,34 @@ internal sealed record StateAddress([property: Id(0)] string Type, [property: Id
     public override string ToString() => $"state '{State}' of {Type}/{Key}";
 }
 
-/// <summary>What an attempt believes of its lock on a state. It commits only if the state's owner agrees.</summary>
+/// <summary>An attempt's view of its lock on a state. It commits only if the state's owner agrees.</summary>
 /// <param name="Address">The state.</param>
-/// <param name="Grant">Names the lock. One that was lost and granted again has another.</param>
-/// <param name="Accesses">How often it was used. A call that arrived twice makes the owner count more.</param>
+/// <param name="Grant">The lock's id. A lock that is lost and regranted gets a new one.</param>
+/// <param name="Accesses">How often it was used. A duplicated call makes the owner's count higher.</param>
 /// <param name="Writes">Whether the state was changed.</param>
 [GenerateSerializer, Immutable, Alias("aa.Enlistment")]
 internal sealed record Enlistment(
     [property: Id(0)] StateAddress Address, [property: Id(1)] long Grant, [property: Id(2)] int Accesses, [property: Id(3)] bool Writes)
 {
-    /// <summary>No state of Orleans' own transactions is called so in earnest.</summary>
+    /// <summary>No real state of Orleans' own transactions has such a name.</summary>
     private const string Prefix = "aa.strong:";
 
-    /// <summary>A lock as Orleans carries it back to whoever began the transaction.</summary>
+    /// <summary>A lock in the form Orleans carries back to the transaction's initiator.</summary>
     public static ParticipantId ToParticipant(GrainReference grain, string state, long grant) =>
         new(string.Create(CultureInfo.InvariantCulture, $"{Prefix}{state}:{grant}"), grain, ParticipantId.Role.Resource);
 
     public static bool IsStrong(ParticipantId participant) => participant.Name.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>The locks on strong state that an attempt has got.</summary>
+    /// <summary>The locks an attempt has acquired on strong state.</summary>
     public static Enlistment[] Of(TransactionInfo attempt) =>
         [.. attempt.Participants.Where(p => IsStrong(p.Key)).Select(p => Of(p.Key, p.Value))];
 
-    /// <summary>Asks the state's owner something that it answers with whether the lock was still held.</summary>
+    /// <summary>Sends the state's owner a request whose answer is whether the lock was still held.</summary>
     /// <param name="participants">Finds the owner.</param>
     /// <param name="question">Prepares or releases the state.</param>
     /// <param name="patience">How long to wait for the answer.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="keepsRefusals">Whether a refusal that the owner throws is returned as it is, instead of as an interruption.</param>
+    /// <param name="keepsRefusals">Whether to return the owner's refusal unchanged rather than as an interruption.</param>
     /// <returns>Null for yes; otherwise why the attempt cannot rely on the lock. Never throws.</returns>
     public async Task<TransactionRefusedException?> AskOwnerAsync(
         Func<StateAddress, ITransactionParticipant> participants, Func<ITransactionParticipant, Task<bool>> question, TimeSpan patience,

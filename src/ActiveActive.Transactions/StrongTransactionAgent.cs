@@ -6,12 +6,12 @@ using Orleans.Transactions;
 namespace ActiveActive.Transactions;
 
 /// <summary>
-/// Takes the place of Orleans' agent, which <c>[Transaction]</c> and <c>ITransactionClient</c> begin and end transactions with. Those over
-/// strong state go to our coordinators; those over Orleans' own transactional state stay with Orleans' agent, and within one site.
+/// Replaces the Orleans agent through which <c>[Transaction]</c> and <c>ITransactionClient</c> begin and end transactions. Transactions
+/// over strong state go to our coordinators; those over Orleans' transactional state stay with Orleans' agent, within one site.
 /// </summary>
 internal sealed class StrongTransactionAgent : ITransactionAgent
 {
-    /// <summary>Key of Orleans' own agent among the services.</summary>
+    /// <summary>Service key of Orleans' own agent.</summary>
     private const string OrleansAgent = "aa.orleans-transactions";
 
     private readonly ConditionalWeakTable<TransactionInfo, StrongBox<long>> _began = [];
@@ -19,7 +19,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     private readonly TimeProvider _time;
     private readonly Counter<long> _ended;
 
-    /// <remarks>What makes grain calls is got with the first one: requests are made with this agent.</remarks>
+    /// <remarks>Grain call services are resolved on first use: creating requests needs this agent.</remarks>
     public StrongTransactionAgent(IServiceProvider services, IMeterFactory meters)
     {
         _orleans = new(() => services.GetRequiredKeyedService<ITransactionAgent>(OrleansAgent));
@@ -32,7 +32,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
 
     public AttemptEnding Ending { get; }
 
-    /// <summary>Puts this agent in the place of each that <c>UseTransactions</c> has registered so far. May be called again.</summary>
+    /// <summary>Replaces every agent that <c>UseTransactions</c> has registered so far with this one. Safe to call again.</summary>
     public static void Install(IServiceCollection services)
     {
         foreach (var orleans in services.Where(s => s.ServiceType == typeof(ITransactionAgent) && !s.IsKeyedService).ToArray())
@@ -47,7 +47,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
         services.AddSingleton<ITransactionAgent>(provider => provider.GetRequiredService<StrongTransactionAgent>());
     }
 
-    /// <summary>Whether such an agent began a transaction. Orleans' own draws ids of version 4, and could not commit ours.</summary>
+    /// <summary>Whether this kind of agent began a transaction. Orleans' own generates version 4 ids, and could not commit ours.</summary>
     public static bool HasBegun(TransactionInfo attempt) => attempt.TransactionId.Version == 7;
 
     /// <inheritdoc/>
@@ -55,7 +55,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
         Begin((await _orleans.Value.StartTransaction(readOnly, timeout)).Priority, readOnly);
 
     /// <summary>Begins an attempt.</summary>
-    /// <param name="priority">When the transaction began. The older one wins a deadlock, so a repeat keeps it.</param>
+    /// <param name="priority">When the transaction began. The older one wins a deadlock, so a retry keeps it.</param>
     /// <param name="readOnly">Whether it must not write.</param>
     public TransactionInfo Begin(DateTime priority, bool readOnly = false)
     {
@@ -75,7 +75,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
         }
         catch (ActiveActiveException error)
         {
-            // Orleans makes its own exceptions of these: in doubt, aborted, and aborted but worth repeating.
+            // Orleans maps these to its own exceptions: in doubt, aborted, and aborted but retryable.
             return (error.Outcome != CallOutcome.NotApplied ? TransactionalStatus.UnknownException
                 : error is TransactionRefusedException { IsTransient: false } ? TransactionalStatus.CommitFailure
                 : TransactionalStatus.BrokenLock, error);
@@ -86,7 +86,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     public Task Abort(TransactionInfo transactionInfo) => AbortAsync(transactionInfo);
 
     /// <summary>Aborts an attempt.</summary>
-    /// <returns>Why what it read may not have been true at any one moment; null when it was.</returns>
+    /// <returns>Why its reads may not form a consistent snapshot; null if they do.</returns>
     public async Task<TransactionRefusedException?> AbortAsync(TransactionInfo attempt)
     {
         var states = Enlistment.Of(attempt);
@@ -99,8 +99,8 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
 
     /// <summary>Commits an attempt.</summary>
     /// <param name="attempt">The attempt.</param>
-    /// <param name="named">Of a transaction that its caller named: the name, its round, and what to remember.</param>
-    /// <returns>The commit that counts; null for a transaction without a name that only read.</returns>
+    /// <param name="named">For a named transaction: its name, its round, and what to remember.</param>
+    /// <returns>The winning commit; null for an unnamed transaction that only read.</returns>
     /// <exception cref="ActiveActiveException">Its outcome is that of the attempt.</exception>
     public async Task<CommitRecord?> CommitAsync(TransactionInfo attempt, (OperationId Id, long Round, CommitRecord Record)? named)
     {
@@ -139,7 +139,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
         }
     }
 
-    /// <summary>A transaction without a name goes by the id that Orleans' exceptions tell.</summary>
+    /// <summary>An unnamed transaction uses the id that Orleans' exceptions report.</summary>
     private async Task<(OperationId, long, CommitRecord)> NameAsync(TransactionInfo attempt, Enlistment[] states)
     {
         var id = OperationId.Parse(attempt.Id);

@@ -2,7 +2,7 @@ using Orleans.Transactions;
 
 namespace ActiveActive.Transactions;
 
-/// <summary>How transactions fail, in our words and in Orleans'.</summary>
+/// <summary>Maps transaction failures to and from Orleans'.</summary>
 internal static class TransactionFailures
 {
     public static TransactionRefusedException LockLost(object state) => new(
@@ -16,12 +16,12 @@ internal static class TransactionFailures
         $"the transaction was aborted, because {what} did not answer. Repeat it."
         + (cause is ActiveActiveException { Outcome: CallOutcome.NotApplied } ? $" The cause: {cause.Message}" : string.Empty), cause);
 
-    /// <summary>A refusal that may pass, as what programs for Orleans repeat a transaction on.</summary>
+    /// <summary>A transient refusal, as the exception that Orleans programs retry on.</summary>
     public static OrleansTransactionTransientFailureException Transient(TransactionInfo attempt, ActiveActiveException refusal) =>
         new(attempt.Id, refusal.Message, refusal);
 
-    /// <summary>Refuses a state that no transaction can undo or lock, if this call is part of one.</summary>
-    /// <param name="kind">What it is, as it is declared.</param>
+    /// <summary>Inside a transaction, rejects a state that cannot be locked or rolled back.</summary>
+    /// <param name="kind">Its kind, as declared.</param>
     /// <param name="state">Its name.</param>
     /// <param name="grain">Its grain.</param>
     /// <param name="remedy">What to do instead.</param>
@@ -32,23 +32,23 @@ internal static class TransactionFailures
             TransactionRefusal.CannotTakePart, $"{kind} '{state}' of {grain.GrainId} cannot take part in a transaction. {remedy}");
     }
 
-    /// <summary>What a failure of Orleans' transactions means in our words; any other failure as it is.</summary>
+    /// <summary>Translates an Orleans transaction failure to ours; returns any other unchanged.</summary>
     public static Exception Translate(Exception error) => error switch
     {
         OrleansTransactionInDoubtException => error.InnerException as OutcomeUnknownException ?? new OutcomeUnknownException(error.Message),
         OrleansTransactionTransientFailureException { InnerException: null } =>
             new TransactionRefusedException(TransactionRefusal.Contention, error.Message, error),
-        // Also of a call that was repeated after an attempt without an answer.
+        // Also thrown for a call that was retried after an unanswered attempt.
         OrleansOrphanCallException => new TransactionRefusedException(
             TransactionRefusal.Interrupted, "the transaction was aborted: one of its calls was not answered, or not awaited.", error),
         OrleansTransactionAbortedException { InnerException: { } cause } => OfAborted(cause),
         _ => error,
     };
 
-    /// <summary>Why an attempt was aborted. Whatever its calls say of themselves, none of them has changed anything.</summary>
+    /// <summary>Why an attempt was aborted. Whatever outcome its calls report, none of them changed anything.</summary>
     public static Exception OfAborted(Exception cause) => cause switch
     {
-        // A redirect is about some other grain than the one that was called.
+        // The redirect concerns a different grain than the one called.
         NotOwnerException => new OwnerUnreachableException($"a state of the transaction is changing owners: {cause.Message}", cause),
         ActiveActiveException { Outcome: CallOutcome.NotApplied } => cause,
         OrleansTransactionAbortedException => Translate(cause),

@@ -16,8 +16,8 @@ internal sealed class TransactionScope : TransactionTaskRequest<object?>
     private TransactionScope(IServiceProvider services, Func<Task<object?>> work)
         : base(services.GetRequiredService<Serializer<OrleansTransactionAbortedException>>(), services) => _work = work;
 
-    /// <summary>Runs it, and adds to the attempt the locks that its calls have got.</summary>
-    /// <returns>What it ended with, together with the attempt: the answer that the caller of a transactional method expects.</returns>
+    /// <summary>Runs the code, and adds the locks its calls acquired to the attempt.</summary>
+    /// <returns>Its result together with the attempt: the response that the caller of a transactional method expects.</returns>
     public static ValueTask<Response> RunAsync(IServiceProvider services, TransactionInfo attempt, Func<Task<object?>> work) =>
         new TransactionScope(services, work) { TransactionOption = TransactionOption.Join, TransactionInfo = attempt }.Invoke();
 

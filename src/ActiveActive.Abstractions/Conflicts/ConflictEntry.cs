@@ -1,10 +1,10 @@
 namespace ActiveActive;
 
-/// <summary>A conflict on record: two writes that did not see each other, and what a merge did with them.</summary>
+/// <summary>A recorded conflict: two concurrent writes, and how the merge resolved them.</summary>
 [GenerateSerializer, Immutable, Alias("aa.ConflictEntry")]
 public sealed record ConflictEntry
 {
-    /// <summary>Names it; the same in every site that recorded it.</summary>
+    /// <summary>Its id; the same in every site that recorded it.</summary>
     [Id(0)]
     public required string Id { get; init; }
 
@@ -16,7 +16,7 @@ public sealed record ConflictEntry
     [Id(2)]
     public required string State { get; init; }
 
-    /// <summary>Field and keys within the state; empty when it has but one value.</summary>
+    /// <summary>Field and keys within the state; empty for a single-valued state.</summary>
     [Id(3)]
     public required string Path { get; init; }
 
@@ -25,7 +25,7 @@ public sealed record ConflictEntry
     public required DateTimeOffset At { get; init; }
 
     /// <summary>
-    /// The rule that decided: <c>latest-wins</c> discarded one, <c>keeps-all</c> shows both until somebody chooses, <c>adds-up</c> and
+    /// The merge rule: <c>latest-wins</c> discarded one write, <c>keeps-all</c> shows both until someone chooses, <c>adds-up</c> and
     /// <c>add-wins</c> lost nothing.
     /// </summary>
     [Id(5)]
@@ -39,26 +39,24 @@ public sealed record ConflictEntry
     [Id(7)]
     public required ConflictSide Discarded { get; init; }
 
-    /// <summary>Whether the discarded value can be written again.</summary>
+    /// <summary>Whether the discarded value can be replayed.</summary>
     [Id(8)]
     public required bool IsReplayable { get; init; }
 
-    /// <summary>Where a page goes on behind it.</summary>
+    /// <summary>Cursor for paging past it.</summary>
     [Id(9)]
     public required string Place { get; init; }
 
-    /// <summary>
-    /// When the discarded value was last written again at this site; null when it was not, or a thousand others were since.
-    /// </summary>
+    /// <summary>When the discarded value was last replayed at this site; null if never, or if a thousand other replays followed.</summary>
     [Id(10)]
     internal DateTimeOffset? ReplayedAt { get; init; }
 }
 
 /// <summary>One of the two writes of a conflict.</summary>
 /// <param name="Site">Site that made it.</param>
-/// <param name="Write">Names it: life and number.</param>
+/// <param name="Write">Its id: life and number.</param>
 /// <param name="At">When it was made, by that site's clock; null where the type keeps no time.</param>
-/// <param name="Value">What it wrote, cut at 200 characters; hexadecimal where the type knows no text.</param>
+/// <param name="Value">The value, truncated to 200 characters; hexadecimal if the type has no text form.</param>
 [GenerateSerializer, Immutable, Alias("aa.ConflictSide")]
 public sealed record ConflictSide(
     [property: Id(0)] string Site, [property: Id(1)] string Write, [property: Id(2)] DateTimeOffset? At, [property: Id(3)] string Value);

@@ -10,7 +10,7 @@ namespace ActiveActive;
 public sealed record ConflictListing(IReadOnlyList<ListedConflict> Items, string? Next, IReadOnlyList<string> Unknown);
 
 /// <summary>A conflict as operators see it.</summary>
-/// <param name="Id">Names it.</param>
+/// <param name="Id">Its id.</param>
 /// <param name="Grain">The grain, <c>type/key</c>.</param>
 /// <param name="State">Name of the state within the grain.</param>
 /// <param name="Path">Field and keys within the state.</param>
@@ -18,23 +18,23 @@ public sealed record ConflictListing(IReadOnlyList<ListedConflict> Items, string
 /// <param name="Rule">The rule that decided.</param>
 /// <param name="Kept">The write that is shown.</param>
 /// <param name="Discarded">The write that was discarded, or combined with it.</param>
-/// <param name="IsReplayable">Whether the discarded value can be written again.</param>
+/// <param name="IsReplayable">Whether the discarded value can be replayed.</param>
 /// <param name="RecordedAt">The sites that recorded it.</param>
 public sealed record ListedConflict(
     string Id, string Grain, string State, string Path, DateTimeOffset At, string Rule, ConflictSide Kept, ConflictSide Discarded,
     bool IsReplayable, IReadOnlyList<string> RecordedAt)
 {
-    /// <summary>When the discarded value was last written again; null when no site that answered remembers that.</summary>
+    /// <summary>When the discarded value was last replayed; null if no responding site remembers a replay.</summary>
     public DateTimeOffset? ReplayedAt { get; init; }
 }
 
-/// <summary>Serializer contract of what gateways tell of conflicts: camel case.</summary>
+/// <summary>Serializer contract of the gateways' conflict responses: camel case.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(ConflictListing))]
 [JsonSerializable(typeof(ConflictReplayed))]
 public sealed partial class ConflictJson : JsonSerializerContext;
 
-/// <summary>What became of the replay of a conflict.</summary>
+/// <summary>The result of replaying a conflict.</summary>
 [GenerateSerializer]
 [JsonConverter(typeof(JsonStringEnumConverter<ConflictReplayFate>))]
 public enum ConflictReplayFate
@@ -47,16 +47,16 @@ public enum ConflictReplayFate
     [JsonStringEnumMemberName("replayed")]
     Replayed = 1,
 
-    /// <summary>The discarded value is what is shown already; nothing was written.</summary>
+    /// <summary>The discarded value is already shown; nothing was written.</summary>
     [JsonStringEnumMemberName("already-shown")]
     AlreadyShown = 2,
 
-    /// <summary>There is nothing to write again: the rule lost nothing, or the value was too long to be kept.</summary>
+    /// <summary>There is nothing to replay: the rule lost nothing, or the value was too long to keep.</summary>
     [JsonStringEnumMemberName("not-replayable")]
     NotReplayable = 3,
 }
 
 /// <summary>Answer to the replay of a conflict.</summary>
 /// <param name="Site">Site that wrote the value again; null when none did.</param>
-/// <param name="Fate">What became of it.</param>
+/// <param name="Fate">The result.</param>
 public sealed record ConflictReplayed(string? Site, ConflictReplayFate Fate);

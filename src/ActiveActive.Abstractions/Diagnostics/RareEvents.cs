@@ -5,8 +5,8 @@ using System.Runtime.CompilerServices;
 namespace ActiveActive;
 
 /// <summary>
-/// A counter of what should not happen. Its series are exported from the beginning, at 0: to Prometheus the first event is a rise only from
-/// something, and an alert on a rise would sleep through a series that begins at 1. Safe for concurrent use.
+/// A counter for events that should not happen. Its series are exported at 0 from the start: Prometheus needs a baseline to see an
+/// increase, so an alert would miss a series that starts at 1. Thread-safe.
 /// </summary>
 internal sealed class RareEvents
 {
@@ -16,10 +16,10 @@ internal sealed class RareEvents
         meter.CreateObservableCounter(
             name, () => _series.Values.Select(s => new Measurement<long>(Volatile.Read(ref s.Count.Value), s.Tags)), unit, description);
 
-    /// <summary>Has a series exported.</summary>
+    /// <summary>Exports a series.</summary>
     public void Expect(params KeyValuePair<string, object?>[] tags) => Find(tags);
 
-    /// <summary>Counts events, also of a series that nobody expected.</summary>
+    /// <summary>Counts events, even for an undeclared series.</summary>
     public void Add(long count, params KeyValuePair<string, object?>[] tags) => Interlocked.Add(ref Find(tags).Value, count);
 
     private StrongBox<long> Find(KeyValuePair<string, object?>[] tags) =>

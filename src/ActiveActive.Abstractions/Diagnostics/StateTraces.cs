@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace ActiveActive;
 
-/// <summary>Spans of what a grain's call waits for besides its own code: the stores, and for strong state the other site.</summary>
+/// <summary>Spans for the waits in a grain call: on the stores and, for strong state, on the other site.</summary>
 internal static class StateTraces
 {
     private static readonly ActivitySource Source = new("ActiveActive.State");
 
-    /// <summary>A change of state, until it is acknowledged; null when nobody listens, which costs nothing.</summary>
+    /// <summary>Spans a state change until it is acknowledged; null, at no cost, if there is no listener.</summary>
     /// <param name="name">What is waited for.</param>
     /// <param name="grain">The grain.</param>
     /// <param name="state">Name of the state.</param>

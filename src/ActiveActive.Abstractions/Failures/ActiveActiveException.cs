@@ -1,16 +1,16 @@
 namespace ActiveActive;
 
 /// <summary>
-/// Base of every failure a caller of an active-active application is expected to handle. Says by <see cref="Outcome"/> what the
-/// caller may do next, and by <see cref="Slug"/> which error of the HTTP contract it is.
+/// Base class of the failures that callers of an active-active application should handle. <see cref="Outcome"/> tells the caller what it
+/// may do next; <see cref="Slug"/> identifies the error in the HTTP contract.
 /// </summary>
 [GenerateSerializer, Alias("aa.ActiveActiveException")]
 public class ActiveActiveException : Exception
 {
     /// <summary>Creates a failure.</summary>
     /// <param name="slug">Stable, machine-readable kind: lower case words joined by hyphens.</param>
-    /// <param name="outcome">What is known about the effect. Say <see cref="CallOutcome.NotApplied"/> only when it is known.</param>
-    /// <param name="message">For people: what happened, and the remedy.</param>
+    /// <param name="outcome">What is known about the effect. Use <see cref="CallOutcome.NotApplied"/> only when certain.</param>
+    /// <param name="message">What happened, and the remedy.</param>
     /// <param name="inner">The cause, if there is one.</param>
     public ActiveActiveException(string slug, CallOutcome outcome, string message, Exception? inner = null) : base(message, inner)
     {
@@ -59,14 +59,12 @@ public sealed class InvalidRequestException(string field, string message)
     public string Field { get; } = field;
 }
 
-/// <summary>The thing the call is about does not exist. Nothing changed.</summary>
+/// <summary>The target of the call does not exist. Nothing changed.</summary>
 [GenerateSerializer, Alias("aa.NotFound")]
 public sealed class NotFoundException(string message)
     : ActiveActiveException(ErrorSlugs.NotFound, CallOutcome.NotApplied, message);
 
-/// <summary>
-/// The call was sent and its answer did not come: it may have been applied, or may still be. Retry with the same operation id.
-/// </summary>
+/// <summary>The call was sent but not answered: it may have been applied, or may still be. Retry with the same operation id.</summary>
 [GenerateSerializer, Alias("aa.OutcomeUnknown")]
 public sealed class OutcomeUnknownException(string message, Exception? inner = null)
     : ActiveActiveException(ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown, message, inner);
@@ -86,7 +84,7 @@ public sealed class OverloadedException(string message, TimeSpan retryAfter)
 public sealed class SiteUnavailableException(string message, Exception? inner = null)
     : ActiveActiveException(ErrorSlugs.SiteUnavailable, CallOutcome.NotApplied, message, inner);
 
-/// <summary>A rule of the traffic policy forbids such writes for now. Nothing changed; reads go on.</summary>
+/// <summary>A traffic policy rule currently forbids such writes. Nothing changed; reads still work.</summary>
 /// <param name="rule">Name of the rule.</param>
 [GenerateSerializer, Alias("aa.WritesForbidden")]
 public sealed class WritesForbiddenException(string rule)
@@ -122,7 +120,7 @@ public static class ErrorSlugs
     /// <summary>409: the state does not allow it.</summary>
     public const string Conflict = "conflict";
 
-    /// <summary>429: shed; <c>Retry-After</c> says when to come back.</summary>
+    /// <summary>429: shed; <c>Retry-After</c> says when to retry.</summary>
     public const string Overloaded = "overloaded";
 
     /// <summary>501: part of the contract, not built yet.</summary>
@@ -137,7 +135,7 @@ public static class ErrorSlugs
     /// <summary>503: no site can take the call; not applied.</summary>
     public const string SiteUnavailable = "site-unavailable";
 
-    /// <summary>503: a transaction was aborted, and may commit when it is repeated; not applied.</summary>
+    /// <summary>503: a transaction was aborted, and may commit on retry; not applied.</summary>
     public const string TransactionAborted = "transaction-aborted";
 
     /// <summary>504: may or may not have been applied.</summary>

@@ -8,11 +8,11 @@ public static class CallerContext
     private const string Key = "aa.subject";
 
     /// <summary>
-    /// The subject of the token that the gateway checked, or <c>key:NAME</c> for a key. Null for a stranger, and where no request is behind
-    /// the call. It follows the call through other grains, and to the other site.
+    /// The subject of the token that the gateway validated, or <c>key:NAME</c> for a key. Null for an anonymous caller or a call without a
+    /// request. It flows through other grains and to the other site.
     /// </summary>
-    /// <remarks>It travels in Orleans' request context, so whoever may connect to a silo is believed. Tests, and applications that check
-    /// their callers themselves, set it before they call.</remarks>
+    /// <remarks>It travels in Orleans' request context, so anyone who can connect to a silo is trusted. Tests, and applications that do
+    /// their own authentication, set it before calling.</remarks>
     public static string? Subject
     {
         get => RequestContext.Get(Key) as string;

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActiveActive;
 
-/// <summary>What the key of a grain may be that callers choose: 1 to <see cref="MaxBytes"/> bytes of UTF-8 without control characters.</summary>
+/// <summary>The rule for caller-chosen grain keys: 1 to <see cref="MaxBytes"/> bytes of UTF-8 without control characters.</summary>
 internal static class KeyText
 {
     /// <summary>Longest key in bytes of UTF-8.</summary>
@@ -10,10 +10,10 @@ internal static class KeyText
 
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>Checks one.</summary>
-    /// <param name="field">What the caller calls it.</param>
+    /// <summary>Validates a key.</summary>
+    /// <param name="field">The field name the caller uses.</param>
     /// <param name="key">The key.</param>
-    /// <exception cref="InvalidRequestException">It is not legal.</exception>
+    /// <exception cref="InvalidRequestException">The key is invalid.</exception>
     public static void Check(string field, string? key)
     {
         if (string.IsNullOrEmpty(key)) throw new InvalidRequestException(field, $"{field} is empty.");

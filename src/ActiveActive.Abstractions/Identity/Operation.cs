@@ -7,11 +7,11 @@ using System.Text;
 namespace ActiveActive;
 
 /// <summary>
-/// One intended change of a grain's state: the id that makes it idempotent, and a digest of its content. The same id with another digest
-/// is a mistake of the caller (<see cref="ConflictException"/>) and not a retry.
+/// One intended change to a grain's state: an id that makes it idempotent, and a digest of its content. Reusing the id with a different
+/// digest is a caller error (<see cref="ConflictException"/>), not a retry.
 /// </summary>
-/// <remarks>An <see cref="OperationId"/> converts to one without digest. The default value names nothing: a repeat of it is another
-/// change.</remarks>
+/// <remarks>An <see cref="OperationId"/> converts to an operation with no digest. The default value has no id, so repeats are not
+/// deduplicated.</remarks>
 public readonly record struct Operation
 {
     private const char Separator = '\u001f';
@@ -27,8 +27,8 @@ public readonly record struct Operation
     /// <summary>An operation with its content.</summary>
     /// <param name="id">The caller's id; may be none.</param>
     /// <param name="change">Name of the change.</param>
-    /// <param name="values">Its values: texts without control characters, and numbers. Part of stored data, so that their order and form
-    /// must stay.</param>
+    /// <param name="values">Its values: numbers, and strings without control characters. Stored data depends on them, so keep their order
+    /// and format.</param>
     public static Operation Of(OperationId id, string change, params ReadOnlySpan<object?> values)
     {
         if (id.IsNone) return default;
@@ -37,16 +37,16 @@ public readonly record struct Operation
         return new Operation(id, BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString()))));
     }
 
-    /// <summary>An operation of which only the id is known.</summary>
+    /// <summary>An operation with an id but no digest.</summary>
     public static Operation FromOperationId(OperationId id) => new(id, 0);
 
-    /// <summary>An operation of which only the id is known.</summary>
+    /// <summary>An operation with an id but no digest.</summary>
     public static implicit operator Operation(OperationId id) => FromOperationId(id);
 }
 
 /// <summary>
-/// Names one intended change, chosen by the caller, so that a retry of a call whose outcome is unknown takes effect at most
-/// once. Two different changes must never share one.
+/// The caller's idempotency key for one change: a call with an unknown outcome can be retried and takes effect at most once. Two different
+/// changes must never share an id.
 /// </summary>
 /// <remarks>1 to 200 bytes of UTF-8 without control characters. Compared ordinally.</remarks>
 [GenerateSerializer, Immutable, Alias("aa.OperationId")]
@@ -66,13 +66,13 @@ public readonly record struct OperationId
     /// <summary>True for the default value, which names no operation: the change is then not deduplicated.</summary>
     public bool IsNone => _value is null;
 
-    /// <summary>Reads an id.</summary>
-    /// <exception cref="FormatException">The text is not a legal operation id; the message says what is.</exception>
+    /// <summary>Parses an id.</summary>
+    /// <exception cref="FormatException">The text is not a valid operation id; the message gives the rules.</exception>
     public static OperationId Parse(string text) => TryParse(text, out var id)
         ? id
         : throw new FormatException($"an operation id is 1 to {MaxBytes} bytes of UTF-8 without control characters.");
 
-    /// <summary>Reads an id; false, and the default value, when the text is not legal.</summary>
+    /// <summary>Parses an id; returns false and the default value if the text is invalid.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out OperationId id)
     {
         id = default;
@@ -81,7 +81,7 @@ public readonly record struct OperationId
         return true;
     }
 
-    /// <summary>The id of a step of this operation. Deterministic, so that whoever resumes the operation repeats the same step.</summary>
+    /// <summary>The id of a step of this operation. Deterministic, so a resumed operation repeats the same step.</summary>
     /// <param name="step">Short name of the step, unique within the operation.</param>
     /// <remarks>Derived by hashing when the joined text would exceed <see cref="MaxBytes"/>.</remarks>
     public OperationId Step(string step)

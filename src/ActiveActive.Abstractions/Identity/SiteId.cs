@@ -8,8 +8,8 @@ namespace ActiveActive;
 /// Names one site: a failure domain with its own Orleans cluster, store, hub and gateways. Stable for the life of an
 /// installation, because it is part of every version and every ownership record.
 /// </summary>
-/// <remarks>1 to 16 characters of <c>a-z</c>, <c>0-9</c> and <c>-</c>, beginning with a letter. Compared ordinally.
-/// The default value names no site and is refused wherever a site is expected.</remarks>
+/// <remarks>1 to 16 characters of <c>a-z</c>, <c>0-9</c> and <c>-</c>, starting with a letter. Compared ordinally. The default value means
+/// no site and is rejected wherever a site is expected.</remarks>
 [GenerateSerializer, Immutable, Alias("aa.SiteId")]
 [JsonConverter(typeof(SiteIdJsonConverter))]
 public readonly record struct SiteId : IComparable<SiteId>
@@ -28,14 +28,14 @@ public readonly record struct SiteId : IComparable<SiteId>
     /// <summary>True for the default value, which names no site.</summary>
     public bool IsNone => _value is null;
 
-    /// <summary>Reads an id.</summary>
-    /// <exception cref="FormatException">The text is not a legal site id; the message says what is.</exception>
+    /// <summary>Parses an id.</summary>
+    /// <exception cref="FormatException">The text is not a valid site id; the message gives the rules.</exception>
     public static SiteId Parse(string text) => TryParse(text, out var site)
         ? site
         : throw new FormatException(
             $"'{text}' is not a site id: 1 to {MaxLength} characters of a-z, 0-9 and '-', beginning with a letter.");
 
-    /// <summary>Reads an id; false, and the default value, when the text is not legal.</summary>
+    /// <summary>Parses an id; returns false and the default value if the text is invalid.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out SiteId site)
     {
         site = default;
@@ -76,6 +76,6 @@ public readonly record struct SiteId : IComparable<SiteId>
 /// <summary>Which site this process belongs to. A service of every silo; constant for the life of the process.</summary>
 public interface ISiteIdentity
 {
-    /// <summary>Id of the own site; never the default value.</summary>
+    /// <summary>Id of the local site; never the default value.</summary>
     SiteId Site { get; }
 }

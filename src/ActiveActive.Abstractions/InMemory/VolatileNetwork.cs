@@ -1,9 +1,7 @@
 namespace ActiveActive.InMemory;
 
-/// <summary>
-/// The network between sites that run in one process: whether anything passes, how late, and how often a connection breaks, is in somebody's hands. Safe for concurrent use.
-/// </summary>
-/// <param name="time">The clock by which messages are late.</param>
+/// <summary>A simulated network between sites in one process, with controllable cuts, delay and connection loss. Thread-safe.</summary>
+/// <param name="time">The clock that times delays.</param>
 /// <param name="seed">Decides which connections break.</param>
 internal sealed class VolatileNetwork(TimeProvider time, int seed) : IDisposable
 {
@@ -14,10 +12,10 @@ internal sealed class VolatileNetwork(TimeProvider time, int seed) : IDisposable
     private TimeSpan _delay;
     private double _loss;
 
-    /// <summary>Whether nothing passes.</summary>
+    /// <summary>Whether the network is cut.</summary>
     public bool IsCut => !_healed.Task.IsCompleted;
 
-    /// <summary>Ends when the network is cut: what is under way then never arrives.</summary>
+    /// <summary>Cancelled when the network is cut: messages in flight never arrive.</summary>
     public CancellationToken Standing
     {
         get
@@ -26,7 +24,7 @@ internal sealed class VolatileNetwork(TimeProvider time, int seed) : IDisposable
         }
     }
 
-    /// <summary>Lets nothing pass.</summary>
+    /// <summary>Blocks all traffic.</summary>
     public void Cut()
     {
         CancellationTokenSource ended;
@@ -40,19 +38,19 @@ internal sealed class VolatileNetwork(TimeProvider time, int seed) : IDisposable
         ended.Cancel();
     }
 
-    /// <summary>Everything passes so much later from now on.</summary>
+    /// <summary>Delays all further messages by this much.</summary>
     public void Delay(TimeSpan delay)
     {
         lock (_gate) _delay = delay;
     }
 
-    /// <summary>So large a share of the messages from now on is lost, with the connection that carried it.</summary>
+    /// <summary>From now on, drops this fraction of messages, along with their connections.</summary>
     public void Lose(double share)
     {
         lock (_gate) _loss = share;
     }
 
-    /// <summary>Everything passes at once.</summary>
+    /// <summary>Removes all faults.</summary>
     public void Heal()
     {
         lock (_gate)
@@ -68,8 +66,8 @@ internal sealed class VolatileNetwork(TimeProvider time, int seed) : IDisposable
         lock (_gate) return _healed.Task.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Completes when a message that leaves now has arrived.</summary>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Completes when a message sent now has arrived.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False when it was lost.</returns>
     public async ValueTask<bool> PassAsync(CancellationToken cancellationToken)
     {

@@ -6,12 +6,12 @@ namespace ActiveActive;
 /// <summary>
 /// Replicated state of one site for gateways and operators. Answered by whichever silo the call reaches, for the whole site. Key 0.
 /// </summary>
-/// <remarks>No method costs more because the site has more grains. A site that runs without replicated state answers
+/// <remarks>No method's cost grows with the number of grains. A site without replicated state throws
 /// <see cref="SiteUnavailableException"/>.</remarks>
 [Alias("aa.IReplicationGrain")]
 public interface IReplicationGrain : IGrainWithIntegerKey
 {
-    /// <summary>How replication of the site stands; at most a second old.</summary>
+    /// <summary>The site's replication status; at most a second old.</summary>
     [AlwaysInterleave, Alias("GetReport")]
     Task<ReplicationReport> GetReportAsync();
 
@@ -24,30 +24,25 @@ public interface IReplicationGrain : IGrainWithIntegerKey
 
     /// <summary>A page of the parked events of the site, by partition and id.</summary>
     /// <param name="after"><see cref="ParkedPage.Next"/> of the page before; empty for the first page.</param>
-    /// <param name="most">Most events of the page; 1 to <see cref="ParkedPage.MaxEvents"/>.</param>
-    /// <exception cref="InvalidRequestException"><paramref name="after"/> names no place, or <paramref name="most"/> is out of
+    /// <param name="most">Maximum page size; 1 to <see cref="ParkedPage.MaxEvents"/>.</param>
+    /// <exception cref="InvalidRequestException"><paramref name="after"/> is not a valid cursor, or <paramref name="most"/> is out of
     /// range.</exception>
     [AlwaysInterleave, Alias("ListParked")]
     Task<ParkedPage> ListParkedAsync(string after, int most);
 
-    /// <summary>
-    /// Tries again to apply a parked event, the way it was tried when it arrived. One that is applied is parked no longer. Repeating is
-    /// harmless.
-    /// </summary>
+    /// <summary>Retries a parked event the same way as on arrival. Once applied, it is no longer parked. Safe to repeat.</summary>
     /// <exception cref="InvalidRequestException">There is no such partition.</exception>
     [AlwaysInterleave, Alias("Replay")]
     Task<ParkedResult> ReplayAsync(int partition, string id);
 
-    /// <summary>
-    /// Forgets a parked event. What it says is lost at this site unless it arrives in another way: the sites may differ by it from then on.
-    /// </summary>
+    /// <summary>Drops a parked event. Its change is lost at this site unless it arrives another way, so the sites may diverge.</summary>
     /// <exception cref="InvalidRequestException">There is no such partition.</exception>
     [AlwaysInterleave, Alias("Drop")]
     Task<ParkedResult> DropAsync(int partition, string id);
 
     /// <summary>
-    /// Compares a partition with another site now, and exchanges whatever differs until both hold the same. Takes at most some 5 s; what is
-    /// done by then stays so.
+    /// Compares a partition with another site now, and exchanges differences until both match. Takes at most about 5 s; progress made by
+    /// then is kept.
     /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="peer">The other site.</param>
@@ -55,21 +50,21 @@ public interface IReplicationGrain : IGrainWithIntegerKey
     [AlwaysInterleave, ResponseTimeout("00:00:10"), Alias("Repair")]
     Task<RepairResult> RepairAsync(int partition, SiteId peer);
 
-    /// <summary>The sites that take part in replicated state, and those that were removed, as the site's store knows them.</summary>
+    /// <summary>The registered and removed sites of replicated state, according to this site's store.</summary>
     [AlwaysInterleave, Alias("ListSites")]
     Task<IReadOnlyList<RegisteredSite>> ListSitesAsync();
 
-    /// <summary>Registers a site, new or back after it was removed; everything is compared with it. Repeating is harmless.</summary>
+    /// <summary>Registers a new or previously removed site; all data is compared with it. Safe to repeat.</summary>
     /// <param name="site">The site.</param>
     /// <param name="by">Who decided it.</param>
     /// <param name="reason">Why.</param>
-    /// <returns>What the site's store knows then.</returns>
+    /// <returns>The sites in the store afterwards.</returns>
     [AlwaysInterleave, Alias("RegisterSite")]
     Task<IReadOnlyList<RegisteredSite>> RegisterSiteAsync(SiteId site, string by, string reason);
 
-    /// <summary>Removes a site: what is removed elsewhere is forgotten without its confirmation from now on.</summary>
+    /// <summary>Removes a site: from now on, tombstones are deleted without its confirmation.</summary>
     /// <inheritdoc cref="RegisterSiteAsync"/>
-    /// <exception cref="ConflictException">It is the site asked, or is not registered.</exception>
+    /// <exception cref="ConflictException">It is the called site itself, or is not registered.</exception>
     [AlwaysInterleave, Alias("RemoveSite")]
     Task<IReadOnlyList<RegisteredSite>> RemoveSiteAsync(SiteId site, string by, string reason);
 }
@@ -84,20 +79,20 @@ public sealed record DigestPage([property: Id(0)] IReadOnlyList<StateDigest> Ite
     public const int Partitions = 64;
 }
 
-/// <summary>Some parked events of a site, by partition and id.</summary>
+/// <summary>A page of a site's parked events, by partition and id.</summary>
 /// <param name="Items">The events.</param>
 /// <param name="Next">Where the next page begins; null when this is the last.</param>
 [GenerateSerializer, Immutable, Alias("aa.ParkedPage")]
 public sealed record ParkedPage([property: Id(0)] IReadOnlyList<ParkedEntry> Items, [property: Id(1)] string? Next)
 {
-    /// <summary>Most events of one page.</summary>
+    /// <summary>Maximum page size.</summary>
     public const int MaxEvents = 100;
 }
 
-/// <summary>What a site's store knows of whether a site takes part in replicated state.</summary>
+/// <summary>A store's record of whether a site takes part in replicated state.</summary>
 /// <param name="Site">The site.</param>
-/// <param name="IsRegistered">Whether it does. While it does, nothing that was removed is forgotten before it has confirmed it.</param>
-/// <param name="At">Since when, by the clock of whoever recorded it.</param>
+/// <param name="IsRegistered">Whether it does. If so, no tombstone is deleted until it has confirmed.</param>
+/// <param name="At">Since when, by the recorder's clock.</param>
 /// <param name="By">Who decided it: the silo that found the site in its configuration, or an operator.</param>
 /// <param name="Reason">Why.</param>
 [GenerateSerializer, Immutable, Alias("aa.RegisteredSite")]
@@ -107,13 +102,13 @@ public sealed record RegisteredSite(
 
 /// <summary>An event that could not be applied.</summary>
 /// <param name="Partition">Its partition.</param>
-/// <param name="Id">Names it within the partition.</param>
+/// <param name="Id">Its id within the partition.</param>
 /// <param name="Origin">Site that shipped it.</param>
 /// <param name="Grain">The grain it is for, <c>type/key</c>; empty when the event could not be read.</param>
 /// <param name="State">Name of the state within the grain; empty likewise.</param>
 /// <param name="Reason">Why it was parked.</param>
 /// <param name="At">When it was parked.</param>
-/// <param name="Offset">Where it was in the origin's hub.</param>
+/// <param name="Offset">Its offset in the origin's hub.</param>
 /// <param name="Bytes">Its size.</param>
 [GenerateSerializer, Immutable, Alias("aa.ParkedEntry")]
 public sealed record ParkedEntry(
@@ -122,8 +117,8 @@ public sealed record ParkedEntry(
     [property: Id(5)] string Reason, [property: Id(6)] DateTimeOffset At, [property: Id(7)] long Offset, [property: Id(8)] int Bytes);
 
 /// <summary>
-/// What a site holds of one state of one grain, in short. Equal in two sites exactly when both have merged the same writes: the encoding is
-/// canonical.
+/// A site's digest of one state of one grain. The encoding is canonical, so it is equal in two sites exactly when both have merged the same
+/// writes.
 /// </summary>
 /// <param name="Grain">Type and key, <c>type/key</c>.</param>
 /// <param name="State">Name of the state.</param>

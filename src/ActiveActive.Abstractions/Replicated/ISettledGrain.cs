@@ -3,30 +3,30 @@ using Orleans.Concurrency;
 
 namespace ActiveActive;
 
-/// <summary>Up to when what a site has written is part of the other sites' state. Key 0.</summary>
+/// <summary>The time up to which the other sites have applied this site's writes. Key 0.</summary>
 [Alias("aa.ISettledGrain")]
 public interface ISettledGrain : IGrainWithIntegerKey
 {
     /// <summary>
-    /// Everything that the site acknowledged up to then is applied at all others. Null when that is not known: something is on its way, or a
-    /// site does not answer. A site without replicated state answers the smallest time, and no age.
+    /// Every write the site acknowledged up to this time is applied at all others. Null if unknown: something is in flight, or a site does
+    /// not answer. A site without replicated state returns the minimum time and no age.
     /// </summary>
     [ReadOnly, Alias("Get")]
     Task<SettledTime?> GetAsync();
 }
 
-/// <summary>Up to when what a site has written is everywhere.</summary>
+/// <summary>The time up to which all sites have a site's writes.</summary>
 /// <param name="Until">By the clocks of the site's silos.</param>
-/// <param name="Age">How long before the question came that was; for whoever has another clock.</param>
+/// <param name="Age">How long before the request that was; for callers with a different clock.</param>
 [GenerateSerializer, Immutable, Alias("aa.SettledTime")]
 public readonly record struct SettledTime([property: Id(0)] DateTimeOffset Until, [property: Id(1)] TimeSpan Age);
 
-/// <summary>What a call says to grains with replicated state.</summary>
+/// <summary>Per-call settings for grains with replicated state.</summary>
 public static class ReplicatedCalls
 {
     /// <summary>
-    /// Key in the request context: how old what a grain remembers of its store may be, as a <see cref="TimeSpan"/>. It bounds the call further
-    /// than the silo does for all.
+    /// Request context key: the maximum age of a grain's cached copy of its stored state, as a <see cref="TimeSpan"/>. Tightens the
+    /// silo-wide limit for this call.
     /// </summary>
     public const string MaxMemoryAge = "aa.replicated.max-memory-age";
 }

@@ -1,6 +1,6 @@
 namespace ActiveActive;
 
-/// <summary>How replicated state of one site stands. A snapshot: its parts are read one after the other.</summary>
+/// <summary>The replication status of one site. Its parts are read one after another, not atomically.</summary>
 [GenerateSerializer, Immutable, Alias("aa.ReplicationReport")]
 public sealed record ReplicationReport
 {
@@ -20,11 +20,11 @@ public sealed record ReplicationReport
     [Id(3)]
     public required ReplicationStoreFigures Store { get; init; }
 
-    /// <summary>What waits to be shipped.</summary>
+    /// <summary>Writes waiting to be shipped.</summary>
     [Id(4)]
     public required OutboxFigures Outbox { get; init; }
 
-    /// <summary>What was received and could not be applied.</summary>
+    /// <summary>Received events that could not be applied.</summary>
     [Id(5)]
     public required ParkedFigures Parked { get; init; }
 
@@ -32,11 +32,11 @@ public sealed record ReplicationReport
     [Id(6)]
     public required LossFigures LostIfDied { get; init; }
 
-    /// <summary>What was shipped, by grain type, since the silos that run now have started.</summary>
+    /// <summary>Events shipped since the current silos started, by grain type.</summary>
     [Id(7)]
     public required IReadOnlyList<ShippedFigures> Shipped { get; init; }
 
-    /// <summary>What arrived, by site of origin.</summary>
+    /// <summary>Events received, by origin site.</summary>
     [Id(8)]
     public required IReadOnlyList<ReceivedFigures> Received { get; init; }
 
@@ -44,20 +44,20 @@ public sealed record ReplicationReport
     [Id(9)]
     public required IReadOnlyList<string> SilentSilos { get; init; }
 
-    /// <summary>What is left of grains that were emptied.</summary>
+    /// <summary>Tombstones of emptied grains.</summary>
     [Id(10)]
     public required TombstoneFigures Tombstones { get; init; }
 
     /// <summary>
-    /// Grains, 16 at most, that were active in the last half minute and did not take what another site wrote, because their code blocks or
-    /// hangs. It is stored without them.
+    /// Up to 16 grains, active in the last half minute, that did not accept another site's writes because their code blocks or hangs. Those
+    /// writes are stored without the grain.
     /// </summary>
     [Id(11)]
     public IReadOnlyList<string> SilentGrains { get; init; } = [];
 }
 
 /// <summary>The store of a site's replicated state.</summary>
-/// <param name="Incarnation">Which life of the store it is; another one may have lost what the one before had.</param>
+/// <param name="Incarnation">The store incarnation; a new one may have lost the previous one's data.</param>
 /// <param name="Durability">What an acknowledged write survives: <c>none</c>, <c>process-death</c> or <c>power-loss</c>.</param>
 /// <param name="IsPowerSafe">Whether acknowledged writes survive a loss of power.</param>
 /// <param name="Grains">States it holds.</param>
@@ -66,13 +66,11 @@ public sealed record ReplicationStoreFigures(
     [property: Id(0)] string Incarnation, [property: Id(1)] string Durability, [property: Id(2)] bool IsPowerSafe,
     [property: Id(3)] long Grains);
 
-/// <summary>
-/// What waits to be shipped to the own hub. Counts grains and not writes: what is written to a grain while it waits is shipped with it.
-/// </summary>
-/// <param name="Grains">Grains that wait or are under way.</param>
-/// <param name="OldestMilliseconds">Since when the oldest of them waits, in ms; 0 when none does.</param>
-/// <param name="FullestPartition">Grains in the partition that has most of them.</param>
-/// <param name="PartitionLimit">Grains of one partition at which a first write of one more is refused.</param>
+/// <summary>The backlog for the local hub. Counts grains, not writes: further writes to a waiting grain are shipped with it.</summary>
+/// <param name="Grains">Grains waiting or in flight.</param>
+/// <param name="OldestMilliseconds">How long the oldest has waited, in ms; 0 if there is none.</param>
+/// <param name="FullestPartition">Grains in the fullest partition.</param>
+/// <param name="PartitionLimit">Limit per partition; at the limit, writes to additional grains are rejected.</param>
 [GenerateSerializer, Immutable, Alias("aa.OutboxFigures")]
 public sealed record OutboxFigures(
     [property: Id(0)] long Grains, [property: Id(1)] long OldestMilliseconds, [property: Id(2)] long FullestPartition,
@@ -80,9 +78,9 @@ public sealed record OutboxFigures(
 
 /// <summary>Events that were received and could not be applied.</summary>
 /// <param name="Events">How many.</param>
-/// <param name="FullestPartition">Events in the partition that has most of them.</param>
-/// <param name="PartitionLimit">Events of one partition that may be parked.</param>
-/// <param name="FullPartitions">Partitions that have as many. Each stands still when it meets one more, until some are replayed or
+/// <param name="FullestPartition">Events in the fullest partition.</param>
+/// <param name="PartitionLimit">Maximum parked events per partition.</param>
+/// <param name="FullPartitions">Partitions at that limit. Each stops at the next event it must park, until some are replayed or
 /// dropped.</param>
 [GenerateSerializer, Immutable, Alias("aa.ParkedFigures")]
 public sealed record ParkedFigures(
@@ -90,8 +88,8 @@ public sealed record ParkedFigures(
     [property: Id(3)] IReadOnlyList<int> FullPartitions);
 
 /// <summary>
-/// What is acknowledged at a site and not known to be durable at another: what would be lost if the site died now and never came back.
-/// Never too low by what is known; a write that waits and is under way at once counts twice.
+/// Writes acknowledged at a site but not known to be durable at another: the loss if the site died for good now. Errs on the high side of
+/// what is known: a write that is both waiting and in flight counts twice.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("aa.LossFigures")]
 public sealed record LossFigures
@@ -100,31 +98,29 @@ public sealed record LossFigures
     [Id(0)]
     public required long Total { get; init; }
 
-    /// <summary>Grains with writes that are not in the own hub.</summary>
+    /// <summary>Grains with writes not yet in the local hub.</summary>
     [Id(1)]
     public required long OutboxGrains { get; init; }
 
-    /// <summary>Events in the own hub that no other site is known to have: applied or durably parked.</summary>
+    /// <summary>Events in the local hub that no other site is known to have applied or durably parked.</summary>
     [Id(2)]
     public required long UnconfirmedEvents { get; init; }
 
     /// <summary>
-    /// False when the figures are a lower bound: a silo did not answer, or the other site has not yet said how far it is with what was
-    /// shipped before this silo shipped the partition.
+    /// False if the figures are a lower bound: a silo did not answer, or the other site has not yet reported its progress on events shipped
+    /// before this silo took over the partition.
     /// </summary>
     [Id(3)]
     public required bool IsComplete { get; init; }
 
     /// <summary>
-    /// True when a loss of power would take acknowledged writes besides, because the store does not flush before it acknowledges. How many
-    /// cannot be known.
+    /// True if a power loss would also lose acknowledged writes, because the store acknowledges before it flushes. How many is unknowable.
     /// </summary>
     [Id(4)]
     public required bool PowerLossTakesMore { get; init; }
 
     /// <summary>
-    /// How long ago the other site last said how far it is, in ms: the longest of all silos that have something to be confirmed. Null when
-    /// none has.
+    /// Time since the other site last reported its progress, in ms: the maximum over all silos awaiting confirmation. Null if none is.
     /// </summary>
     [Id(5)]
     public required long? ConfirmedMillisecondsAgo { get; init; }
@@ -136,49 +132,49 @@ public sealed record LossFigures
 
 /// <summary>What was shipped of one grain type.</summary>
 /// <param name="Type">The grain type.</param>
-/// <param name="Events">Events the own hub has acknowledged.</param>
+/// <param name="Events">Events the local hub has acknowledged.</param>
 /// <param name="Bytes">Their bytes.</param>
 [GenerateSerializer, Immutable, Alias("aa.ShippedFigures")]
 public sealed record ShippedFigures([property: Id(0)] string Type, [property: Id(1)] long Events, [property: Id(2)] long Bytes);
 
 /// <summary>What arrived from one site.</summary>
 /// <param name="Origin">The site that shipped it.</param>
-/// <param name="Gaps">Times that events were found to be missing, since the silos that run now have started.</param>
-/// <param name="StatePending">Partitions whose state is still to be received over the site link, because something of them is missing here
-/// or may be.</param>
+/// <param name="Gaps">Gaps in the event stream detected since the current silos started.</param>
+/// <param name="StatePending">Partitions whose state must still be fetched over the site link, because data is or may be missing
+/// here.</param>
 /// <param name="Types">By grain type.</param>
-/// <param name="Repair">How far that is.</param>
+/// <param name="Repair">Repair progress.</param>
 [GenerateSerializer, Immutable, Alias("aa.ReceivedFigures")]
 public sealed record ReceivedFigures(
     [property: Id(0)] SiteId Origin, [property: Id(1)] long Gaps, [property: Id(2)] int StatePending,
     [property: Id(3)] IReadOnlyList<ReceivedOfType> Types,
     [property: Id(4)] RepairProgress Repair);
 
-/// <summary>What is left of grains that were emptied.</summary>
-/// <param name="Grains">Grains that are remembered until all sites have forgotten them; some may hold something again.</param>
-/// <param name="OldestMilliseconds">Since when the oldest of them has been the same, in ms; 0 when there is none.</param>
-/// <param name="RetiredIntervals">Intervals in which the lives of forgotten grains are kept, so that nothing of them comes back.</param>
+/// <summary>Tombstones of emptied grains.</summary>
+/// <param name="Grains">Grains tracked until all sites have forgotten them; some may hold data again.</param>
+/// <param name="OldestMilliseconds">How long the oldest has been unchanged, in ms; 0 if there is none.</param>
+/// <param name="RetiredIntervals">Intervals that record the lives of forgotten grains, so their data cannot reappear.</param>
 [GenerateSerializer, Immutable, Alias("aa.TombstoneFigures")]
 public sealed record TombstoneFigures(
     [property: Id(0)] long Grains, [property: Id(1)] long OldestMilliseconds, [property: Id(2)] long RetiredIntervals);
 
 /// <summary>A grain type's part of <see cref="LossFigures"/>.</summary>
 /// <param name="Type">The grain type.</param>
-/// <param name="OutboxGrains">Grains with writes that are not in the own hub.</param>
-/// <param name="UnconfirmedEvents">Events in the own hub that no other site is known to have.</param>
+/// <param name="OutboxGrains">Grains with writes not yet in the local hub.</param>
+/// <param name="UnconfirmedEvents">Events in the local hub that no other site is known to have.</param>
 [GenerateSerializer, Immutable, Alias("aa.LossOfType")]
 public sealed record LossOfType(
     [property: Id(0)] string Type, [property: Id(1)] long OutboxGrains, [property: Id(2)] long UnconfirmedEvents);
 
-/// <summary>What arrived of one grain type from one site, since the silos that run now have started.</summary>
+/// <summary>Events of one grain type received from one site since the current silos started.</summary>
 /// <param name="Type">The grain type.</param>
-/// <param name="Applied">Events that brought news.</param>
+/// <param name="Applied">Events with new data.</param>
 /// <param name="Duplicates">Events that did not.</param>
 /// <param name="Bytes">Bytes of all of them.</param>
-/// <param name="LagP50">Median age of the oldest write in an event when it was durable here, in ms by the origin's clock, over the latest
-/// 512 events of each silo.</param>
+/// <param name="LagP50">Median age of an event's oldest write when it became durable here, in ms by the origin's clock, over each silo's
+/// latest 512 events.</param>
 /// <param name="LagP99">99th percentile of the same.</param>
-/// <param name="Conflicts">Conflicts with writes that it had not seen; those that lost nothing are not counted.</param>
+/// <param name="Conflicts">Conflicts with concurrent writes, excluding those that lost nothing.</param>
 [GenerateSerializer, Immutable, Alias("aa.ReceivedOfType")]
 public sealed record ReceivedOfType(
     [property: Id(0)] string Type, [property: Id(1)] long Applied, [property: Id(2)] long Duplicates, [property: Id(3)] long Bytes,
@@ -187,11 +183,10 @@ public sealed record ReceivedOfType(
 /// <summary>
 /// A site's progress in fetching what it knows to be missing: a gap in the log, or everything if the site is empty or was away for long.
 /// </summary>
-/// <param name="GrainsDone">States exchanged since the last time that something became missing.</param>
-/// <param name="BytesDone">Bytes that crossed for them.</param>
-/// <param name="GrainsLeft">Grains still to be looked at or exchanged, as estimated; 0 when nothing is missing, null while it cannot be
-/// told.</param>
-/// <param name="BytesLeft">Bytes they will take, if the rest is like what was done; null while it cannot be told.</param>
+/// <param name="GrainsDone">States exchanged since data last went missing.</param>
+/// <param name="BytesDone">Bytes transferred for them.</param>
+/// <param name="GrainsLeft">Estimated grains left to check or exchange; 0 if nothing is missing, null while unknown.</param>
+/// <param name="BytesLeft">Bytes left, extrapolated from the work so far; null while unknown.</param>
 [GenerateSerializer, Immutable, Alias("aa.RepairProgress")]
 public sealed record RepairProgress(
     [property: Id(0)] long GrainsDone, [property: Id(1)] long BytesDone, [property: Id(2)] long? GrainsLeft,
@@ -200,7 +195,7 @@ public sealed record RepairProgress(
     /// <summary>Nothing was ever missing.</summary>
     public static RepairProgress None { get; } = new(0, 0, 0, 0);
 
-    /// <summary>What two silos say together.</summary>
+    /// <summary>Adds the progress of two silos.</summary>
     public static RepairProgress operator +(RepairProgress one, RepairProgress other) =>
         new(one.GrainsDone + other.GrainsDone, one.BytesDone + other.BytesDone, one.GrainsLeft + other.GrainsLeft,
             one.BytesLeft + other.BytesLeft);

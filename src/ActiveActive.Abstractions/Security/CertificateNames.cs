@@ -3,9 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActiveActive.Security;
 
-/// <summary>
-/// What the holder of a certificate is. The certificate says so by the alternative name <c>urn:activeactive:role:silo</c>.
-/// </summary>
+/// <summary>The roles of a certificate's holder, given by alternative names such as <c>urn:activeactive:role:silo</c>.</summary>
 [Flags]
 internal enum ServiceRoles
 {
@@ -22,7 +20,7 @@ internal enum ServiceRoles
 /// <summary>Reads the alternative names of a certificate. Says nothing about whether to trust it.</summary>
 internal static class CertificateNames
 {
-    /// <summary>What the name of a role begins with.</summary>
+    /// <summary>Prefix of role names.</summary>
     public const string RolePrefix = "urn:activeactive:role:";
 
     private const string SubjectAlternativeNameOid = "2.5.29.17";

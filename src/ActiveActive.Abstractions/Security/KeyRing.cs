@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace ActiveActive.Security;
 
 /// <summary>
-/// What a key file holds: the key in use and, during a rotation, one more that is accepted too. A line <c># next</c> or <c># last</c>
-/// stands between them. Other lines that begin with <c>#</c> and a space are comments.
+/// The contents of a key file: the current key and, during a rotation, a second accepted key, separated by a line <c># next</c> or <c>#
+/// last</c>. Other lines that start with <c>#</c> and a space are comments.
 /// </summary>
 /// <remarks>A line break alone cannot separate keys: <c>openssl rand -base64</c> wraps long ones.</remarks>
 /// <param name="Current">Presented and accepted; empty in an empty file.</param>

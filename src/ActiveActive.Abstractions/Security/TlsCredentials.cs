@@ -5,10 +5,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActiveActive.Security;
 
-/// <summary>What one end of a TLS connection shows and whom it trusts: one reading of its PEM files. Immutable.</summary>
+/// <summary>The certificate and trusted authorities of one TLS endpoint: an immutable snapshot of its PEM files.</summary>
 internal sealed class TlsCredentials
 {
-    /// <summary>What is spoken.</summary>
+    /// <summary>Allowed protocols.</summary>
     public const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     private readonly X509Certificate2Collection? _authorities;
@@ -22,23 +22,23 @@ internal sealed class TlsCredentials
         var own = X509Certificate2.CreateFromPem(certificate, key);
         // Schannel cannot use a key that lives in memory only.
         if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
-        // A browser that is told the authorities does not ask its user to pick among other certificates.
+        // Given the list of authorities, a browser does not offer its user unrelated certificates.
         var told = _authorities is not null && OperatingSystem.IsLinux()
             ? SslCertificateTrust.CreateForX509Collection(_authorities, sendTrustInHandshake: true) : null;
         Own = SslStreamCertificateContext.Create(own, intermediates, offline: true, told);
     }
 
-    /// <summary>What this end shows; null when it only trusts.</summary>
+    /// <summary>The certificate to present; null if there is none.</summary>
     public SslStreamCertificateContext? Own { get; }
 
-    /// <summary>When the own certificate ends, or the last of the authorities if that is sooner.</summary>
+    /// <summary>When this end's certificate expires, or the last authority if that is sooner.</summary>
     public DateTimeOffset? NotAfter => new[] { Own?.TargetCertificate.NotAfter, _authorities?.Max(a => a.NotAfter) }.Min();
 
-    /// <summary>Follows PEM files.</summary>
-    /// <param name="certificate">The own certificate, then intermediates; null or empty for none.</param>
+    /// <summary>Watches PEM files.</summary>
+    /// <param name="certificate">This end's certificate, then intermediates; null or empty for none.</param>
     /// <param name="key">Its private key; null or empty when it is in the certificate's file.</param>
     /// <param name="authority">One or more authorities; null or empty for those of the machine.</param>
-    /// <param name="check">Throws <see cref="FormatException"/> for credentials that must not come into force.</param>
+    /// <param name="check">Throws <see cref="FormatException"/> to reject the credentials.</param>
     public static WatchedFiles<TlsCredentials> Follow(
         string? certificate, string? key, string? authority, Action<TlsCredentials>? check = null)
     {
@@ -53,12 +53,12 @@ internal sealed class TlsCredentials
         { Name = $"{certificate} {authority}:" };
     }
 
-    /// <summary>Whether a peer's certificate holds and names a role. The role is the identity, so host names are not compared.</summary>
+    /// <summary>Whether a peer's certificate is valid and names a role. The role is the identity, so host names are not compared.</summary>
     public static bool Admits(X509Certificate? certificate, SslPolicyErrors errors, ServiceRoles roles) =>
         (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None
         && certificate is X509Certificate2 shown && shown.HasRole(roles);
 
-    /// <summary>How a peer's certificate is checked; null for the machine's way.</summary>
+    /// <summary>The policy for peer certificates; null for the system default.</summary>
     public X509ChainPolicy? Trust()
     {
         if (_authorities is null) return null;
@@ -72,7 +72,7 @@ internal sealed class TlsCredentials
         return policy;
     }
 
-    /// <summary>Sets up one handshake as a client. No session is resumed: it would outlive the certificates that made it.</summary>
+    /// <summary>Configures one client handshake. Sessions are never resumed: they would outlive their certificates.</summary>
     public SslClientAuthenticationOptions Apply(SslClientAuthenticationOptions options)
     {
         (options.ClientCertificateContext, options.CertificateChainPolicy) = (Own, Trust());
@@ -100,9 +100,9 @@ internal sealed class TlsCredentials
 internal static class TlsDialing
 {
     /// <summary>
-    /// Makes each <c>https</c> connection with the credentials then in force; a handler's own options are fixed at its first request.
+    /// Opens each <c>https</c> connection with the current credentials; a handler's own options are frozen at its first request.
     /// </summary>
-    /// <param name="handler">One that uses no proxy.</param>
+    /// <param name="handler">Must not use a proxy.</param>
     /// <param name="credentials">The credentials.</param>
     /// <param name="server">The role that servers must have; without one, their host name must match.</param>
     public static void DialWith(

@@ -3,11 +3,10 @@ using System.Security.Cryptography;
 namespace ActiveActive.Security;
 
 /// <summary>
-/// A value made from small files that may be replaced while the process runs. It is never more than a second behind them: key rotation
-/// relies on that. Files that cannot be used leave the last value in force. Safe for concurrent use.
+/// A value parsed from small files that may be replaced at run time. Never more than a second stale: key rotation relies on that. If the
+/// files are invalid, the last good value stays. Thread-safe.
 /// </summary>
-/// <remarks>It reads when asked, so there is no timer and no watcher. It compares contents, because time stamps miss a swapped
-/// link.</remarks>
+/// <remarks>Reads on demand, with no timer or watcher. Compares contents, because timestamps miss a swapped symlink.</remarks>
 internal sealed class WatchedFiles<T> where T : class
 {
     private readonly Lock _lock = new();
@@ -18,7 +17,7 @@ internal sealed class WatchedFiles<T> where T : class
     private volatile T _value;
     private long _readAt;
 
-    /// <summary>Reads the files. This first time, failures are the caller's: see <see cref="WatchedFiles.IsUnusable"/>.</summary>
+    /// <summary>Reads the files. Failures of this first read reach the caller: see <see cref="WatchedFiles.IsUnusable"/>.</summary>
     public WatchedFiles(Func<string[]> read, Func<string[], T> parse, TimeProvider? time = null)
     {
         (_read, _parse, _time) = (read, parse, time ?? TimeProvider.System);
@@ -26,10 +25,10 @@ internal sealed class WatchedFiles<T> where T : class
         _value = parse(_texts = read());
     }
 
-    /// <summary>Names the files in the log, where the reason of a refusal does not.</summary>
+    /// <summary>Identifies the files in the log when the rejection reason does not.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>The value in force.</summary>
+    /// <summary>The current value.</summary>
     public T Current
     {
         get
@@ -39,7 +38,7 @@ internal sealed class WatchedFiles<T> where T : class
         }
     }
 
-    /// <summary>Why the files were refused at the last look; null when they are in force.</summary>
+    /// <summary>Why the last check rejected the files; null if they are in use.</summary>
     public string? Problem { get; private set; }
 
     private bool IsStale => _time.GetElapsedTime(Volatile.Read(ref _readAt)) >= WatchedFiles.MaxAge;
@@ -70,12 +69,10 @@ internal sealed class WatchedFiles<T> where T : class
 /// <summary>What all <see cref="WatchedFiles{T}"/> share.</summary>
 internal static class WatchedFiles
 {
-    /// <summary>How far a value may be behind its files.</summary>
+    /// <summary>How stale a value may be.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// Raised once for each refusal, with its reason. For the whole process: most files are opened before there is a log.
-    /// </summary>
+    /// <summary>Raised once per rejection, with the reason. Process-wide, because most files are opened before logging is set up.</summary>
     public static event Action<string>? Refused;
 
     public static void Tell(string reason) => Refused?.Invoke(reason);

@@ -1,16 +1,16 @@
 namespace ActiveActive;
 
 /// <summary>
-/// On a number of a replicated state class, or a dictionary of numbers: what two sites add to it or take from it without having seen each
-/// other adds up. Without this the later one's number is kept.
+/// Marks a number, or a dictionary of numbers, in a replicated state class as a counter: concurrent increments and decrements in two sites
+/// add up. Without it, the later value wins.
 /// </summary>
 /// <remarks>For whole numbers and <see cref="decimal"/>.</remarks>
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Field)]
 public sealed class AddsUpAttribute : Attribute;
 
 /// <summary>
-/// On a member or a class of replicated state: it is one value, of which the later one is kept as a whole. Without this an object merges
-/// member by member and a collection entry by entry.
+/// Marks a member or class of replicated state as a single value: the later write wins as a whole. Without it, objects merge member by
+/// member and collections entry by entry.
 /// </summary>
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Class)]
 public sealed class OneValueAttribute : Attribute;

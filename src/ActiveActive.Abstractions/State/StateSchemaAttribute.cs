@@ -1,11 +1,11 @@
 namespace ActiveActive;
 
 /// <summary>
-/// Version of the stored form of a state class. It is written in front of the state; state of a newer version than the class knows is
-/// refused instead of being read in part and written back poorer.
+/// Schema version of a state class, stored in front of the state. State with a newer version than the class is rejected rather than partly
+/// read and written back with data missing.
 /// </summary>
-/// <param name="version">1 to 65535; raised with every change that older code must not read. New fields with a sensible default are not
-/// one.</param>
+/// <param name="version">1 to 65535; increase it with every change that older code must not read, but not for new fields with sensible
+/// defaults.</param>
 /// <remarks>A class without this attribute has version 1.</remarks>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct, Inherited = false)]
 public sealed class StateSchemaAttribute(int version) : Attribute
@@ -17,7 +17,7 @@ public sealed class StateSchemaAttribute(int version) : Attribute
 }
 
 /// <summary>
-/// A change was refused because the state, or the result to remember, could not be read again as it is. Nothing changed; the message names
+/// A change was rejected because the state, or the result to remember, would not survive serialization. Nothing changed; the message names
 /// the member and the remedy.
 /// </summary>
 [GenerateSerializer, Alias("aa.StateNotKept")]

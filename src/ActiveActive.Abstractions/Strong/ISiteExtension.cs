@@ -1,7 +1,7 @@
 namespace ActiveActive;
 
 /// <summary>
-/// A grain extension about what this site has of a grain, such as its replicated state: its calls are carried out here, whoever owns the
-/// grain's strong state.
+/// A grain extension for a grain's site-local data, such as its replicated state: its calls run in this site, wherever the grain's strong
+/// state is owned.
 /// </summary>
 internal interface ISiteExtension : IGrainExtension;

@@ -12,8 +12,8 @@ public interface IStrongGroupGrain : IGrainWithIntegerKey
     Task<GroupOwnership> GetAsync();
 
     /// <summary>
-    /// Hands the group over to a live silo of another site, as planned: it stops taking writes, finishes what is under way, and records the
-    /// new holder.
+    /// Planned handover to a live silo of another site: the holder stops accepting writes, finishes those in flight, and records the new
+    /// holder.
     /// </summary>
     /// <param name="to">A site whose store is in the in-sync set.</param>
     /// <returns>The group once another silo holds it.</returns>
@@ -31,7 +31,7 @@ public interface IStrongGroupGrain : IGrainWithIntegerKey
 /// <param name="InSync">The stores that have every acknowledged write: only their sites may take over.</param>
 /// <param name="InSyncVersion">Rises with every change of the set.</param>
 /// <param name="PreferredSite">Where the group should be.</param>
-/// <param name="IsOwnerLive">Whether the holder's session was seen to move within its lease.</param>
+/// <param name="IsOwnerLive">Whether the holder's session was seen to renew within its lease.</param>
 /// <param name="IsServedHere">Whether the answering silo reads and writes it now.</param>
 /// <param name="LeaseRemaining">How much longer the answering silo may serve it without another renewal; zero unless it holds it.</param>
 /// <param name="TakeOver">The last forced take-over; null when there was none.</param>
@@ -51,20 +51,20 @@ public sealed record GroupOwnership(
 
 /// <summary>A store that has every acknowledged write of a group, as recorded at the arbiter.</summary>
 /// <param name="Site">Whose store.</param>
-/// <param name="Incarnation">Which life of it.</param>
+/// <param name="Incarnation">Its incarnation.</param>
 [GenerateSerializer, Immutable, Alias("aa.InSyncStore")]
 public sealed record InSyncStore([property: Id(0)] SiteId Site, [property: Id(1)] string Incarnation);
 
 /// <summary>
-/// What an operator did to a group at the arbiter: took it from its holder, for a store that may lack writes (<c>take-over</c>), or to
-/// compare the stores (<c>repair</c>).
+/// An operator's action at the arbiter: taking a group from its holder, for a store that may lack writes (<c>take-over</c>) or to compare
+/// the stores (<c>repair</c>).
 /// </summary>
 /// <param name="Epoch">The epoch it led to.</param>
 /// <param name="At">When, by the operator's clock; null when it was not recorded.</param>
 /// <param name="By">Who.</param>
 /// <param name="Reason">Why, in the operator's words.</param>
 /// <param name="ExpectedEpoch">The epoch the group was at.</param>
-/// <param name="InSync">The stores that had every acknowledged write, each with its site: what only they had may be lost.</param>
+/// <param name="InSync">The stores that had every acknowledged write, with their sites: writes only they had may be lost.</param>
 [GenerateSerializer, Immutable, Alias("aa.TakeOverReport")]
 public sealed record TakeOverReport(
     [property: Id(0)] long Epoch,

@@ -3,42 +3,40 @@ using Orleans;
 namespace ActiveActive;
 
 /// <summary>
-/// Reminders of grains with strong state, kept in strong state themselves: in the log of the grain's group, at every site of its in-sync
-/// set. They neither die with a site nor act in two at once. A singleton of a silo, safe for concurrent use.
+/// Reminders for grains with strong state, stored as strong state themselves: in the group's log, at every in-sync site. They survive the
+/// loss of a site and never run in two at once. One thread-safe singleton per silo.
 /// </summary>
 /// <remarks>Orleans' own reminders belong to one cluster: they would stay behind when another site takes a grain over.</remarks>
 public interface IStrongReminders
 {
-    /// <summary>Registers a reminder, or changes it. Durable when it returns.</summary>
+    /// <summary>Registers or updates a reminder. Durable on return.</summary>
     /// <param name="grain">The calling grain, <c>this</c>.</param>
-    /// <param name="name">Its name among those of the grain: 1 to 64 characters.</param>
-    /// <param name="dueIn">When it comes first; zero to 366 days.</param>
-    /// <param name="period">How often it comes after that: 1 s to 366 days. Counted from when it was due, not from when it came.</param>
-    /// <exception cref="NotOwnerException">Another silo owns the grain; nothing was registered. So with the other failures of
+    /// <param name="name">Its name within the grain: 1 to 64 characters.</param>
+    /// <param name="dueIn">Time until the first tick; zero to 366 days.</param>
+    /// <param name="period">Interval between later ticks: 1 s to 366 days. Measured from the due time, not the actual tick.</param>
+    /// <exception cref="NotOwnerException">Another silo owns the grain; nothing was registered. Likewise for the other failures of
     /// <see cref="IStrongState{T}"/>.</exception>
-    /// <exception cref="OverloadedException">The group has as many reminders as it may; nothing was registered.</exception>
+    /// <exception cref="OverloadedException">The group has reached its reminder limit; nothing was registered.</exception>
     /// <exception cref="OutcomeUnknownException">Ownership was lost meanwhile. Register again, at the new owner.</exception>
     Task RegisterAsync(IStrongRemindable grain, string name, TimeSpan dueIn, TimeSpan period);
 
     /// <summary>
-    /// Registers a reminder that comes by the wall clock of a time zone, or changes it: an invoice on the first of each month. Durable when
-    /// it returns. The same schedule again changes nothing.
+    /// Registers or updates a reminder on a wall-clock schedule in a time zone, e.g. for an invoice on the first of each month. Durable on
+    /// return. Repeating the same schedule is a no-op.
     /// </summary>
     /// <param name="grain">The calling grain, <c>this</c>.</param>
-    /// <param name="name">Its name among those of the grain: 1 to 64 characters.</param>
-    /// <param name="cron">Minute, hour, day of the month, month and day of the week: <c>0 6 1 * *</c> is 6:00 on the first of each month,
-    /// <c>0 6 L * *</c> on its last day. A month without the day has none.</param>
-    /// <param name="timeZone">Name of the zone, as <c>Europe/Berlin</c> or <c>UTC</c>. What falls into an hour that is left out comes right
-    /// after it; what falls into one that is repeated comes once, unless it comes every hour or more often.</param>
-    /// <exception cref="InvalidRequestException">It is no schedule, it never comes, or this machine does not know the zone; nothing was
-    /// registered.</exception>
+    /// <param name="name">Its name within the grain: 1 to 64 characters.</param>
+    /// <param name="cron">Minute, hour, day of month, month and day of week: <c>0 6 1 * *</c> is 6:00 on the first of each month, <c>0 6 L
+    /// * *</c> on its last day. Months without that day are skipped.</param>
+    /// <param name="timeZone">Zone name, such as <c>Europe/Berlin</c> or <c>UTC</c>. A tick in a skipped hour fires right after it; a tick
+    /// in a repeated hour fires once, unless the schedule is hourly or more frequent.</param>
+    /// <exception cref="InvalidRequestException">The schedule is invalid or never fires, or this machine does not know the zone; nothing
+    /// was registered.</exception>
     /// <inheritdoc cref="RegisterAsync"/>
     Task ScheduleAsync(IStrongRemindable grain, string name, string cron, string timeZone) =>
         throw new NotSupportedException($"{GetType()} has no schedules.");
 
-    /// <summary>
-    /// Removes a reminder; one that is not there changes nothing. Durable when it returns; a tick that is under way still arrives.
-    /// </summary>
+    /// <summary>Removes a reminder, if it exists. Durable on return; a tick already in flight is still delivered.</summary>
     /// <inheritdoc cref="RegisterAsync"/>
     Task UnregisterAsync(IStrongRemindable grain, string name);
 }
@@ -48,13 +46,13 @@ public interface IStrongReminders
 public interface IStrongRemindable : IGrain
 {
     /// <summary>
-    /// Called at the owner when a reminder is due, and again every period until it is unregistered (S9). What was missed while nobody owned
-    /// the grain comes once. A call that was under way when its owner was lost comes again.
+    /// Called on the owner when a reminder is due, then every period until it is unregistered (S9). Ticks missed while the grain had no
+    /// owner fire once. A call in flight when its owner was lost is repeated.
     /// </summary>
     /// <param name="reminder">Its name.</param>
     /// <param name="cancellationToken">Cancelled when the silo stops.</param>
-    /// <remarks>What it throws is logged; the reminder comes again when it is due next. When it could not do its work because a grain or the
-    /// arbiter was away (<see cref="OwnerUnreachableException"/> and its like) it comes again within a minute.</remarks>
+    /// <remarks>Exceptions are logged, and the reminder fires again when next due. If it failed because a grain or the arbiter was
+    /// unreachable (<see cref="OwnerUnreachableException"/> and similar), it is retried within a minute.</remarks>
     [Alias("ReceiveStrongReminder")]
     Task ReceiveStrongReminderAsync(string reminder, CancellationToken cancellationToken);
 }

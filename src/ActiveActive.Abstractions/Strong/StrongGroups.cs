@@ -12,16 +12,16 @@ public static class StrongGroups
     public const string GrainProperty = "aa.strong-groups";
 
     /// <summary>
-    /// Key in the request context of a call that is not to be sent on to another site: it has been already, or its caller follows redirects
-    /// itself. The value is the id of the called grain, because calls that this grain makes have the same context; any other value is meant
-    /// for all of them.
+    /// Request context key for a call that must not be forwarded to another site, because it already was or its caller follows redirects
+    /// itself. The value is the called grain's id, since that grain's own calls inherit the context; any other value applies to all of
+    /// them.
     /// </summary>
     public const string NotForwarded = "aa.strong.not-forwarded";
 
-    /// <summary>Most groups an installation may have.</summary>
+    /// <summary>Maximum groups per installation.</summary>
     public const int Max = 1024;
 
-    /// <summary>Whether the call under way, of this grain, has <see cref="NotForwarded"/>.</summary>
+    /// <summary>Whether the current call to this grain has <see cref="NotForwarded"/>.</summary>
     internal static bool IsNotForwarded(GrainId called) =>
         RequestContext.Get(NotForwarded) is { } meant && (meant is not GrainId grain || grain == called);
 
@@ -42,7 +42,7 @@ public static class StrongGroups
     }
 }
 
-/// <summary>The arbiter does not answer, so that nobody can prove to be the owner (S6). Nothing changed; safe to retry.</summary>
+/// <summary>The arbiter does not answer, so no silo can prove ownership (S6). Nothing changed; safe to retry.</summary>
 [GenerateSerializer, Alias("aa.ArbiterUnreachable")]
 public sealed class ArbiterUnreachableException(string message, Exception? inner = null)
     : ActiveActiveException(ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, message, inner);
@@ -50,7 +50,7 @@ public sealed class ArbiterUnreachableException(string message, Exception? inner
 /// <summary>
 /// The call reached a silo that does not own the state, and the owner is known: a redirect. Nothing changed; send it there.
 /// </summary>
-/// <remarks>Tagged with the epoch, so that of two redirects the later one is believed.</remarks>
+/// <remarks>Carries the epoch, so the later of two redirects wins.</remarks>
 [GenerateSerializer, Alias("aa.NotOwner")]
 public sealed class NotOwnerException(GroupId group, SiteId ownerSite, string ownerSilo, long epoch)
     : ActiveActiveException(
@@ -75,7 +75,7 @@ public sealed class NotOwnerException(GroupId group, SiteId ownerSite, string ow
 }
 
 /// <summary>
-/// Nobody is known to own the state now: its owner was lost and no other has taken over yet, or none may. Nothing changed; safe to retry.
+/// The state has no known owner: the owner was lost and no other has taken over yet, or none is allowed to. Nothing changed; safe to retry.
 /// </summary>
 [GenerateSerializer, Alias("aa.OwnerUnreachable")]
 public sealed class OwnerUnreachableException(string message, Exception? inner = null)

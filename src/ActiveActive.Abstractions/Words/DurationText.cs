@@ -8,7 +8,7 @@ internal static partial class DurationText
 {
     private const int HoursOfDay = 24;
 
-    /// <summary>Writes one as it is read, to the millisecond.</summary>
+    /// <summary>Formats a parsable duration, to the millisecond.</summary>
     public static string Write(TimeSpan duration)
     {
         (int Count, string Unit)[] parts =
@@ -17,19 +17,19 @@ internal static partial class DurationText
         return text.Length > 0 ? text : "0s";
     }
 
-    /// <summary>Reads one; false when it is none, or could be read in more than one way, as <c>5</c> and <c>90:00</c>.</summary>
+    /// <summary>Parses a duration; false if it is invalid or ambiguous, such as <c>5</c> or <c>90:00</c>.</summary>
     public static bool TryParse(string? text, out TimeSpan duration)
     {
         duration = default;
         text = text?.Trim() ?? "";
-        // The patterns take the digits of every script, and decimal.Parse does not.
+        // The patterns accept digits of any script; decimal.Parse does not.
         if (text.Any(c => char.IsDigit(c) && !char.IsAsciiDigit(c))) return false;
         if (Clock().Match(text) is { Success: true } clock) return TryReadClock(clock.Groups, out duration);
         if (Units().Match(text) is { Success: true } units) return TryReadUnits(units.Groups, out duration);
         return text.Length > 0 && text.All(c => c == '0'); // nothing is nothing in every unit
     }
 
-    /// <summary>Whether a legal duration is of hours and minutes alone, which is easily meant as minutes and seconds.</summary>
+    /// <summary>Whether a valid duration has only hours and minutes, which could have been meant as minutes and seconds.</summary>
     internal static bool IsEasilyMistaken(string text) =>
         Clock().Match(text.Trim()) is { Success: true } clock && !clock.Groups["s"].Success && !clock.Groups["d"].Success;
 
@@ -46,7 +46,7 @@ internal static partial class DurationText
     {
         duration = default;
         var (hours, minutes, seconds) = (Number(parts["h"]), Number(parts["m"]), Number(parts["s"]));
-        // Beside days, and without seconds, hours are those of a clock: 90:00 may be minutes and seconds.
+        // With days or without seconds, hours must be clock hours: 90:00 could mean minutes and seconds.
         if (minutes >= 60 || seconds >= 60 || (hours >= HoursOfDay && (parts["d"].Success || !parts["s"].Success))) return false;
         return TrySum(parts["sign"].Success ? -1 : 1, Number(parts["d"]), hours, minutes, seconds, 0, out duration);
     }

@@ -3,20 +3,20 @@ namespace ActiveActive;
 /// <summary>Guesses which name was meant by a misspelt one.</summary>
 internal static class NearestName
 {
-    /// <summary>What is longer is no name that was misspelt, and may come from anybody.</summary>
+    /// <summary>Longer input is not a typo, and may be untrusted.</summary>
     private const int LongestName = 200;
 
-    /// <summary>The legal name nearest to the given one; null when none is near enough to be meant.</summary>
+    /// <summary>The closest valid name; null if none is close enough.</summary>
     public static string? Find(string given, IEnumerable<string> legal) => given.Length > LongestName ? null : legal
         .Select(name => (Name: name, Distance: Distance(given.ToUpperInvariant(), name.ToUpperInvariant())))
         .Where(n => n.Distance <= Math.Max(1, Math.Min(given.Length, n.Name.Length) / 3)
             || n.Name.StartsWith(given, StringComparison.OrdinalIgnoreCase))
         .OrderBy(n => n.Distance).Select(n => n.Name).FirstOrDefault();
 
-    /// <summary>The question that names it, behind a blank; empty when none is near enough.</summary>
+    /// <summary>The suggestion as a question, with a leading space; empty if none is close.</summary>
     public static string Ask(string given, IEnumerable<string> legal) => Find(given, legal) is { } meant ? $" Did you mean {meant}?" : "";
 
-    /// <summary>Letters to change, add, leave out, or swap with their neighbour (optimal string alignment).</summary>
+    /// <summary>Number of substitutions, insertions, deletions and adjacent swaps (optimal string alignment).</summary>
     private static int Distance(string from, string to)
     {
         var table = new int[from.Length + 1, to.Length + 1];

@@ -9,9 +9,9 @@ internal static class WrittenText
 {
     private const int Shown = 20;
 
-    /// <summary>Reads UTF-8, or UTF-16 with its mark in front.</summary>
+    /// <summary>Decodes UTF-8, or UTF-16 with a byte order mark.</summary>
     /// <remarks>
-    /// An older encoding is not guessed: the same byte is another letter in each of them, and a tenant's name must not be.
+    /// Legacy encodings are not guessed: each maps the same byte to a different letter, which would corrupt a tenant's name.
     /// </remarks>
     /// <exception cref="NotUnicodeException">It is neither.</exception>
     public static string Read(byte[] bytes)
@@ -34,8 +34,8 @@ internal static class WrittenText
     }
 }
 
-/// <summary>A file is in an encoding that cannot be known.</summary>
-/// <param name="line">Where that shows first, from 1.</param>
+/// <summary>A file's encoding cannot be determined.</summary>
+/// <param name="line">The first affected line, from 1.</param>
 /// <param name="message">The place in that line, and the remedy.</param>
 internal sealed class NotUnicodeException(int line, string message) : FormatException(message)
 {

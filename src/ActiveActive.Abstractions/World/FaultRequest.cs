@@ -1,6 +1,6 @@
 namespace ActiveActive.World;
 
-/// <summary>Body of <c>POST /admin/faults</c>: do this to that for so long.</summary>
+/// <summary>Body of <c>POST /admin/faults</c>: a fault, its target and duration.</summary>
 public sealed record FaultRequest
 {
     /// <summary>One of <see cref="FaultKinds"/>.</summary>
@@ -40,20 +40,20 @@ public static class FaultKinds
     /// <summary>The site link carries nothing.</summary>
     public const string Cut = "cut";
 
-    /// <summary>The site link carries everything later by <see cref="FaultRequest.DelayMilliseconds"/>.</summary>
+    /// <summary>The site link delays all traffic by <see cref="FaultRequest.DelayMilliseconds"/>.</summary>
     public const string Delay = "delay";
 
-    /// <summary>A hub's readers get old events again, several times and in any order, beside the new ones.</summary>
+    /// <summary>A hub redelivers old events among the new ones, repeatedly and in any order.</summary>
     public const string Disorder = "disorder";
 
-    /// <summary>SIGKILL, and what a hub or a store keeps on disk is gone when it is started again.</summary>
+    /// <summary>SIGKILL; the hub or store restarts with its data on disk erased.</summary>
     public const string Erase = "erase";
 
     /// <summary>The store has no memory left until the fault ends: it refuses writes and answers reads. Redis only.</summary>
     public const string Fill = "fill";
 
     /// <summary>
-    /// Silos abort the activation of grains whose keys end with <c>-1</c>, as if the application threw; those that are active end first.
+    /// Silos fail the activation of grains whose keys end with <c>-1</c>, as if the application threw; active ones are deactivated first.
     /// </summary>
     public const string Abort = "abort";
 

@@ -14,15 +14,15 @@ public interface IAgreedDocumentGrain : IGrainWithStringKey
     const int MaxBytes = 480 * 1024;
 
     /// <summary>Reads it.</summary>
-    /// <param name="known">The revision the caller has: its content is not sent again. 0 for none.</param>
+    /// <param name="known">The caller's revision, whose content is not resent; 0 for none.</param>
     /// <exception cref="ArbiterUnreachableException">The arbiter does not answer.</exception>
     [Alias("Read"), ReadOnly]
     Task<AgreedDocument> ReadAsync(long known);
 
-    /// <summary>Replaces it, if nobody has since it was read.</summary>
+    /// <summary>Replaces it if unchanged since it was read.</summary>
     /// <param name="expected">The revision that was read; 0: there was none.</param>
     /// <param name="content">At most <see cref="MaxBytes"/>.</param>
-    /// <returns>The new revision; null when somebody else was faster, and nothing changed.</returns>
+    /// <returns>The new revision; null if another writer won and nothing changed.</returns>
     /// <exception cref="ArbiterUnreachableException">The arbiter does not answer; nothing changed.</exception>
     /// <exception cref="OutcomeUnknownException">It may have been replaced: read it.</exception>
     [Alias("Replace")]
@@ -31,6 +31,6 @@ public interface IAgreedDocumentGrain : IGrainWithStringKey
 
 /// <summary>What the sites agree on.</summary>
 /// <param name="Revision">Grows with every change; 0 when there is none.</param>
-/// <param name="Content">The bytes; null when there are none, or the caller has them.</param>
+/// <param name="Content">The bytes; null if there are none or the caller has them.</param>
 [GenerateSerializer, Immutable, Alias("aa.AgreedDocument")]
 public sealed record AgreedDocument([property: Id(0)] long Revision, [property: Id(1)] byte[]? Content);

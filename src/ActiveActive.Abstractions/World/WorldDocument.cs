@@ -36,10 +36,10 @@ public sealed record WorldDocument
     /// <summary>Members of the arbiter.</summary>
     public IReadOnlyList<WorldProcess> Arbiters { get; init; } = [];
 
-    /// <summary>Stores, one or more a site.</summary>
+    /// <summary>Stores, one or more per site.</summary>
     public IReadOnlyList<WorldProcess> Stores { get; init; } = [];
 
-    /// <summary>Hubs (event logs), one or more a site.</summary>
+    /// <summary>Hubs (event logs), one or more per site.</summary>
     public IReadOnlyList<WorldProcess> Hubs { get; init; } = [];
 }
 
@@ -103,7 +103,7 @@ public static class WorldStatus
     /// <summary>Running and answering.</summary>
     public const string Up = "up";
 
-    /// <summary>A site of which some processes are missing, or a process that runs and does not serve.</summary>
+    /// <summary>A site with missing processes, or a process that is running but not serving.</summary>
     public const string Degraded = "degraded";
 
     /// <summary>Started, not answering yet.</summary>
@@ -118,6 +118,6 @@ public static class WorldStatus
     /// <summary>Not running.</summary>
     public const string Down = "down";
 
-    /// <summary>Nobody has said.</summary>
+    /// <summary>Not reported.</summary>
     public const string Unknown = "unknown";
 }

@@ -3,13 +3,12 @@ using ActiveActive.Protocol.Arbiter;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The small, majority-replicated register that decides who owns what. Deliberately offers no lock, no lease and no blind put: the first
-/// two cannot be kept over a network, the third undoes newer state when it arrives late.
+/// The small, majority-replicated register that decides who owns what. Deliberately has no locks, leases or blind puts: the first two
+/// cannot be guaranteed over a network, and a delayed blind put overwrites newer state.
 /// </summary>
 /// <remarks>
-/// <para>Calls may be made concurrently. A call ends within the implementation's deadline, and the only exceptions are
-/// <see cref="ArgumentException"/>, for a request that no arbiter takes, and <see cref="OperationCanceledException"/>; everything the
-/// network can do is an outcome.</para>
+/// <para>Calls may be concurrent, and end within the implementation's deadline. The only exceptions are <see cref="ArgumentException"/>,
+/// for an invalid request, and <see cref="OperationCanceledException"/>; network failures are returned as outcomes.</para>
 /// <para>A cancelled <see cref="CommitAsync"/> may have been applied.</para>
 /// </remarks>
 public interface IArbiter
@@ -18,19 +17,19 @@ public interface IArbiter
     /// Reads several keys in one linearizable snapshot: it shows every transaction that was committed before the call began.
     /// </summary>
     /// <param name="keys">1 to <see cref="ArbiterLimits.MaxKeys"/> different keys.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     Task<ArbiterRead> ReadAsync(IReadOnlyList<string> keys, CancellationToken cancellationToken);
 
     /// <summary>Lists all keys that begin with a prefix in one linearizable snapshot.</summary>
     /// <param name="prefix">A legal key; usually ends with '/'.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     Task<ArbiterRead> ListAsync(string prefix, CancellationToken cancellationToken);
 
     /// <summary>
     /// Applies a compare-and-swap transaction over several keys, once or not at all. Never retried once a member may have seen it.
     /// </summary>
     /// <param name="transaction">Not empty.</param>
-    /// <param name="cancellationToken">Gives up; the outcome is then unknown.</param>
+    /// <param name="cancellationToken">Cancels it; the outcome is then unknown.</param>
     Task<ArbiterCommit> CommitAsync(ArbiterTransaction transaction, CancellationToken cancellationToken);
 
     /// <summary>

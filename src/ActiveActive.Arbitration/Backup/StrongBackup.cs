@@ -7,32 +7,32 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Copies all strong state of an installation from one site's store into a backup, while silos go on writing.</summary>
+/// <summary>Backs up all strong state of an installation from one site's store, while silos keep writing.</summary>
 /// <remarks>
-/// <para>The copy is the state of <b>all</b> groups at one moment: what one operation wrote because of another is never there without it.
-/// The cells are read first, one after the other; what is written meanwhile is read from the logs (<see cref="GroupCopy"/>); and the last
-/// look shows all logs at once. On a clustered store it shows one group after the other.</para>
-/// <para>The store is in the in-sync set of every group before and after that look, and no set has changed between. So it had everything
-/// that was acknowledged until then (S2).</para>
+/// <para>The copy is a consistent snapshot of <b>all</b> groups: an effect never appears without its cause. The cells are read first, one
+/// by one; concurrent writes are read from the logs (<see cref="GroupCopy"/>); and the final read covers all logs atomically. On a
+/// clustered store it covers one group at a time.</para>
+/// <para>The store is in every group's in-sync set before and after that read, and no set changed in between. So it had every write
+/// acknowledged until then (S2).</para>
 /// </remarks>
 public sealed class StrongBackup
 {
-    /// <summary>What the place of a group is called in a backup. No cell is called so.</summary>
+    /// <summary>Name of a group's log position in a backup. No cell has this name.</summary>
     internal const string Place = "";
 
     private const int PageSize = 64;
     private const int BytesOfLook = 4 << 20;
 
-    /// <summary>Entries that are written while the cells of one group are read wait in memory.</summary>
+    /// <summary>Entries written while a group's cells are being read are buffered in memory.</summary>
     private const long MaxWaitingBytes = 256 << 20;
 
     /// <summary>A group starts over if its store is receiving a copy, or is written faster than it can be read.</summary>
     private const int MaxBeginnings = 10;
 
-    /// <summary>Looks for a moment at which nothing is missing.</summary>
+    /// <summary>Tries to find a moment when nothing is missing.</summary>
     private const int MaxLooks = 1_000;
 
-    /// <summary>How often it waits for a store that is out of a set, or for an arbiter without a leader: ten minutes in all.</summary>
+    /// <summary>Maximum waits for a store that is out of a set, or for a leaderless arbiter: ten minutes in total.</summary>
     private const int MaxPauses = 600;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -56,10 +56,10 @@ public sealed class StrongBackup
     /// <summary>The script it needs.</summary>
     public static StoreScript Script { get; } = StoreScript.FromResource(typeof(StrongBackup).Assembly, "logs-read");
 
-    /// <summary>Looks whether the site's store has all strong state.</summary>
+    /// <summary>Checks that the site's store has all strong state.</summary>
     /// <param name="arbiter">Records who has what.</param>
     /// <param name="site">The site.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <returns>The number of groups, and the highest epoch of any.</returns>
     /// <exception cref="ConflictException">The store lacks something, or there are no groups.</exception>
     /// <exception cref="ArbiterUnreachableException">The arbiter does not answer.</exception>
@@ -77,7 +77,7 @@ public sealed class StrongBackup
     /// <param name="arbiter">Records who has what.</param>
     /// <param name="backup">Where it goes.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="ConflictException">The store lacks something, or it cannot be read as fast as it is written to.</exception>
     /// <exception cref="ArbiterUnreachableException">The arbiter does not answer.</exception>
     /// <exception cref="StoreException">The store did not answer.</exception>
@@ -113,7 +113,7 @@ public sealed class StrongBackup
             }
             catch (ActiveActiveException error) when (_pauses < MaxPauses && error is (ConflictException or ArbiterUnreachableException))
             {
-                // A store that was silent for a moment comes back by itself, and what was copied before is as good as it was.
+                // A briefly silent store rejoins by itself, and the data copied so far stays valid.
                 await PauseAsync(cancellationToken).ConfigureAwait(false);
                 continue;
             }
@@ -168,7 +168,7 @@ public sealed class StrongBackup
         return Task.Delay(Pause, _time, cancellationToken);
     }
 
-    /// <summary>Looks at all logs, and writes what is new and committed.</summary>
+    /// <summary>Reads all logs, and writes newly committed entries.</summary>
     private async Task<LogLook[]> FollowAsync(CancellationToken cancellationToken)
     {
         var looks = _store.IsClustered ? new LogLook[_copies.Length] : await ReadLogsAsync(0, _copies.Length, cancellationToken)
@@ -204,7 +204,7 @@ public sealed class StrongBackup
         return looks;
     }
 
-    /// <summary>Writes what the logs have beyond what is committed, and where each of them ends.</summary>
+    /// <summary>Writes the uncommitted tail of each log, and where each ends.</summary>
     private async Task EndAsync(LogLook[] looks, CancellationToken cancellationToken)
     {
         for (var group = 0; group < looks.Length; group++)
@@ -215,7 +215,7 @@ public sealed class StrongBackup
         }
     }
 
-    /// <summary>An entry has the whole state after it: in a backup it is its cell once more, and the last one counts.</summary>
+    /// <summary>An entry holds the whole resulting state, so it is written as another copy of its cell; the last wins.</summary>
     private async Task WriteAsync(int group, IReadOnlyList<LogEntry> entries, CancellationToken cancellationToken)
     {
         foreach (var entry in entries)

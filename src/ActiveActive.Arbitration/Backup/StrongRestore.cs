@@ -7,10 +7,10 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Writes the strong state of a backup into an empty store, and creates its groups.</summary>
 /// <remarks>
-/// <para>The store receives it as a store that returns receives its copy. At the end the groups are created with this store alone in their
-/// sets; the other site's store joins by itself. Until then nobody can hold a group.</para>
-/// <para>Epochs begin a million above those of the backup: what was written after it in the other copy of the history is never taken for
-/// this one's, by other systems neither. A restore that was interrupted may be made again. Not for concurrent use.</para>
+/// <para>The store receives it the way a returning store receives its copy. Finally the groups are created with only this store in their
+/// sets; the other site's store joins by itself. Until then no silo can hold a group.</para>
+/// <para>Epochs start a million above the backup's, so neither we nor external systems mistake later writes of the original history for
+/// this one's. An interrupted restore can be rerun. Not thread-safe.</para>
 /// </remarks>
 public sealed class StrongRestore
 {
@@ -19,7 +19,7 @@ public sealed class StrongRestore
     private const int CellsWaiting = 1024;
     private const int BytesWaiting = 8 << 20;
 
-    /// <summary>Groups of one transaction.</summary>
+    /// <summary>Groups per transaction.</summary>
     private const int Portion = 32;
 
     private readonly IStrongStore _store;
@@ -34,13 +34,13 @@ public sealed class StrongRestore
     private StrongRestore(IStrongStore store, IArbiter arbiter, SiteId site, StoreHolder holder, long attempt, int groups) =>
         (_store, _arbiter, _site, _holder, _attempt, _places) = (store, arbiter, site, holder, attempt, new long[groups]);
 
-    /// <summary>Has the logs of all groups receive a copy. What an earlier attempt wrote goes.</summary>
+    /// <summary>Starts a copy into every group's log, discarding any earlier attempt's data.</summary>
     /// <param name="store">The site's store.</param>
     /// <param name="arbiter">The arbiter.</param>
     /// <param name="site">The site.</param>
-    /// <param name="backup">What the backup says of itself.</param>
+    /// <param name="backup">The backup's metadata.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="ConflictException">The arbiter knows groups already, or the store has strong state of another history.</exception>
     /// <exception cref="ArbiterUnreachableException">The arbiter does not answer.</exception>
     /// <exception cref="StoreException">The store did not carry it out. Begin again.</exception>
@@ -63,7 +63,7 @@ public sealed class StrongRestore
         return restore;
     }
 
-    /// <summary>Writes a record, at once or with later ones.</summary>
+    /// <summary>Writes a record, now or in a later batch.</summary>
     /// <exception cref="StoreException">The store did not carry it out. Begin again.</exception>
     public async ValueTask WriteAsync(BackupRecord record, CancellationToken cancellationToken = default)
     {
@@ -82,9 +82,9 @@ public sealed class StrongRestore
         if (_waiting.Count >= CellsWaiting || _waitingBytes >= BytesWaiting) await FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Writes what waits, and creates the groups: from then on silos can hold them.</summary>
-    /// <param name="preferredSites">Where the groups belong, in turn.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Flushes pending records and creates the groups, which silos can then hold.</summary>
+    /// <param name="preferredSites">Preferred sites, assigned round-robin.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="ActiveActiveException">The store or the arbiter did not carry it out. Begin again.</exception>
     public async Task FinishAsync(IReadOnlyList<SiteId> preferredSites, CancellationToken cancellationToken = default)
     {
@@ -108,7 +108,7 @@ public sealed class StrongRestore
 
     private async Task FlushAsync(CancellationToken cancellationToken)
     {
-        // Of one group in their order: the last of a cell counts.
+        // In order within a group: a cell's last value wins.
         await Task.WhenAll(_waiting.GroupBy(w => w.Group, w => w.Cell).Select(async group =>
         {
             foreach (var cells in group.Chunk(CellsAtOnce))

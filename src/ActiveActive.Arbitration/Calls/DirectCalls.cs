@@ -12,8 +12,8 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Sends the calls of transactions straight over the site link when the other site owns the grain. A relay would do the same, at the cost
-/// of an activation and one more message, and most calls of a transaction may cross between the sites.
+/// Sends a transaction's calls directly over the site link when the other site owns the grain. A relay would cost an activation and an
+/// extra message, and most of a transaction's calls may cross sites.
 /// </summary>
 internal sealed class DirectCalls(
     StrongStateRuntime runtime, SiteLinkCalls link, IEnumerable<IOutgoingGrainCallFilter> filters, IGrainContextAccessor caller,
@@ -32,11 +32,11 @@ internal sealed class DirectCalls(
         return true;
     }
 
-    /// <summary>Makes a call, and throws what it ended with.</summary>
-    /// <returns>Null when it was not applied, and is to go the usual way.</returns>
+    /// <summary>Makes a call, and rethrows its exception.</summary>
+    /// <returns>Null if it was not applied and should take the usual path.</returns>
     public async ValueTask<Response?> TryCallAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
     {
-        // Nobody waits for a one-way call, and here its caller would.
+        // A one-way call must not block its caller, and here it would.
         if ((options & InvokeMethodOptions.OneWay) != 0 || !IsStrong(grain.GrainId.Type)) return null;
         var group = runtime.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
@@ -72,8 +72,8 @@ internal sealed class DirectCalls(
     }
 
     /// <summary>
-    /// A reference whose type was unknown when it was made comes by here too. If it is to an ordinary grain, the call must stay in this
-    /// site: the other site's grain of that name is a different one.
+    /// References whose type was unknown at creation also get here. A call to an ordinary grain must stay in this site: the other site's
+    /// grain with that id is a different one.
     /// </summary>
     private bool IsStrong(GrainType type) => _areStrong.TryGetValue(type, out var isStrong) ? isStrong
         : types.TryGetGrainProperties(type, out var found)

@@ -7,16 +7,16 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Makes the silo's grain calls as Orleans does, and notes for a call to a grain with strong state that it has another grain do something.
+/// Makes the silo's grain calls as Orleans does, and records when a call to a grain with strong state calls another grain.
 /// </summary>
-/// <remarks>Every call comes by and costs the look at an ambient value; an outgoing call filter would cost allocations.</remarks>
+/// <remarks>Costs one ambient value lookup on every call; an outgoing call filter would allocate.</remarks>
 internal sealed class NotedCalls(IGrainReferenceRuntime orleans) : IGrainReferenceRuntime
 {
     /// <summary>
-    /// Has references made for it. The silo's <see cref="IGrainReferenceRuntime"/> itself stays Orleans' own, whose <c>IGrainFactory</c>
-    /// takes no other.
+    /// Makes references use it. The silo's <see cref="IGrainReferenceRuntime"/> stays Orleans' own, because Orleans' <c>IGrainFactory</c>
+    /// accepts no other.
     /// </summary>
-    /// <param name="references">What makes Orleans' references; it gets the runtime from its services.</param>
+    /// <param name="references">Services that create Orleans' references and supply their runtime.</param>
     public static void MakeReferences(IServiceCollection references)
     {
         for (var i = 0; i < references.Count; i++)

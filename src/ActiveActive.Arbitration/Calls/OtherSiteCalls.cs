@@ -8,15 +8,15 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Calls what is in the other site and nowhere else: an observer that subscribed there to a grain with strong state, which is owned here.
-/// Its reference names that site, and so may be kept, copied and handed on to any silo of this cluster.
+/// Calls a target that exists only in the other site: an observer that subscribed there to a strong grain owned here. Its reference names
+/// that site, so it can be stored, copied and passed to any silo of this cluster.
 /// </summary>
 internal sealed class OtherSiteCalls(SiteLinkCalls calls, IServiceProvider services) : IGrainReferenceRuntime
 {
     /// <summary>Type of such references. No grain has it.</summary>
     public static readonly GrainType Type = GrainType.Create("aa.other-site");
 
-    /// <summary>What a call from another site means by a reference that is among its arguments.</summary>
+    /// <summary>Translates a reference argument of a call from another site.</summary>
     public GrainReference Translate(GrainReference argument, SiteId from)
     {
         var meant = argument.GrainId;
@@ -65,8 +65,8 @@ internal sealed class OtherSiteCalls(SiteLinkCalls calls, IServiceProvider servi
     }
 
     /// <summary>
-    /// Whether it is an object of a client, or a grain that observes. This site may have another grain of that name, unless it is one with
-    /// strong state, which is the same everywhere.
+    /// Whether it is a client object or an observing grain. This site may have a different grain with the same id, except for strong
+    /// grains, which are the same everywhere.
     /// </summary>
     private bool IsOfOneSite(GrainReference argument) =>
         argument.GrainId.IsClient()

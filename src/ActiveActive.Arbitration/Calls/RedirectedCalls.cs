@@ -6,12 +6,9 @@ using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>
-/// Follows a redirect within the cluster, once: the wrong activation has left meanwhile, and the placement knows the owner now.
-/// </summary>
-/// <remarks>A silo that carries a request out in its own process clears the request's arguments afterwards: sent again as it is, it would
-/// be another call, of nothing but default values. So they are kept, and put back. A call without arguments allocates nothing
-/// here.</remarks>
+/// <summary>Follows one redirect within the cluster: by then the misplaced activation is gone, and placement knows the owner.</summary>
+/// <remarks>A silo that runs a request in-process clears its arguments afterwards, so resending it would make a call with only default
+/// values. The arguments are therefore saved and restored. A call without arguments allocates nothing here.</remarks>
 internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
     // Resolved late: both depend on the services that make references.
@@ -66,8 +63,8 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
 
     /// <summary>
-    /// Takes note of the owner; whether it is the called grain's, and in this cluster. A redirect of another group is of a grain that the
-    /// called one has called.
+    /// Records the owner; returns whether it owns the called grain and is in this cluster. A redirect for another group comes from a nested
+    /// call.
     /// </summary>
     private bool IsHere(GrainReference called, NotOwnerException owner)
     {

@@ -9,19 +9,17 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Makes grain calls in another site, over the site link: results, exceptions, cancellation and request context come and go as within one
-/// cluster.
+/// Makes grain calls in another site over the site link. Results, exceptions, cancellation and request context work as within one cluster.
 /// </summary>
-/// <remarks>A call may take as long as within a cluster. A site that falls silent meanwhile is noticed by the link, which then ends its
-/// calls.</remarks>
+/// <remarks>The timeout is the same as within a cluster. If the site falls silent, the link notices and ends its calls.</remarks>
 internal sealed class SiteLinkCalls(
     Serializer<ForwardedCall> calls, Serializer<Response> responses, IOptions<SiloMessagingOptions> messaging, ISiteLink? link = null)
 {
-    /// <summary>The longest that the site link takes.</summary>
+    /// <summary>The site link's maximum deadline.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
 
     /// <summary>Makes a call.</summary>
-    /// <returns>What it ended with, an exception included.</returns>
+    /// <returns>The response, including any exception.</returns>
     /// <exception cref="SiteUnavailableException">The site cannot be reached; not applied.</exception>
     /// <exception cref="ActiveActiveException">Its outcome says what became of the call.</exception>
     public async ValueTask<Response> SendAsync(SiteId site, GrainId target, GrainInterfaceType interfaceType, IInvokable request)
@@ -90,12 +88,12 @@ internal sealed class SiteLinkCallForwarder(SiteLinkCalls calls) : IStrongCallFo
 }
 
 /// <summary>
-/// Sends a call that reached the wrong site on to the owner's: a host that has a client of the other cluster registers one. Without it the
-/// caller is told who the owner is and sends the call there itself.
+/// Forwards a call that reached the wrong site to the owner's site. A host with a client of the other cluster registers one; without it,
+/// the caller gets a redirect and resends the call itself.
 /// </summary>
 public interface IStrongCallForwarder
 {
-    /// <summary>Forwards a call and takes its response over, exceptions included. Called at most once on a call's way.</summary>
+    /// <summary>Forwards a call and adopts its response, including exceptions. Called at most once per call.</summary>
     /// <param name="call">The call; its request and response.</param>
     /// <param name="owner">Who owns the state.</param>
     /// <returns>False when it did not send the call anywhere.</returns>
@@ -106,9 +104,9 @@ public interface IStrongCallForwarder
 internal static class SentBytes
 {
     /// <summary>Reads the payload of a request.</summary>
-    /// <param name="serializer">Of what it should be.</param>
+    /// <param name="serializer">For the expected type.</param>
     /// <param name="request">The request.</param>
-    /// <param name="what">What it should be, for people.</param>
+    /// <param name="what">Name of the expected type.</param>
     /// <exception cref="InvalidRequestException">It is something else.</exception>
     public static T? Read<T>(this Serializer<T> serializer, in SiteLinkRequest request, string what)
     {

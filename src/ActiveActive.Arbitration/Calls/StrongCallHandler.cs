@@ -11,10 +11,10 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Makes the calls that another site's silos send on, because this site owns the state. Whatever the grain answers is the answer,
-/// exceptions included; a call that finds the state gone again is not sent on once more.
+/// Runs calls that another site forwards because this site owns the state. Returns the grain's response, including exceptions; if the state
+/// has moved again, the call is not forwarded a second time.
 /// </summary>
-/// <remarks>What makes grain calls is got with the first call: it needs the link itself, which needs its handlers.</remarks>
+/// <remarks>Grain call services are resolved on the first call: they need the link, which needs its handlers.</remarks>
 internal sealed class StrongCallHandler(
     IServiceProvider services, Serializer<ForwardedCall> calls, Serializer<Response> responses) : ISiteLinkHandler
 {
@@ -45,8 +45,7 @@ internal sealed class StrongCallHandler(
     }
 
     /// <summary>
-    /// A result without a codec is answered with the failure to serialize it, as within one cluster. The call has ended, and its outcome
-    /// is known.
+    /// A result without a codec yields the serialization failure, as within one cluster. The call has ended, and its outcome is known.
     /// </summary>
     private byte[] Encode(Response answer)
     {
@@ -71,7 +70,7 @@ internal sealed class StrongCallHandler(
                 return Response.Completed;
             }
 
-            // The locks that the call gets go back with its answer.
+            // Locks that the call acquires are returned with its response.
             if (invokable is TransactionRequestBase { TransactionInfo: { } attempt })
                 return await TransactionScope.RunAsync(
                     services, attempt, () => _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options).AsTask());

@@ -15,7 +15,7 @@ internal sealed class StrongIncomingFilter(
     StrongStateRuntime runtime, IEnumerable<IStrongCallForwarder> forwarders) : IIncomingGrainCallFilter
 {
     /// <summary>
-    /// Types by whether their activations have strong state. Asking an activation for what it does not have costs more than many calls do.
+    /// Caches which types have strong state. Looking up a component that an activation lacks costs more than many calls do.
     /// </summary>
     private readonly ConcurrentDictionary<GrainType, bool> _types = new();
 
@@ -34,26 +34,26 @@ internal sealed class StrongIncomingFilter(
     }
 
     /// <summary>
-    /// Ticks of timers are no requests. What they do with the state is refused there when it must be; a tick refused here would be the last
-    /// one, because Orleans arms a timer again when its tick has run.
+    /// Timer ticks are not requests. The state itself refuses their operations if needed; refusing a tick here would stop the timer,
+    /// because Orleans rearms it only after the tick has run.
     /// </summary>
     private static bool IsOfThisActivation(IInvokable request) => request is not IRequest || request.GetTarget() is ISiteExtension;
 
     private static bool IsReadOnly(IIncomingGrainCallContext context) =>
         context.Request is RequestBase { Options: var options } && (options & InvokeMethodOptions.ReadOnly) != 0;
 
-    /// <summary>Such a call waits for locks, or ends them. Any other begins when no transaction has a state in doubt.</summary>
+    /// <summary>Such a call waits for locks or releases them. Other calls start once no state is in doubt.</summary>
     private static bool IsOfTransaction(IInvokable request) =>
         request is TransactionRequestBase { IsTransactionRequired: true } or TransactionRequestBase { TransactionInfo: not null }
         || request.GetTarget() is ITransactionParticipant;
 
-    /// <summary>Whether callers take a failure as leave to send the call again.</summary>
+    /// <summary>Whether callers treat a failure as safe to retry.</summary>
     private static bool IsRepeated(Exception error) =>
         error is NotOwnerException or TransactionRefusedException { IsTransient: true } || StrongRefusals.IsTemporary(error);
 
     private async Task InvokeAsync(IIncomingGrainCallContext context, StrongActivation activation)
     {
-        // Marks this call only, and none that the grain makes in its course.
+        // Marks only this call, not the nested calls that the grain makes.
         var stays = StrongGroups.IsNotForwarded(context.TargetId);
         if (stays) RequestContext.Remove(StrongGroups.NotForwarded);
         try
@@ -107,9 +107,9 @@ internal sealed class StrongIncomingFilter(
     }
 
     /// <summary>
-    /// Moves an activation to its holder in this cluster. Deactivating it would not be enough: silos that have it cached here would keep
-    /// sending calls here, and each would activate it in the wrong place again. If nobody in this cluster holds the group it may stay: it
-    /// becomes useful as soon as this silo does.
+    /// Migrates an activation to its holder in this cluster. Deactivating is not enough: silos with a cached address would keep calling
+    /// here and reactivate it in the wrong place. If no silo in this cluster holds the group, it may stay: it becomes useful as soon as
+    /// this silo does.
     /// </summary>
     private void Leave(IGrainContext activation, NotOwnerException owner)
     {
@@ -121,7 +121,7 @@ internal sealed class StrongIncomingFilter(
             return;
         }
 
-        // A holder that dies meanwhile must not keep the calls that wait for the move.
+        // If the holder dies meanwhile, calls waiting for the migration must not hang.
         activation.Migrate([], new CancellationTokenSource(runtime.Engine.Options.ServingWait).Token);
     }
 }

@@ -12,9 +12,9 @@ using Orleans.Serialization.Serializers;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Makes the references to grains that are placed on holders: their calls go through <see cref="RedirectedCalls"/>. And those to observers
-/// in the other site (<see cref="OtherSiteCalls"/>). References to all other grains stay Orleans' own, so that their calls pay nothing for
-/// strong state, as they would for an outgoing call filter.
+/// Creates references to grains placed on holders, whose calls go through <see cref="RedirectedCalls"/>, and to observers in the other site
+/// (<see cref="OtherSiteCalls"/>). All other references stay Orleans' own, so their calls pay nothing for strong state; with an outgoing
+/// call filter they would.
 /// </summary>
 /// <remarks>Asked once per type and interface, and before Orleans' own providers.</remarks>
 internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrainReferenceActivatorProvider
@@ -49,7 +49,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
     }
 
     /// <summary>
-    /// A type that the cluster's manifest does not show yet may be one of them, and the answer is kept: following redirects harms no other.
+    /// A type not yet in the cluster's manifest may be one of them, and the answer is cached; following redirects harms no other type.
     /// </summary>
     private static bool IsPlacedOnHolder(GrainType type, GrainPropertiesResolver resolver, out InvokeMethodOptions options)
     {

@@ -5,7 +5,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Refuses to start a silo with a strong state that would not be kept as it is written (G9).</summary>
+/// <summary>Refuses to start a silo with a strong state that would not survive serialization (G9).</summary>
 internal sealed class StrongStateCheck(IOptions<GrainTypeOptions> grains, IStrongStateCodec codec) : IConfigurationValidator
 {
     /// <inheritdoc/>

@@ -69,8 +69,8 @@ public static class StrongStateHostingExtensions
     }
 
     /// <summary>
-    /// Has grains with <c>[StrongState]</c> refuse every call as known not applied, in a silo that has no arbiter: nobody can prove to own
-    /// their state. Its other grains are served.
+    /// For a silo without an arbiter, where ownership cannot be proven: makes grains with <c>[StrongState]</c> refuse every call as known
+    /// not applied. Other grains work normally.
     /// </summary>
     /// <param name="builder">The silo.</param>
     /// <param name="reason">Told to callers: what is missing, and what to do.</param>

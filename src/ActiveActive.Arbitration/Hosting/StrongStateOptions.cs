@@ -8,19 +8,19 @@ namespace ActiveActive.Arbitration;
 public sealed class StrongStateOptions
 {
     /// <summary>Number of ownership groups: 1 to <see cref="StrongGroups.Max"/>, default 64. Fixed for the life of the data.</summary>
-    /// <remarks>More spread the load over more silos and move in smaller portions; each costs a record at the arbiter and a log at every
+    /// <remarks>More groups spread load over more silos and move in smaller units; each costs a record at the arbiter and a log at every
     /// store.</remarks>
     public int Groups { get; set; } = 64;
 
-    /// <summary>Every site that has a store, the own one included.</summary>
+    /// <summary>Every site with a store, including this one.</summary>
     public IList<SiteId> Sites { get; } = [];
 
     /// <summary>The durations ownership rests on.</summary>
     public LeaseTimings Timings { get; set; } = new();
 
     /// <summary>
-    /// How often the machines are told the time: 5 ms to half of <see cref="LeaseTimings.ResendEvery"/>, default 100 ms. Shorter notices
-    /// silence sooner, and keeps an idle silo busier.
+    /// Tick interval of the state machines: 5 ms to half of <see cref="LeaseTimings.ResendEvery"/>, default 100 ms. Shorter detects silence
+    /// sooner, but keeps an idle silo busier.
     /// </summary>
     public TimeSpan TickEvery { get; set; } = TimeSpan.FromMilliseconds(100);
 
@@ -34,41 +34,38 @@ public sealed class StrongStateOptions
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// Most results one state remembers: 100 to 1,000,000, default 100,000. One of more than 1 KiB counts once for each. One more operation
-    /// with an id is refused as overload.
+    /// Maximum results remembered per state: 100 to 1,000,000, default 100,000. A result over 1 KiB counts once per KiB. Further operations
+    /// with an id are refused as overload.
     /// </summary>
-    /// <remarks>They are in memory while the grain is active. Where a state takes more in a day, shorten
+    /// <remarks>They stay in memory while the grain is active. If a state gets more per day, shorten
     /// <see cref="ResultRetention"/>.</remarks>
     public int MaxResultsPerState { get; set; } = 100_000;
 
-    /// <summary>
-    /// Most reminders of one group: 1 to 1,000,000, default 100,000. One more is refused as overload.
-    /// </summary>
+    /// <summary>Maximum reminders per group: 1 to 1,000,000, default 100,000. More are refused as overload.</summary>
     /// <remarks>Each takes some 500 bytes of its holder's memory.</remarks>
     public int MaxRemindersPerGroup { get; set; } = 100_000;
 
-    /// <summary>Most states that one transaction commits with: 1 to 1,000, default 256. One with more is refused as too large.</summary>
+    /// <summary>Maximum states per transaction: 1 to 1,000, default 256. Larger transactions are refused as too large.</summary>
     public int MaxTransactionStates { get; set; } = 256;
 
-    /// <summary>How long a transaction may take until it commits, and anybody wait for a lock: 1 s to 10 min, default 10 s.</summary>
-    /// <remarks>A lock that somebody waits for is lost earlier, after <see cref="LeaseTimings.Duration"/>: its caller may have
-    /// died.</remarks>
+    /// <summary>Time limit for a transaction to commit, and for any lock wait: 1 s to 10 min, default 10 s.</summary>
+    /// <remarks>A contended lock is lost sooner, after <see cref="LeaseTimings.Duration"/>: its caller may have died.</remarks>
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Most operations of one state that wait while a batch is under way: 1 to 100,000, default 1,000. One more is refused as overload.
+    /// Maximum operations queued per state while a batch is in flight: 1 to 100,000, default 1,000. More are refused as overload.
     /// </summary>
     public int MaxQueuedOperations { get; set; } = 1_000;
 
-    /// <summary>Most operations of one state that go into one entry of the log: 1 to 1,000, default 200.</summary>
+    /// <summary>Maximum operations of one state per log entry: 1 to 1,000, default 200.</summary>
     public int MaxBatch { get; set; } = 200;
 
-    /// <summary>Most entries of one group under way: 1 to 512, default 512. One more batch is refused as overload.</summary>
+    /// <summary>Maximum entries in flight per group: 1 to 512, default 512. Further batches are refused as overload.</summary>
     public int MaxUncommittedEntries { get; set; } = 512;
 
     /// <summary>
-    /// Most bytes of one group under way: at least <see cref="MaxStateBytes"/>, at most 384 KiB, default 256 KiB. What a lost holder leaves
-    /// has to fit twice into one request over the site link.
+    /// Maximum bytes in flight per group: at least <see cref="MaxStateBytes"/>, at most 384 KiB, default 256 KiB. A lost holder's leftovers
+    /// must fit twice into one site link request.
     /// </summary>
     public int MaxUncommittedBytes { get; set; } = 256 << 10;
 
@@ -79,13 +76,13 @@ public sealed class StrongStateOptions
     public TimeSpan ServingWait { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long a silo that stops waits for its groups to be handed over: 0 to 5 min, default 5 s. Whatever is left then is taken over by
-    /// others after its lease.
+    /// How long a stopping silo waits for its groups to be handed over: 0 to 5 min, default 5 s. Any left are taken over once its lease
+    /// expires.
     /// </summary>
     public TimeSpan HandOverTimeout { get; set; } = TimeSpan.FromSeconds(5);
 }
 
-/// <summary>Holds the rules of <see cref="StrongStateOptions"/>, the ones between values included.</summary>
+/// <summary>Validates <see cref="StrongStateOptions"/>, including rules that span several values.</summary>
 internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongStateOptions>
 {
     /// <inheritdoc/>

@@ -5,7 +5,7 @@ using Orleans.Concurrency;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Keeps a document at the arbiter, in as many values as it takes; the first one's revision is the document's.</summary>
+/// <summary>Stores a document at the arbiter, split over as many values as needed; its revision is the first value's.</summary>
 [StatelessWorker(1), GrainType("aa.agreed-document"), Reentrant]
 internal sealed class AgreedDocumentGrain(IServiceProvider services) : Grain, IAgreedDocumentGrain
 {

@@ -2,15 +2,15 @@ using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>What the arbiter answers to an operator's act, with the errors that its caller knows.</summary>
+/// <summary>Maps the arbiter's answers to an operator's action to errors that the caller knows.</summary>
 internal static class ArbiterAnswers
 {
     /// <summary>What was read.</summary>
-    /// <exception cref="ArbiterUnreachableException">Nothing was.</exception>
+    /// <exception cref="ArbiterUnreachableException">Read failed.</exception>
     public static IReadOnlyList<ArbiterEntry> RequireEntries(this ArbiterRead read) => read.IsAvailable
         ? read.Entries : throw new ArbiterUnreachableException($"the arbiter does not answer: {read.Reason}");
 
-    /// <summary>Whether a change was made; not when somebody else came first.</summary>
+    /// <summary>Whether the change was made; false if another writer won.</summary>
     /// <exception cref="ArbiterUnreachableException">It was not made, because the arbiter does not answer.</exception>
     /// <exception cref="OutcomeUnknownException">Nobody knows whether it was made.</exception>
     public static bool RequireKnown(this ArbiterCommit made) => made.Status switch

@@ -4,37 +4,37 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Creates the groups of a new installation, each once, empty and with every site's store in sync. Silos never do this by themselves: if
-/// one mistook an arbiter that lost its data for a new installation, it would give groups to stores that have lost theirs.
+/// Creates the groups of a new installation, each once, empty and with every site's store in sync. Silos never do this on their own: one
+/// that mistook an arbiter with lost data for a new installation would give groups to stores that have lost theirs.
 /// </summary>
 /// <param name="arbiter">Keeps the records.</param>
-/// <param name="stores">Every site's store: makes the empty logs of groups and tells which life the store is; null when one of the logs has
-/// been written to.</param>
-/// <param name="preferredSites">Where the groups belong, in turn; null for all sites.</param>
+/// <param name="stores">Every site's store: creates the groups' empty logs and returns the store's incarnation, or null if a log has been
+/// written to.</param>
+/// <param name="preferredSites">Preferred sites, assigned round-robin; null for all sites.</param>
 public sealed class GroupCreation(
     IArbiter arbiter,
     IReadOnlyDictionary<SiteId, Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>>> stores,
     IReadOnlyList<SiteId>? preferredSites = null)
 {
-    /// <summary>Groups of one transaction.</summary>
+    /// <summary>Groups per transaction.</summary>
     private const int Portion = 32;
 
     private const int Attempts = 20;
 
     private readonly IReadOnlyList<SiteId> _preferred = preferredSites ?? [.. stores.Keys];
 
-    /// <summary>Creates what is not there yet. Can be done again at any time; once all are there it changes nothing.</summary>
+    /// <summary>Creates the missing groups. Idempotent: once all exist, it changes nothing.</summary>
     /// <param name="count">Number of groups: fixed for the life of the data.</param>
-    /// <param name="cancellationToken">Gives up; doing it again goes on from there.</param>
+    /// <param name="cancellationToken">Cancels it; a rerun resumes from there.</param>
     /// <returns>How many this call created.</returns>
-    /// <exception cref="ConflictException">Another number exists, or a store is not empty.</exception>
+    /// <exception cref="ConflictException">The group count differs, or a store is not empty.</exception>
     /// <exception cref="ArbiterUnreachableException">The arbiter does not answer.</exception>
-    /// <exception cref="OutcomeUnknownException">It did not tell what was created.</exception>
+    /// <exception cref="OutcomeUnknownException">The outcome is unknown.</exception>
     /// <exception cref="ActiveActiveException">A store does not answer.</exception>
     public async Task<int> RunAsync(int count, CancellationToken cancellationToken)
     {
         var present = await PresentAsync(cancellationToken).ConfigureAwait(false);
-        // The last ones are created first, so that even an unfinished creation tells its number.
+        // The highest groups are created first, so even an unfinished creation reveals the count.
         if (present.Count > 0 && present.Max(g => g.Value) + 1 is var existing && existing != count)
             throw new ConflictException($"there are {existing} groups, not {count}: their number is fixed for the life of the data.");
         foreach (var portion in Enumerable.Range(0, count).Select(g => new GroupId(g)).Reverse().Chunk(Portion))

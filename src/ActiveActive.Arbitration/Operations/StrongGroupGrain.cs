@@ -51,7 +51,7 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
             : throw new OutcomeUnknownException($"the hold of group {Group} ended while it was handed over: {held.Reason}.");
     }
 
-    /// <summary>A silo that came a moment ago is found at the arbiter, before it is said that there is none.</summary>
+    /// <summary>Checks the arbiter for a silo that has just joined before reporting that there is none.</summary>
     private async Task<bool> TryHandOverAsync(SiteId to)
     {
         if (runtime.Engine.HandOver(Group, to)) return true;
@@ -63,7 +63,7 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
     {
         if (runtime.Engine.FindHeld(Group) is { } held) return held;
         var refusal = runtime.Engine.Refusal(Group);
-        // Not merely ended: silos that remember it here would have it made here again.
+        // Deactivating is not enough: cached addresses would reactivate it here.
         if (refusal is NotOwnerException owner && owner.OwnerSite == runtime.Engine.Site && owner.OwnerSilo != runtime.Engine.Silo)
             MigrateOnIdle();
         throw refusal;

@@ -3,7 +3,7 @@ using Orleans.Concurrency;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Tells gateways and operators of ownership, and creates the groups of a new installation.</summary>
+/// <summary>Reports ownership to gateways and operators, and creates the groups of a new installation.</summary>
 [StatelessWorker(1), GrainType("aa.strong-ownership"), Reentrant]
 internal sealed class StrongOwnershipGrain(StrongStateRuntime runtime, IArbiter arbiter) : Grain, IStrongOwnershipGrain
 {

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Whether this silo can own: it hears the arbiter, and what it was recorded to hold it serves.</summary>
+/// <summary>Whether this silo can own state: it reaches the arbiter and serves the groups recorded as its own.</summary>
 internal sealed class StrongStateHealthCheck(StrongStateRuntime runtime) : IHealthCheck
 {
     /// <inheritdoc/>
@@ -12,7 +12,7 @@ internal sealed class StrongStateHealthCheck(StrongStateRuntime runtime) : IHeal
         var timings = runtime.Engine.Options.Timings;
         if (snapshot.Age > timings.HolderSpan)
         {
-            // Not unready: everything else is served, and an arbiter that is away would take every silo of every site out of service.
+            // Not unready: everything else still works, and an arbiter outage would take every silo of every site out of service.
             return Task.FromResult(
                 HealthCheckResult.Degraded("the arbiter has not been heard for the length of a lease: strong state is closed here."));
         }

@@ -6,7 +6,7 @@ using Orleans.Concurrency;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Records at the arbiter, where every silo reads it with everything else, whether groups are taken over from other sites.</summary>
+/// <summary>Stores the cross-site takeover rule at the arbiter, where every silo reads it with the other records.</summary>
 [StatelessWorker(1), GrainType("aa.take-over")]
 internal sealed class TakeOverGrain(IServiceProvider services) : Grain, ITakeOverGrain
 {

@@ -13,8 +13,8 @@ namespace ActiveActive.Arbitration;
 internal sealed class StrongPlacement : PlacementStrategy;
 
 /// <summary>
-/// Marks the grain classes with strong state in the cluster's manifest, places them on their holder, and lets their calls interleave.
-/// Judges them on the way, when the silo starts.
+/// Marks grain classes with strong state in the cluster's manifest, places them on their holder, and lets their calls interleave. Also
+/// validates them at silo startup.
 /// </summary>
 internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<StrongStateOptions> options) : IGrainPropertiesProvider
 {
@@ -28,13 +28,13 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
     }
 }
 
-/// <summary>Places a grain class on its group's holder. Grain classes with strong state are, without it.</summary>
+/// <summary>Places a grain class on its group's holder. Implicit for grain classes with strong state.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class StrongPlacementAttribute() : PlacementAttribute(new StrongPlacement());
 
 /// <summary>
-/// Chooses the silo that holds the group, as far as the choosing silo knows and the holder is in this cluster; else the choosing silo
-/// itself, whose activation then tells the caller who the owner is, or that there is none.
+/// Chooses the group's holder if it is known and in this cluster. Otherwise chooses the local silo, whose activation then tells the caller
+/// who the owner is, or that there is none.
 /// </summary>
 internal sealed class StrongPlacementDirector(StrongStateRuntime runtime, ISiloStatusOracle silos) : IPlacementDirector
 {

@@ -3,8 +3,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The reminders of one group at the silo that holds it. They are kept in small tables, each a strong state of the group, so that to set
-/// one writes few. Ends with the hold; safe for concurrent use.
+/// One group's reminders on its holder. They are stored in small tables, each a strong state of the group, so setting one rewrites only a
+/// few. Ends with the hold; thread-safe.
 /// </summary>
 internal sealed class GroupReminders
 {
@@ -15,8 +15,8 @@ internal sealed class GroupReminders
     private const int ReadsAtOnce = 32;
 
     /// <summary>
-    /// The first release keeps all reminders in the first table, and knows no other. What is too much there moves to others when no such
-    /// silo takes part in an upgrade any more.
+    /// The first release keeps all reminders in the first table and knows no other. The excess moves to other tables once the upgrade no
+    /// longer involves such silos.
     /// </summary>
     private static readonly TimeSpan UpgradeTime = TimeSpan.FromDays(1);
 
@@ -46,7 +46,7 @@ internal sealed class GroupReminders
         }
     }
 
-    /// <summary>When the first one comes, in milliseconds of Unix time; it may have been put off since.</summary>
+    /// <summary>When the first is due, in Unix milliseconds; it may have been postponed since.</summary>
     public long NextAt
     {
         get
@@ -73,7 +73,7 @@ internal sealed class GroupReminders
         }
     }
 
-    /// <summary>Lets go of the tables.</summary>
+    /// <summary>Releases the tables.</summary>
     public void Close()
     {
         foreach (var table in _tables.Where(t => t.IsCompletedSuccessfully)) _engine.Detach(table.Result);
@@ -91,14 +91,14 @@ internal sealed class GroupReminders
     {
         lock (_gate)
         {
-            // One that is being set or was removed may still have its place.
+            // One that is being set or was removed may still be listed.
             return [.. _places.Keys.Where(k => k.StartsWith(prefix, StringComparison.Ordinal) && _agenda.Find(k) is not null)
                 .Select(k => k[prefix.Length..])];
         }
     }
 
     /// <summary>Sets a reminder. Durable when it returns.</summary>
-    /// <exception cref="OverloadedException">The group has as many as it may.</exception>
+    /// <exception cref="OverloadedException">The group is at its limit.</exception>
     public Task SetAsync(string key, StrongReminder reminder)
     {
         lock (_gate)
@@ -128,15 +128,13 @@ internal sealed class GroupReminders
         }
     }
 
-    /// <summary>Takes reminders that come now; each is under way until <see cref="ArrivedAsync"/> or <see cref="PutOff"/>.</summary>
+    /// <summary>Takes due reminders; each is in flight until <see cref="ArrivedAsync"/> or <see cref="PutOff"/>.</summary>
     public IReadOnlyList<ReminderTick> Take(long now, int most)
     {
         lock (_gate) return _agenda.Take(now, most);
     }
 
-    /// <summary>
-    /// Writes down that a tick arrived, so that nobody makes it again. While that is not possible the reminder does not come here.
-    /// </summary>
+    /// <summary>Records a delivered tick so it is not repeated. Until that succeeds, the reminder does not fire here.</summary>
     public async Task ArrivedAsync(ReminderTick tick)
     {
         while (true)
@@ -155,15 +153,15 @@ internal sealed class GroupReminders
         lock (_gate) _agenda.End(tick.Key);
     }
 
-    /// <summary>A tick did not arrive: it comes again.</summary>
+    /// <summary>Reschedules an undelivered tick.</summary>
     public void PutOff(string key, long now)
     {
         lock (_gate) _agenda.End(key, now);
     }
 
-    /// <summary>Goes on with the reminders by the present clock: another silo wrote them, or it was set back.</summary>
+    /// <summary>Adapts the reminders to the current clock: another silo wrote them, or it was set back.</summary>
     /// <param name="now">Unix time in milliseconds.</param>
-    /// <param name="leaveOut">Told of each that cannot be followed here, and why.</param>
+    /// <param name="leaveOut">Gets each that cannot be evaluated here, and why.</param>
     public void Adopt(long now, Action<string, string> leaveOut)
     {
         IReadOnlyList<(string Key, StrongReminder Kept, StrongReminder Adopted)> changes;
@@ -172,7 +170,7 @@ internal sealed class GroupReminders
 
         async Task KeepAsync(string key, StrongReminder kept, StrongReminder adopted)
         {
-            // Without an answer the next holder reckons again.
+            // If unanswered, the next holder recomputes it.
             await ReplaceAsync(key, current => current == kept ? adopted : current).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -204,7 +202,7 @@ internal sealed class GroupReminders
         }
     }
 
-    /// <summary>Goes by what the table has now: a later change may have been here before this one.</summary>
+    /// <summary>Uses the table's current content: a later change may have got here before this one.</summary>
     private void Follow(string key, StrongCell<ReminderTable>? table)
     {
         lock (_gate)
@@ -216,7 +214,7 @@ internal sealed class GroupReminders
         }
     }
 
-    /// <summary>Not in the turns of the grain that asks: others wait for the same batch.</summary>
+    /// <summary>Runs outside the calling grain's turns: others wait for the same batch.</summary>
     private static Task<bool> RunAsync<T>(StrongCell<T> cell, Func<T, T> change) where T : class, new() => Task.Run(
         () => cell.RunAsync(
             new StrongOperation<T, bool>(default, state => (change(state), true), changesInPlace: false), CancellationToken.None));
@@ -228,7 +226,7 @@ internal sealed class GroupReminders
         return _tables[table];
     }
 
-    /// <summary>Begins a table: whoever holds the group next must find it before there is anything in it.</summary>
+    /// <summary>Starts a table: the group's next holder must be able to find it before it has any content.</summary>
     private async Task<StrongCell<ReminderTable>> BeginAsync(int table)
     {
         await RunAsync(_index, index => index.Last < table ? index with { Last = table } : index).ConfigureAwait(false);

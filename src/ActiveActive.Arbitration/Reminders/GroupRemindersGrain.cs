@@ -5,17 +5,17 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The reminders of one group, for grains that are not where the group is held. It has strong state only to be where that is, in whichever
+/// One group's reminders, for grains that are not on the group's holder. It has strong state only to be placed on the holder, in whichever
 /// site; see <see cref="GroupRemindersGrain.KeyOf"/>.
 /// </summary>
 [Alias("aa.IGroupRemindersGrain")]
 internal interface IGroupRemindersGrain : IGrainWithStringKey
 {
-    /// <summary>Sets a reminder of a grain that has Orleans' own interface for them.</summary>
+    /// <summary>Sets a reminder for a grain that uses Orleans' own interface.</summary>
     /// <param name="grain">The grain.</param>
     /// <param name="name">The reminder.</param>
-    /// <param name="dueIn">When it comes first.</param>
-    /// <param name="period">How often it comes after that.</param>
+    /// <param name="dueIn">Delay of the first tick.</param>
+    /// <param name="period">Interval between later ticks.</param>
     /// <param name="home">See <see cref="StrongReminder.Home"/>.</param>
     [Alias("Set")]
     Task SetAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string home);
@@ -26,7 +26,7 @@ internal interface IGroupRemindersGrain : IGrainWithStringKey
 
     /// <summary>Names of a grain's reminders.</summary>
     /// <param name="grain">The grain.</param>
-    /// <param name="name">The only one that is asked for; null: all.</param>
+    /// <param name="name">The one name to look for; null for all.</param>
     [Alias("Find")]
     Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name);
 }
@@ -38,7 +38,7 @@ internal sealed class GroupRemindersGrain(
 {
     private const string Type = "aa.strong-reminders";
 
-    /// <summary>The key of the grain that belongs to a group: the first that does, as its id is hashed like any other's.</summary>
+    /// <summary>The key of a group's grain: the first key that hashes to the group, since its id is hashed like any other.</summary>
     public static string KeyOf(GroupId group, int groups)
     {
         for (var number = 0; ; number++)

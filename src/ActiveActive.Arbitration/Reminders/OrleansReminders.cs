@@ -6,8 +6,8 @@ using Orleans.Timers;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Orleans' own reminders (<see cref="IRemindable"/>, <c>RegisterOrUpdateReminder</c>) as strong ones, so that a grain that moves in stays
-/// as it is. Not used where the application has set up a reminder service of Orleans.
+/// Implements Orleans' own reminders (<see cref="IRemindable"/>, <c>RegisterOrUpdateReminder</c>) as strong ones, so migrated grains need
+/// no changes. Not used if the application has configured an Orleans reminder service.
 /// </summary>
 internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory grains, GrainPropertiesResolver types) : IReminderRegistry
 {
@@ -66,7 +66,7 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
     }
 }
 
-/// <summary>What a grain holds of its reminder.</summary>
+/// <summary>A grain's handle to its reminder.</summary>
 /// <param name="ReminderName">The reminder's name.</param>
 [GenerateSerializer, Immutable, Alias("aa.StrongGrainReminder")]
 internal sealed record StrongGrainReminder([property: Id(0)] string ReminderName) : IGrainReminder;

@@ -11,11 +11,10 @@ using Orleans.Serialization;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Calls grains whose reminders come. A grain without strong state lives in each site for itself: it is called in the site where it set the
-/// reminder, and elsewhere only while that site has no silo.
+/// Calls grains whose reminders are due. A grain without strong state exists separately in each site: it is called in the site where it set
+/// the reminder, and elsewhere only while that site has no silo.
 /// </summary>
-/// <remarks>What makes grain calls is got with the first one: it needs the site link, which needs its handlers, of which this is
-/// one.</remarks>
+/// <remarks>Grain call services are resolved on first use: they need the site link, which needs its handlers, including this one.</remarks>
 internal sealed partial class ReminderCalls(
     IServiceProvider services, Serializer<SentReminder> serializer, IOptions<SiloMessagingOptions> messaging, TimeProvider time,
     ILogger<ReminderCalls> logger) : ISiteLinkHandler
@@ -29,7 +28,7 @@ internal sealed partial class ReminderCalls(
     /// <summary>Makes a call.</summary>
     /// <param name="tick">The reminder.</param>
     /// <param name="stopping">Cancelled when the silo stops.</param>
-    /// <returns>Whether it arrived, which it has as well when the grain threw. Otherwise it is to be made again.</returns>
+    /// <returns>Whether it was delivered, even if the grain threw. If not, it must be retried.</returns>
     public async Task<bool> CallAsync(ReminderTick tick, CancellationToken stopping)
     {
         var (grain, name) = ReminderTable.Read(tick.Key);
@@ -52,7 +51,7 @@ internal sealed partial class ReminderCalls(
         response.Write([(byte)(await CallAsync(sent.Grain, sent.Name, sent.Status, cancellationToken) ? 1 : 0)]);
     }
 
-    /// <summary>The arbiter tells which sites have silos: one that only the link does not reach goes on with its grains.</summary>
+    /// <summary>The arbiter decides which sites have silos: a site that only the link cannot reach keeps its grains.</summary>
     private bool IsElsewhere(string home) => home.Length > 0 && home != _runtime.Value.Site.Value
         && _runtime.Value.Snapshot().LiveSites?.Contains(SiteId.Parse(home)) == true;
 
@@ -94,7 +93,7 @@ internal sealed partial class ReminderCalls(
         }
     }
 
-    /// <summary>Whether the grain was not reached, or lost what it has in the middle; anything else it has to answer for itself.</summary>
+    /// <summary>Whether the grain was unreachable or lost its state mid-call; any other failure is the grain's own.</summary>
     private static bool IsNotItsOwn(Exception error) =>
         error is NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException || StrongRefusals.IsTemporary(error);
 

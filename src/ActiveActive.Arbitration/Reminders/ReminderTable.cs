@@ -4,8 +4,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Some of the reminders of one group. Immutable.</summary>
-/// <remarks>What <see cref="StrongReminder"/> was given later is left out where a reminder has none of it, and kept by code that does not
-/// know it: so the schema is that of the first release, whose silos go on with the first table.</remarks>
+/// <remarks>Fields added to <see cref="StrongReminder"/> later are omitted when unset, and preserved by code that does not know them. So
+/// the schema stays that of the first release, whose silos keep using the first table.</remarks>
 [StateSchema(2)]
 internal sealed record ReminderTable
 {
@@ -35,7 +35,7 @@ internal sealed record ReminderTable
         Reminders.RemoveRange(keys) is var rest && ReferenceEquals(rest, Reminders) ? this : this with { Reminders = rest };
 }
 
-/// <summary>What there is of a group's tables besides the first. Immutable.</summary>
+/// <summary>Index of a group's tables beyond the first. Immutable.</summary>
 internal sealed record ReminderIndex
 {
     public const string Cell = "aa.reminders.index";
@@ -43,8 +43,6 @@ internal sealed record ReminderIndex
     /// <summary>The last table that was ever begun; 0 when there is only the first.</summary>
     public int Last { get; init; }
 
-    /// <summary>
-    /// Since when silos of this version know that the first table has more than one should, in milliseconds of Unix time.
-    /// </summary>
+    /// <summary>When silos of this version first saw that the first table is too large, in Unix milliseconds.</summary>
     public long? CrowdedSince { get; init; }
 }

@@ -8,17 +8,16 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Keeps the reminders of the groups this silo holds, and calls grains whose reminders are due. A group's are read as soon as it is
-/// served, so that what a lost owner left is taken up at once.
+/// Manages the reminders of the groups this silo holds, and calls grains whose reminders are due. A group's reminders are loaded as soon as
+/// it is served, so a lost owner's work resumes at once.
 /// </summary>
-/// <remarks>A singleton. Registration may come from any thread; the rest is one loop, which looks at what is due and at nothing
-/// else.</remarks>
+/// <remarks>A singleton. Registration may come from any thread; the rest is one loop, which looks only at due reminders.</remarks>
 internal sealed partial class StrongReminders : IStrongReminders, ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private const int MaxNameLength = 64;
     private const int CallsAtOnce = 64;
 
-    /// <summary>How many reminders of one group go before those of another that are due, too.</summary>
+    /// <summary>How many due reminders of one group fire before another group gets a turn.</summary>
     private const int Turn = 8;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
@@ -92,8 +91,8 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     /// <summary>Sets a reminder of a grain whose group this silo holds.</summary>
     /// <param name="grain">The grain.</param>
     /// <param name="name">Its name.</param>
-    /// <param name="dueIn">When it comes first.</param>
-    /// <param name="period">How often it comes after that.</param>
+    /// <param name="dueIn">Delay of the first tick.</param>
+    /// <param name="period">Interval between later ticks.</param>
     /// <param name="home">See <see cref="StrongReminder.Home"/>.</param>
     public async Task SetAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string? home = null)
     {
@@ -109,7 +108,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
 
     /// <summary>Names of the reminders of a grain whose group this silo holds.</summary>
     /// <param name="grain">The grain.</param>
-    /// <param name="name">The only one that is asked for; null: all.</param>
+    /// <param name="name">The one name to look for; null for all.</param>
     public async Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name)
     {
         var reminders = await OpenAsync(_runtime.GroupOf(grain));
@@ -139,7 +138,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer) =>
-        // Ends before the groups are handed over, so that ticks which are under way can be written down.
+        // Stops before the groups are handed over, so ticks in flight can be recorded.
         observer.Subscribe(nameof(StrongReminders), ServiceLifecycleStage.Active + 1, StartAsync, StopAsync);
 
     /// <inheritdoc/>
@@ -175,7 +174,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        // Not within the turn of whoever starts the silo.
+        // Runs outside the turn that starts the silo.
         _loop = Task.Run(RunAsync, CancellationToken.None);
         return Task.CompletedTask;
     }
@@ -211,7 +210,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     /// <summary>Waits until the next reminder is due, or something else happens.</summary>
     private async Task PauseAsync()
     {
-        // What is due already waits for a call that ends, and that wakes the loop.
+        // Reminders already due wait for a call to end, which wakes the loop.
         var (now, next) = (Now, Open.Select(g => g.NextAt).DefaultIfEmpty(long.MaxValue).Min());
         var pause = next > now && next - now < LookEvery.TotalMilliseconds ? TimeSpan.FromMilliseconds(next - now) : LookEvery;
         using var over = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
@@ -221,7 +220,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         _wake.Reader.TryRead(out _);
     }
 
-    /// <summary>Reads the reminders of a group that is served since.</summary>
+    /// <summary>Loads the reminders of a newly served group.</summary>
     private async Task TakeUpAsync(GroupId group)
     {
         try
@@ -231,7 +230,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         }
         catch (Exception error)
         {
-            // Again while the group is held here; without it there is nothing to read.
+            // Retry while the group is held here; otherwise there is nothing to read.
             if (Engine.FindHeld(group) is null || _stopping.IsCancellationRequested) return;
             LogNotRead(_logger, group, error.Message);
             await Task.Delay(LookEvery, Engine.Clock, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -278,7 +277,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         }
         catch (Exception error)
         {
-            // The group is lost, and its next holder makes the tick again.
+            // The group is lost, and its next holder repeats the tick.
             if (!reminders.Held.IsClosed) LogFailed(_logger, error);
         }
         finally

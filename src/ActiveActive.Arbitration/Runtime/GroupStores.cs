@@ -5,15 +5,15 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The stores of all sites as a holder reaches them: the own one directly, the others through their silos. Requests that queue up while the
-/// link writes travel in one message.
+/// A holder's access to all sites' stores: the local one directly, the others through their silos. Requests that queue up while the link is
+/// writing share one message.
 /// </summary>
 internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? link, TimeSpan peerDeadline)
 {
-    /// <summary>What one part of a copy carries at most.</summary>
+    /// <summary>Maximum size of one part of a copy.</summary>
     private const int MaxPartBytes = 256 << 10;
 
-    /// <summary>How often the end of a copy is asked for when its outcome is unknown.</summary>
+    /// <summary>Attempts at the final step of a copy when its outcome is unknown.</summary>
     private const int InstallAttempts = 4;
 
     public IStrongStore Own => own;
@@ -24,7 +24,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
         : CallAsync(site, group, request, peerDeadline, cancellationToken);
 
     /// <summary>Prepares the logs of new groups at a site's store.</summary>
-    /// <returns>The store's life; null when a log has been written to.</returns>
+    /// <returns>Its incarnation; null if a log has been written to.</returns>
     public async Task<string?> PrepareAsync(SiteId site, IReadOnlyList<GroupId> groups, CancellationToken cancellationToken)
     {
         if (site == ownSite) return await own.PrepareAsync(groups, cancellationToken).ConfigureAwait(false);
@@ -35,17 +35,17 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     }
 
     /// <summary>
-    /// Carries out an install: reads the own log, then the cells beneath it, and sends both. In this order: what is missing in a cell that
-    /// was read is then among the log's entries, or among those the joining store receives by itself. What a cell has of the latter is
-    /// received before it is trimmed into the cell (<see cref="GroupHolder.Trimmable"/>).
+    /// Runs an install: reads the local log, then the cells beneath it, and sends both. In this order, anything missing from a cell is in
+    /// the log's entries or in those the joining store receives directly. The latter are received before they are trimmed into a cell
+    /// (<see cref="GroupHolder.Trimmable"/>).
     /// </summary>
     /// <param name="site">Whose store joins.</param>
     /// <param name="group">The group.</param>
     /// <param name="request">The install.</param>
     /// <param name="deadline">For each part, and for what the joining store does at the end.</param>
     /// <param name="onPart">Called when a part has arrived; tells whether the attempt goes on.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The joining store's answer; null when this is not the holder any more, or the join not under way.</returns>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <returns>The joining store's answer; null if this is no longer the holder, or the join is not in progress.</returns>
     public async Task<LogReply?> InstallAsync(
         SiteId site, GroupId group, StoreRequest request, TimeSpan deadline, Func<bool> onPart, CancellationToken cancellationToken)
     {
@@ -73,8 +73,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
             }
             catch (ActiveActiveException) when (attempt < InstallAttempts)
             {
-                // A store that takes long to install much may have done it: it says so when it is asked again, and nothing need be copied
-                // anew.
+                // A slow, large install may have succeeded: the store says so when asked again, and nothing needs to be recopied.
                 await Peer(site).WaitForConnectionAsync(cancellationToken).WaitAsync(deadline / InstallAttempts, CancellationToken.None)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!onPart()) return null;
@@ -83,8 +82,8 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     }
 
     /// <summary>
-    /// Reads of the own log what the joining store does not receive by itself. The cells are brought up first: what they have need not
-    /// travel with the log, and what is left are the last one or two appends, which fit into a call however busy the group is.
+    /// Reads the part of the local log that the joining store does not receive directly. The cells are updated first, so their content need
+    /// not travel with the log. That leaves the last one or two appends, which fit into a call however busy the group is.
     /// </summary>
     private async Task<LogCopy?> ReadLogAsync(GroupId group, StoreRequest install, CancellationToken cancellationToken)
     {
@@ -101,7 +100,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
             (place, before) = (trimmed.Confirmed, place);
         }
 
-        // The fence is this holder's own and stands: setting it again changes nothing and returns the log.
+        // This holder's own fence is in place: setting it again changes nothing and returns the log.
         var reply = await own.ExecuteAsync(group, trim with { Kind = StoreRequestKind.Fence }, cancellationToken).ConfigureAwait(false);
         return reply.Status == LogStatus.Accepted ? reply.Log?.UpTo(install.After) : null;
     }

@@ -3,8 +3,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// One hold of one group in this process: what has been committed behind the store's cells, who waits for what, and the cells in use.
-/// Changed only within the engine's steps, except where a member says otherwise.
+/// One hold of one group in this process: entries committed but not yet in the store's cells, waiters, and the cells in use. Changed only
+/// within the engine's steps, unless a member says otherwise.
 /// </summary>
 internal sealed class HeldGroup : IDisposable
 {
@@ -35,13 +35,13 @@ internal sealed class HeldGroup : IDisposable
 
     public FencingToken Token { get; }
 
-    /// <summary>As whom the own store is read.</summary>
+    /// <summary>Identity for local store reads.</summary>
     public StoreHolder Source { get; }
 
     /// <summary>Cancelled when the hold ends. Any thread.</summary>
     public CancellationToken OwnershipLost { get; }
 
-    /// <summary>Whether the machine reads and writes the group; the lease comes on top. Any thread.</summary>
+    /// <summary>Whether the state machine serves the group; the lease is checked separately. Any thread.</summary>
     public bool IsServing => _isServing;
 
     /// <summary>Whether the hold is over. Any thread.</summary>
@@ -53,7 +53,7 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Completes with the next change between serving and not serving, or the end. Any thread.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
-    /// <summary>Entries under way.</summary>
+    /// <summary>Entries in flight.</summary>
     public int Uncommitted => _pending.Count;
 
     public int TailEntries => _tail.Count;
@@ -63,7 +63,7 @@ internal sealed class HeldGroup : IDisposable
         foreach (var entry in log.Entries.Where(e => e.Sequence <= log.Committed)) Keep(entry);
     }
 
-    /// <summary>Takes committed entries and completes whoever waits for them.</summary>
+    /// <summary>Takes committed entries and completes their waiters.</summary>
     public void OnCommitted(IReadOnlyList<LogEntry> entries)
     {
         foreach (var entry in entries)
@@ -96,14 +96,14 @@ internal sealed class HeldGroup : IDisposable
         Volatile.Read(ref _changed).TrySetResult();
     }
 
-    /// <summary>Tells everybody who holds on to it that ownership is lost. Outside the engine's lock: it runs others' code.</summary>
+    /// <summary>Notifies all users of the hold that ownership is lost. Call outside the engine's lock: it runs external code.</summary>
     public void Cancel()
     {
         _lost.Cancel();
         Dispose();
     }
 
-    /// <summary>Its token stays what it is.</summary>
+    /// <summary>Its token stays usable.</summary>
     public void Dispose() => _lost.Dispose();
 
     public Task AddPending(long place, int bytes)
@@ -126,7 +126,7 @@ internal sealed class HeldGroup : IDisposable
 
     public void RemoveCell(string name) => _cells.Remove(name);
 
-    /// <summary>Has logs trimmed where that is due.</summary>
+    /// <summary>Trims the logs that are due.</summary>
     public void Trim(MonotonicTime now, StrongStateOptions options)
     {
         if (Holder.Phase is not (HolderPhase.Serving or HolderPhase.Draining)) return;
@@ -142,11 +142,11 @@ internal sealed class HeldGroup : IDisposable
         }
     }
 
-    /// <summary>Learns how far a store has trimmed; what the own store has in its cells need not be kept here.</summary>
+    /// <summary>Records how far a store has trimmed; entries in the local store's cells need not be kept here.</summary>
     public void OnTrimmed(SiteId site, SiteId ownSite, long upTo)
     {
         if (!_trims.TryGetValue(site, out var trim)) return;
-        // A full portion: there is more, and it need not wait for its turn.
+        // A full batch: there is more, so trim again without waiting.
         if (upTo - trim.Base >= GroupLog.MaxTrim) trim.SentAt = MonotonicTime.Never;
         trim.Base = upTo;
         if (site != ownSite) return;

@@ -7,7 +7,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 public interface IGroupOwnership
 {
-    /// <summary>Own site.</summary>
+    /// <summary>This site.</summary>
     SiteId Site { get; }
 
     /// <summary>Number of groups of the installation.</summary>

@@ -88,7 +88,7 @@ internal sealed partial class OwnershipEngine
         }
         catch (Exception error)
         {
-            // Silence is what the machine is made for: it sends again, and judges by time who is gone.
+            // The state machine is built for silence: it resends, and detects failures by timeout.
             _metrics.StoreFailed(site);
             LogSilence(site, request.Kind.ToString(), error);
         }
@@ -101,7 +101,7 @@ internal sealed partial class OwnershipEngine
         }
     }
 
-    /// <summary>What the network does is expected; anything else is a bug that would hide behind it.</summary>
+    /// <summary>Network failures are expected; anything else is a bug that they would mask.</summary>
     private void LogSilence(SiteId site, string what, Exception error)
     {
         if (error is ActiveActiveException or OperationCanceledException) LogStoreSilent(_logger, site, what, error.Message);

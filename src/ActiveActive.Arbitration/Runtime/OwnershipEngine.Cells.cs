@@ -28,7 +28,7 @@ internal sealed partial class OwnershipEngine
     }
 
     /// <summary>
-    /// Where a call for a group should go; looks at the arbiter anew before it says that nobody has it, once for all who ask meanwhile.
+    /// Where a call for a group should go. Rereads the arbiter before reporting no owner; concurrent callers share that read.
     /// </summary>
     public async Task<GroupLocation> LocateAsync(GroupId group)
     {
@@ -39,7 +39,7 @@ internal sealed partial class OwnershipEngine
     }
 
     /// <summary>
-    /// Looks at the arbiter anew, so that what was recorded before this call is known here; without an answer what was known has to do.
+    /// Rereads the arbiter, so everything recorded before this call is known here; without an answer, the old view is used.
     /// </summary>
     public async Task RefreshAsync()
     {
@@ -57,7 +57,7 @@ internal sealed partial class OwnershipEngine
         }
         catch (TimeoutException)
         {
-            // Then what was known before has to do.
+            // Fall back to the previous view.
         }
     }
 
@@ -83,13 +83,13 @@ internal sealed partial class OwnershipEngine
 
     private void TellArrival(GroupId group)
     {
-        // There may be many of them, and the new holder has to recover.
+        // There may be many, and the new holder has to recover.
         if (_arrivals.Remove(group, out var arrival)) _effects.Add(() => _ = arrival.CancelAsync());
     }
 
     /// <summary>
-    /// What a call is told that reached a <see cref="StrongRelay"/>. Where this silo has come to hold the group meanwhile, that is to come
-    /// here again: the grain takes the relay's place.
+    /// The response to a call that reached a <see cref="StrongRelay"/>. If this silo now holds the group, it redirects back here: the grain
+    /// replaces the relay.
     /// </summary>
     public async Task<ActiveActiveException> RedirectAsync(GroupId group)
     {
@@ -119,7 +119,7 @@ internal sealed partial class OwnershipEngine
     }
 
     /// <summary>
-    /// Finds or loads a cell for a facet, and reads its state before anybody counts on it: what fails now is known not applied.
+    /// Finds or loads a cell for a facet, and decodes its state before anyone relies on it: a failure now is known not applied.
     /// </summary>
     /// <exception cref="ActiveActiveException">The group is not served here, the store did not answer, or the state cannot be read; not
     /// applied.</exception>
@@ -134,7 +134,7 @@ internal sealed partial class OwnershipEngine
         catch (FormatException error)
         {
             Detach(cell);
-            // The other stores of the set have it, too, each from the log and not from this one.
+            // The other stores in the set have it too, each from the log rather than from this store.
             var other = Find(group)?.InSync.FirstOrDefault(s => s.Site != _site)?.Site;
             LogUnreadableState(_logger, group, name, _site, error.Message);
             throw new StateUnreadableException(
@@ -157,7 +157,7 @@ internal sealed partial class OwnershipEngine
             tail = [.. held.TailOf(name)];
         }
 
-        // What the log still has when the cell is read, or had just before: between the two nothing can slip through.
+        // The log tail is taken both before and after the cell is read, so no entry can slip through.
         var stored = await _stores.Own.ReadCellAsync(group, held.Source, name, held.OwnershipLost).ConfigureAwait(false)
             ?? throw Refusal(group);
         lock (_gate)
@@ -173,7 +173,7 @@ internal sealed partial class OwnershipEngine
     }
 
     /// <summary>Keeps a cell until <see cref="Detach"/>.</summary>
-    /// <returns>False when it was let go of already.</returns>
+    /// <returns>False if it was already released.</returns>
     public bool Retain(StrongCell cell)
     {
         lock (_gate)
@@ -184,7 +184,7 @@ internal sealed partial class OwnershipEngine
         }
     }
 
-    /// <summary>Lets go of a cell.</summary>
+    /// <summary>Releases a cell.</summary>
     public void Detach<T>(StrongCell<T> cell) where T : class, new()
     {
         lock (_gate)

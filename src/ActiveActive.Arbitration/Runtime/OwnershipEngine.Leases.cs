@@ -3,9 +3,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Arbitration;
 
-/// <content> Tells, at level Trace, when this silo may answer for a group from memory, on the machine's monotonic clock. Processes of one
-/// machine share it: a test with several silos holds their leases against each other (S4).
-/// </content>
+/// <content>Logs, at level Trace, when this silo may serve a group from memory, by the machine's monotonic clock. Processes on one machine
+/// share that clock, so a test can check several silos' leases against each other (S4).</content>
 internal sealed partial class OwnershipEngine
 {
     private readonly Dictionary<HeldGroup, long> _toldDeadlines = [];

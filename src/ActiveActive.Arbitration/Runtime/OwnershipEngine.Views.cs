@@ -2,10 +2,10 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <content>What others are shown of the machine: snapshots for callers, numbers for metrics.</content>
+/// <content>Views of the state machine: snapshots for callers, numbers for metrics.</content>
 internal sealed partial class OwnershipEngine
 {
-    /// <summary>So many reasons are told at once: more differ only by their groups.</summary>
+    /// <summary>Maximum reasons reported at once: more differ only in their groups.</summary>
     private const int MostObstaclesTold = 4;
 
     /// <summary>Everything recorded, as known here.</summary>
@@ -54,7 +54,7 @@ internal sealed partial class OwnershipEngine
         lock (_gate) return _ownership.Unowned(Now).Count();
     }
 
-    /// <summary>Says why groups stay without an owner, when a take-over should long be done; again after as long.</summary>
+    /// <summary>Logs why groups are still unowned when a takeover is long overdue; repeats at the same interval.</summary>
     private void TellUnowned(MonotonicTime now)
     {
         if (now - _unownedLookedAt < _options.Timings.RenewEvery) return;

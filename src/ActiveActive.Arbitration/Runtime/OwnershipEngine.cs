@@ -6,14 +6,14 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Drives this silo's <see cref="SiloOwnership"/> and its holders: takes their outputs to the arbiter and the stores, brings answers and
-/// time back, and keeps what is committed for the cells.
+/// Drives this silo's <see cref="SiloOwnership"/> and its holders: sends their outputs to the arbiter and the stores, feeds back answers
+/// and time, and keeps committed entries for the cells.
 /// </summary>
 /// <remarks>
-/// <para>The machine is one state under one lock, and every change of it a step: input, outputs taken, what other threads read published.
-/// What leaves the process leaves after the lock is released. Whether a read is allowed is answered without the lock, from the published
-/// deadline and phase.</para>
-/// <para>A bug in the machine ends the incarnation, with everything it holds, and begins another: closed is safe.</para>
+/// <para>The state machine is guarded by one lock. Every change is a step: apply the input, take the outputs, publish what other threads
+/// read. Requests leave the process after the lock is released. Reads are authorized without the lock, from the published deadline and
+/// phase.</para>
+/// <para>A bug in the machine ends the incarnation and all its holds, and starts a new one: it fails closed.</para>
 /// </remarks>
 internal sealed partial class OwnershipEngine : IDisposable
 {
@@ -92,7 +92,7 @@ internal sealed partial class OwnershipEngine : IDisposable
 
     public required TransactionRuntime Transactions { get; init; }
 
-    /// <summary>Why the machine had to begin anew last, for the health check; null when it never had to.</summary>
+    /// <summary>Why the machine last had to restart, for the health check; null if it never did.</summary>
     public string? Trouble => Volatile.Read(ref _trouble);
 
     /// <summary>The present on this process's monotonic clock.</summary>
@@ -173,7 +173,7 @@ internal sealed partial class OwnershipEngine : IDisposable
         }
     }
 
-    /// <summary>Believes a redirect until the arbiter's listing is as new.</summary>
+    /// <summary>Trusts a redirect until the arbiter's listing catches up.</summary>
     public void Learn(NotOwnerException redirect)
     {
         if (redirect.Group.Value >= _options.Groups) return;
@@ -193,7 +193,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     /// <param name="operation">Names the entry.</param>
     /// <param name="body">The encoded <see cref="CommitBody"/>.</param>
     /// <returns>Completes with the commit; null when the group is not served here now, and then the entry is known not applied.</returns>
-    /// <exception cref="OverloadedException">Too much is under way.</exception>
+    /// <exception cref="OverloadedException">Too much is in flight.</exception>
     public Task? Submit(HeldGroup held, OperationId operation, byte[] body)
     {
         Task? committed = null;
@@ -214,7 +214,7 @@ internal sealed partial class OwnershipEngine : IDisposable
 
     /// <summary>One change of the machine.</summary>
     /// <param name="change">The input.</param>
-    /// <param name="only">The one hold that it can concern: then the others are not looked at, of which there may be hundreds.</param>
+    /// <param name="only">The only hold it can affect; the others, possibly hundreds, are then skipped.</param>
     private void Step(Action<MonotonicTime> change, HeldGroup? only = null)
     {
         Action[] effects;
@@ -250,7 +250,7 @@ internal sealed partial class OwnershipEngine : IDisposable
             }
             catch (Exception error)
             {
-                // Code of the application that was to learn of a lost group: the others have to learn of theirs all the same.
+                // An application's callback for a lost group threw: the other callbacks must still run.
                 LogEffectFailed(_logger, error);
             }
         }
@@ -281,7 +281,7 @@ internal sealed partial class OwnershipEngine : IDisposable
         while (!isQuiet);
     }
 
-    /// <summary>Carries out what a holder wants done; whether there was anything.</summary>
+    /// <summary>Executes a holder's outputs; returns whether there were any.</summary>
     private bool CarryOut(HeldGroup held)
     {
         var outputs = held.Holder.TakeOutput();
@@ -345,7 +345,7 @@ internal sealed partial class OwnershipEngine : IDisposable
         }
     }
 
-    /// <summary>Entries of a newer version close their group and no other; a silo that can read them takes it over.</summary>
+    /// <summary>Entries from a newer version close only their own group; a silo that can read them takes it over.</summary>
     private void Keep(HeldGroup held, Action keep)
     {
         try

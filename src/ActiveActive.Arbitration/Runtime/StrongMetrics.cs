@@ -59,7 +59,7 @@ internal sealed class StrongMetrics
 
     public void Batch(int operations) => _batch.Record(operations);
 
-    /// <summary>Has the stores' series exported.</summary>
+    /// <summary>Exports the stores' series.</summary>
     public void Expect(IEnumerable<SiteId> stores)
     {
         foreach (var site in stores) _storeFailures.Expect(Site(site));
@@ -67,7 +67,7 @@ internal sealed class StrongMetrics
 
     public void Applied(int operations) => Interlocked.Add(ref _applied, operations);
 
-    /// <summary>Nobody serves their group now. One that is sent on to another silo is not refused.</summary>
+    /// <summary>Operations whose group nobody serves now. Forwarded ones do not count as refused.</summary>
     public void Refused(int operations) => Interlocked.Add(ref _refused, operations);
 
     public void Held() => _holds.Add(1);

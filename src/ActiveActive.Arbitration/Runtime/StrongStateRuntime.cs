@@ -10,7 +10,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Strong state in the life of a silo: looks at the store before the silo joins its cluster, drives the machine from when it is active, and
+/// Ties strong state to the silo's lifecycle: checks the store before the silo joins its cluster, drives the machine once it is active, and
 /// hands its groups over when it stops. A singleton.
 /// </summary>
 internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecycleParticipant<ISiloLifecycle>, IDisposable
@@ -74,7 +74,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer)
     {
-        // Before the silo can be given a grain: a store that must not be used ends the start.
+        // Before the silo can host a grain: an unsuitable store fails startup.
         observer.Subscribe($"{nameof(StrongStateRuntime)} store", ServiceLifecycleStage.RuntimeStorageServices, CheckStoreAsync);
         observer.Subscribe(nameof(StrongStateRuntime), ServiceLifecycleStage.Active, StartAsync, StopAsync);
     }
@@ -102,7 +102,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         }
         catch (ActiveActiveException error)
         {
-            // Away, not wrong: the silo serves what needs no strong state, and the probes go on.
+            // Down, not unfit: the silo serves what needs no strong state, and keeps probing.
             LogStoreAway(_logger, error.Message);
         }
     }
@@ -158,7 +158,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         await foreach (var _ in _arbiter.ObserveAsync(OwnershipKeys.Groups, _stopping.Token).ConfigureAwait(false)) Engine.OnHint();
     }
 
-    /// <summary>A loop ends when the silo stops and at no other time.</summary>
+    /// <summary>A loop ends only when the silo stops.</summary>
     private async Task SuperviseAsync(string what, Func<Task> loop)
     {
         while (!_stopping.IsCancellationRequested)

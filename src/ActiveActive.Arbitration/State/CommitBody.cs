@@ -37,7 +37,7 @@ internal sealed record CommitBody(
         return writer.WrittenSpan.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are no body of a format this version knows.</exception>
+    /// <exception cref="FormatException">The bytes are not in a format this version knows.</exception>
     public static CommitBody Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new BodyReader(bytes);
@@ -93,15 +93,15 @@ internal readonly record struct StoredResult(OperationId Operation, ReadOnlyMemo
         Record.Length < Header
         ? throw new FormatException("a result's record is too short.") : BinaryPrimitives.ReadInt64LittleEndian(Record.Span);
 
-    /// <summary>How many results of up to 1 KiB it takes the room of.</summary>
+    /// <summary>Its size, counted in results of up to 1 KiB.</summary>
     public int Room => 1 + (Math.Max(0, Result.Length - 1) >> 10);
 
     public ReadOnlyMemory<byte> Result => Record[Header..];
 }
 
-/// <summary>One grain's state as a store has it besides the log.</summary>
+/// <summary>One grain's state as stored outside the log.</summary>
 /// <param name="Name">Grain and state.</param>
-/// <param name="Place">It contains every entry of the log up to here that concerns it; 0 when nothing is stored.</param>
+/// <param name="Place">It reflects all of its log entries up to this position; 0 when nothing is stored.</param>
 /// <param name="State">Encoded; empty when nothing is stored.</param>
 /// <param name="Results">Remembered results.</param>
 public sealed record StoredCell(

@@ -4,10 +4,10 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>One grain's state within a hold.</summary>
 /// <remarks>
-/// <para>Operations queue up while a batch is under way and make up the next one: one entry of the log per batch, with the state after it
-/// and the results of its operations. So an operation always runs on committed state and what earlier ones of its own batch made of it, and
-/// nothing is answered before the batch is committed.</para>
-/// <para>The pump runs in the turns of whoever enqueued first. Everything else may be called from any thread.</para>
+/// <para>Operations queue up while a batch is in flight and form the next one. Each batch is one log entry, with the resulting state and
+/// the operations' results. So an operation always sees committed state plus the earlier changes of its own batch, and nothing is answered
+/// before the batch commits.</para>
+/// <para>The pump runs in the turns of the first enqueuer. Everything else may be called from any thread.</para>
 /// </remarks>
 internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
 {
@@ -60,8 +60,8 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
     public bool IsNew => _state.IsEmpty;
 
     /// <summary>The committed state.</summary>
-    /// <exception cref="FormatException">This version cannot read it; which <see cref="OwnershipEngine.AttachAsync"/> finds out before
-    /// anybody has the cell.</exception>
+    /// <exception cref="FormatException">This version cannot read it; <see cref="OwnershipEngine.AttachAsync"/> detects that before anyone
+    /// gets the cell.</exception>
     public T Value
     {
         get
@@ -72,7 +72,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
     }
 
     /// <summary>Writes a state.</summary>
-    /// <exception cref="StateNotKeptException">It could not be read again as it is.</exception>
+    /// <exception cref="StateNotKeptException">It would not round-trip unchanged.</exception>
     public static byte[] Encode(IStrongStateCodec codec, T state, string name)
     {
         try
@@ -144,7 +144,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
             }
             catch (Exception error)
             {
-                // An answer for everybody, whatever happened; those that have one keep it.
+                // Answer everyone, whatever happened; existing answers are kept.
                 foreach (var operation in batch) operation.Fail(error);
             }
 
@@ -187,7 +187,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
         }
         catch (ActiveActiveException error) when (batch.Count > 1 && error is StateNotKeptException or StrongStateTooLargeException)
         {
-            // Only whose change it is may hear of it.
+            // Only the culprit may get the error.
             Requeue(batch, oneByOne: true);
             return false;
         }
@@ -223,7 +223,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
         return true;
     }
 
-    /// <summary>Back to the head of the queue, in order; one by one when together they were too much.</summary>
+    /// <summary>Requeues at the head, in order; one by one if the batch was too much.</summary>
     private void Requeue(List<StrongOperation<T>> batch, bool oneByOne)
     {
         lock (_gate)
@@ -259,7 +259,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
         return expired;
     }
 
-    /// <summary>What one batch comes to.</summary>
+    /// <summary>The result of one batch.</summary>
     private sealed class Batch(StrongCell<T> cell)
     {
         private readonly Dictionary<OperationId, StoredResult> _new = [];
@@ -273,7 +273,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
 
         public int Taken { get; private set; }
 
-        /// <summary>Whether what is still to come had better go into the next entry.</summary>
+        /// <summary>Whether further operations should go into the next entry.</summary>
         public bool IsFull => _bytes >= MaxBatchResultBytes;
 
         /// <summary>The state object, when nobody can change it in place later.</summary>
@@ -327,7 +327,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
         }
 
         /// <summary>Encodes what has to be committed; null when nothing has.</summary>
-        /// <exception cref="StateNotKeptException">The state could not be read again as it is.</exception>
+        /// <exception cref="StateNotKeptException">The state would not round-trip unchanged.</exception>
         /// <exception cref="StrongStateTooLargeException">It is too large.</exception>
         public void Finish(out CommitBody? body)
         {
@@ -361,9 +361,7 @@ internal sealed partial class StrongCell<T> : StrongCell where T : class, new()
                     TimeSpan.FromMinutes(1));
         }
 
-        /// <summary>
-        /// Gives an operation that changes in place an object nobody else has, and keeps what the state was before it, to undo it.
-        /// </summary>
+        /// <summary>Gives a mutating operation a private copy, and keeps the previous state for rollback.</summary>
         private void MakePrivate()
         {
             _encoded ??= Encode();

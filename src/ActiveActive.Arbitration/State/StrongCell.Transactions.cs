@@ -7,7 +7,7 @@ internal sealed partial class StrongCell<T> : IParticipantCell
 
     private volatile Participant? _participant;
 
-    /// <summary>Whether a batch is under way, which may have begun before there was a lock.</summary>
+    /// <summary>Whether a batch is in flight; it may predate the lock.</summary>
     private bool _isWriting;
 
     /// <summary>Made when it is first needed, so that a state without transactions pays nothing for them.</summary>
@@ -59,7 +59,7 @@ internal sealed partial class StrongCell<T> : IParticipantCell
     public Task RewriteAsync() => RetainedAsync(
         () => RunAsync(new StrongOperation<T, bool>(default, state => (state, true), changesInPlace: false), CancellationToken.None));
 
-    /// <summary>Waits for room in the log: what fills it may be the same transaction, which would be refused each time.</summary>
+    /// <summary>Waits for room in the log: the same transaction may be filling it, and would be refused every time.</summary>
     private async Task SubmitAsync(byte[] body)
     {
         var began = _engine.Clock.GetTimestamp();

@@ -1,6 +1,6 @@
 namespace ActiveActive.Arbitration;
 
-/// <summary>One grain's state within a hold: what is committed, what is remembered, and the operations on their way.</summary>
+/// <summary>One grain's state within a hold: the committed value, remembered results, and operations in flight.</summary>
 internal abstract class StrongCell(string name, HeldGroup held)
 {
     public string Name { get; } = name;
@@ -10,6 +10,6 @@ internal abstract class StrongCell(string name, HeldGroup held)
     /// <summary>Facets that use it; guarded by the engine.</summary>
     public int Users { get; set; }
 
-    /// <summary>Whether nothing is on its way.</summary>
+    /// <summary>Whether nothing is in flight.</summary>
     public abstract bool IsIdle { get; }
 }

@@ -5,8 +5,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Makes the application's grain where its group is held, and else a <see cref="StrongRelay"/>, which leaves as soon as the group comes to
-/// this cluster.
+/// Creates the real grain where its group is held; elsewhere a <see cref="StrongRelay"/>, which leaves as soon as the group moves to this
+/// cluster.
 /// </summary>
 internal sealed class StrongGrainActivator(IGrainActivator grains, Type grainClass, StrongStateRuntime runtime, IServiceProvider services)
     : IGrainActivator
@@ -14,7 +14,7 @@ internal sealed class StrongGrainActivator(IGrainActivator grains, Type grainCla
     private readonly Lazy<object> _relay = new(() => StrongRelay.Of(grainClass));
 
     /// <summary>
-    /// The other states of a grain are at home here too: replicated state merges what the other site sends, whoever owns the strong one.
+    /// A grain's other states live here too: replicated state merges the other site's writes, wherever the strong state is owned.
     /// </summary>
     private readonly Lazy<GrainConstructorArgumentFactory?> _otherStates = new(
         () => StrongGrainClass.HasOtherStates(grainClass) ? new GrainConstructorArgumentFactory(services, grainClass) : null);
@@ -57,7 +57,7 @@ internal sealed class StrongGrainActivator(IGrainActivator grains, Type grainCla
     }
 }
 
-/// <summary>Has the grain classes with strong state made by a <see cref="StrongGrainActivator"/>.</summary>
+/// <summary>Assigns a <see cref="StrongGrainActivator"/> to grain classes with strong state.</summary>
 internal sealed class StrongGrainActivators(GrainClassMap classes, IServiceProvider services) : IConfigureGrainTypeComponents
 {
     /// <inheritdoc/>

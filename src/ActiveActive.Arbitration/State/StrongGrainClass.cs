@@ -6,7 +6,7 @@ using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Reads what a grain class says of its strong states, and judges it.</summary>
+/// <summary>Reads and validates a grain class's strong states.</summary>
 internal static class StrongGrainClass
 {
     private const int MaxNameLength = 64;
@@ -59,7 +59,7 @@ internal static class StrongGrainClass
         return state;
     }
 
-    /// <summary>In whose words a parameter wants its state; null when it is none.</summary>
+    /// <summary>The interface a parameter uses; null if it is none of these.</summary>
     public static StrongStateForm? FormOf(ParameterInfo parameter)
     {
         var type = parameter.ParameterType.IsGenericType ? parameter.ParameterType.GetGenericTypeDefinition() : null;
@@ -79,7 +79,7 @@ internal static class StrongGrainClass
     private static StrongStateSetupException Problem(Type grainClass, string problem) => new($"{grainClass.FullName}: {problem}");
 }
 
-/// <summary>The interfaces that a grain can have its strong state behind.</summary>
+/// <summary>The interfaces through which a grain can use its strong state.</summary>
 internal enum StrongStateForm
 {
     /// <summary><see cref="IStrongState{T}"/>.</summary>

@@ -6,10 +6,10 @@ internal abstract class StrongOperation<T>(OperationId id)
 {
     public OperationId Id { get; } = id;
 
-    /// <summary>Whether it changes the object it is given, which must then be nobody else's.</summary>
+    /// <summary>Whether it mutates its input, which must then be a private copy.</summary>
     public abstract bool ChangesInPlace { get; }
 
-    /// <summary>Whether its caller has given up before it was begun.</summary>
+    /// <summary>Whether its caller gave up before it started.</summary>
     public abstract bool IsAbandoned { get; }
 
     /// <summary>Runs it.</summary>
@@ -17,10 +17,10 @@ internal abstract class StrongOperation<T>(OperationId id)
     /// <see cref="Complete"/>.</returns>
     public abstract (T State, byte[]? Result)? Run(T state, IStrongStateCodec codec);
 
-    /// <summary>Answers what <see cref="Run"/> came to.</summary>
+    /// <summary>Completes with the result of <see cref="Run"/>.</summary>
     public abstract void Complete();
 
-    /// <summary>Answers what an earlier run under the same id came to.</summary>
+    /// <summary>Completes with an earlier run's result for the same id.</summary>
     public abstract void Complete(ReadOnlyMemory<byte> result, IStrongStateCodec codec);
 
     /// <summary>Answers a failure.</summary>

@@ -5,8 +5,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Strong state in Orleans' own words, so that a grain moves in as it is: an object to change at will, which <see cref="WriteStateAsync()"/>
-/// commits.
+/// Strong state behind Orleans' own interface, so grains migrate unchanged: a mutable object that <see cref="WriteStateAsync()"/> commits.
 /// </summary>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
 internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongStateCodec codec, Func<bool> isNew, Action end) : IPersistentState<T> where T : class, new()
@@ -32,8 +31,8 @@ internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongSta
     public string Etag => state.Token.ToString();
 
     /// <summary>
-    /// Whether it was ever written. One that was cleared counts as there again in later activations, with the values of a new object: better than
-    /// one that happens to have them, such as a hall that is sold out, taken for one that has to be filled.
+    /// Whether it was ever written. A cleared state counts as existing again in later activations, with default values. That is safer than
+    /// mistaking a state that happens to have those values, such as a sold-out hall, for one that needs filling.
     /// </summary>
     public bool RecordExists => !isNew() && !_isCleared;
 

@@ -6,13 +6,13 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Stands for a grain in a silo that does not hold its group: it has the grain's interfaces and none of its code. So the application's
-/// grain is made, and its <c>OnActivateAsync</c> runs, only where its state can be read. No call reaches it:
-/// <see cref="StrongIncomingFilter"/> sends them on.
+/// Stands in for a grain on a silo that does not hold its group: it has the grain's interfaces but none of its code. So the real grain is
+/// created, and its <c>OnActivateAsync</c> runs, only where its state can be read. No call reaches it: <see cref="StrongIncomingFilter"/>
+/// forwards them.
 /// </summary>
 internal class StrongRelay : DispatchProxy
 {
-    /// <summary>Makes what stands for the grains of a class, for all of them.</summary>
+    /// <summary>Creates one stand-in, shared by all grains of a class.</summary>
     public static object Of(Type grainClass)
     {
         Type[] interfaces = [.. grainClass.GetInterfaces().Where(typeof(IAddressable).IsAssignableFrom)];
@@ -24,7 +24,7 @@ internal class StrongRelay : DispatchProxy
         return RuntimeHelpers.GetUninitializedObject(type.CreateType());
     }
 
-    /// <summary>What stands for an extension that the application's grain would have brought along; null where that grain is.</summary>
+    /// <summary>A stand-in for an extension that the real grain would have provided; null where the real grain runs.</summary>
     public static IGrainExtension? ExtensionOf(IGrainContext? activation, Type extension) =>
         activation?.GrainInstance is StrongRelay ? (IGrainExtension)Create(extension, typeof(StrongRelay)) : null;
 
@@ -32,11 +32,11 @@ internal class StrongRelay : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
         throw new InvalidOperationException($"{targetMethod?.Name} was called where the grain's state is not owned.");
 
-    /// <summary>One interface that has them all: a proxy takes no more.</summary>
+    /// <summary>Combines them into one interface: a proxy takes only one.</summary>
     private static Type Join(Type[] interfaces, string name)
     {
         var module = DefineModule(name);
-        // Grain interfaces may be internal, and what they are made of.
+        // Grain interfaces and their types may be internal.
         var access = typeof(IgnoresAccessChecksToAttribute).GetConstructor([typeof(string)])!;
         var types = interfaces.SelectMany(i => i.GetGenericArguments().Append(i));
         foreach (var owner in types.Select(t => t.Assembly.GetName().Name).Distinct())

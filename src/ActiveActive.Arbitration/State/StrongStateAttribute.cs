@@ -10,10 +10,9 @@ namespace ActiveActive;
 /// <param name="name">Names the state within the grain class; part of what is stored. 1 to 64 characters of <c>a-z</c>, <c>0-9</c> and
 /// '-'.</param>
 /// <remarks>
-/// <para>A grain class with such a parameter is placed on the silo that holds the grain's group, and is reentrant: its calls interleave
-/// wherever it awaits, so that one write is prepared while the last one travels. Keep what must not interleave inside one operation.</para>
-/// <para>Several parameters of one class are several states that are committed independently of each other, unless a transaction
-/// changes them.</para>
+/// <para>A grain class with such a parameter is placed on its group's holder, and is reentrant: its calls interleave at every await, so one
+/// write is prepared while the previous is in flight. Keep anything that must not interleave inside one operation.</para>
+/// <para>Several parameters of one class are separate states, committed independently unless a transaction changes them.</para>
 /// </remarks>
 [AttributeUsage(AttributeTargets.Parameter)]
 public sealed class StrongStateAttribute(string name) : Attribute, IFacetMetadata, IImportedState
@@ -22,14 +21,14 @@ public sealed class StrongStateAttribute(string name) : Attribute, IFacetMetadat
     public string Name { get; } = name;
 
     /// <summary>
-    /// Name of the Orleans storage that had the state before the application moved in. The silo needs it as it was, <c>silo.Add…GrainStorage(name,
-    /// …)</c>, and only reads it: once for each grain, when it is used for the first time. Both sites have to answer then.
+    /// Name of the Orleans storage that held the state before migration. Keep it registered as before, <c>silo.Add…GrainStorage(name,
+    /// …)</c>. It is only read, once per grain on first use; both sites must be reachable then.
     /// </summary>
     public string? ImportFrom { get; init; }
 
     /// <summary>
-    /// Name that the state had in <see cref="ImportFrom"/>, if it was another: that of <c>[PersistentState]</c>; of a <c>Grain&lt;TState&gt;</c>
-    /// it is <c>state</c>, and before Orleans 7 the full name of its class.
+    /// The state's name in <see cref="ImportFrom"/>, if different: the <c>[PersistentState]</c> name; for a <c>Grain&lt;TState&gt;</c> it
+    /// is <c>state</c>, or before Orleans 7 the full name of its class.
     /// </summary>
     public string? ImportState { get; init; }
 }

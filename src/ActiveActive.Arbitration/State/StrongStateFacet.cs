@@ -9,8 +9,8 @@ namespace ActiveActive.Arbitration;
 internal interface IStrongFacet
 {
     /// <summary>
-    /// Whether the state is loaded and its group served here. The lease is not looked at: <see cref="IStrongState{T}.Value"/> does that at
-    /// the instant of the read (S4), and a clock is not free.
+    /// Whether the state is loaded and its group served here. Skips the lease: <see cref="IStrongState{T}.Value"/> checks it at the instant
+    /// of the read (S4), and reading the clock is not free.
     /// </summary>
     bool IsReady { get; }
 
@@ -129,7 +129,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
             throw _engine.Refusal(_group);
         }
 
-        // The next activation has the state by now, and what is left of this one must not write what it remembers of it.
+        // The next activation has the state by now; leftover code of this one must not write its stale copy.
         if (_isOver) throw Ended();
 
         // Calls interleave: one of them attaches for all.
@@ -155,8 +155,8 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
         catch (ActiveActiveException refusal)
         {
-            // The failure of an activation is kept from callers for seconds. Its end is not: those who wait are told the reason given here,
-            // or sent on to another activation when there is none.
+            // An activation failure takes seconds to reach callers; a deactivation does not. Waiters get the reason given here, or are
+            // forwarded to another activation if there is none.
             _context.Deactivate(
                 new DeactivationReason(
                     DeactivationReasonCode.ApplicationRequested, refusal is NotOwnerException ? null : refusal.ForCallers(),
@@ -196,7 +196,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         _leaving = cell.Held.OwnershipLost.UnsafeRegister(static state => Leave((IGrainContext)state!), _context);
     }
 
-    /// <summary>Has a grain that was never written begin with what a site had of it before the application moved in.</summary>
+    /// <summary>Initializes a never-written grain with the state a site had before the application migrated.</summary>
     private async Task ImportAsync(StrongCell<T> cell)
     {
         var former = _context.ActivationServices.GetRequiredService<IFormerStates>();
@@ -265,18 +265,18 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 }
 
 /// <summary>
-/// Whether one grain call may have applied something so far. A later failure in the same call, such as a read after ownership was lost or
-/// another grain's refusal, says <i>not applied</i> only of itself. The call as a whole must not say so once a part of it may have been
+/// Tracks whether a grain call may have applied anything so far. A later failure in the same call, such as a read after ownership was lost
+/// or another grain's refusal, is <i>not applied</i> only for that step. The whole call must not report that once any part may have been
 /// applied.
 /// </summary>
-/// <remarks>Grains and strong state are noticed. A grain that changes something else has to say itself what became of that.</remarks>
+/// <remarks>Covers grain calls and strong state. A grain with other side effects must report their outcome itself.</remarks>
 internal sealed class StrongCallScope
 {
     private static readonly AsyncLocal<StrongCallScope?> Ambient = new();
 
     public static StrongCallScope? Current => Ambient.Value;
 
-    /// <summary>Whether this call has written, or had another grain do something, or may have.</summary>
+    /// <summary>Whether this call has, or may have, written or made another grain act.</summary>
     public bool MayBeApplied { get; private set; }
 
     public static StrongCallScope Begin() => Ambient.Value = new();

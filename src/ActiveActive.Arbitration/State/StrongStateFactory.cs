@@ -32,7 +32,7 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
             StrongStateForm.Transactional => new StrongTransactionalState<T>(facet),
             _ => facet,
         };
-        // The activator has set it. What a relay is made with is there for the grain's other states.
+        // Set by the activator. A relay's constructor arguments exist for the grain's other states.
         var activation = context.GetComponent<StrongActivation>()!;
         if (activation.IsRelay) return state;
         activation.Add(facet);

@@ -3,14 +3,14 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>What the logs of a store had acknowledged to holders of this silo, to notice when one lacks it.</summary>
+/// <summary>Tracks what a store's logs acknowledged to this silo's holders, to detect lost writes.</summary>
 /// <remarks>Covers only logs that were fenced here: a log that is receiving a copy may start over without losing anything. Safe for
 /// concurrent use.</remarks>
 internal sealed class AcknowledgedLogs
 {
     private readonly ConcurrentDictionary<GroupId, Held> _held = new();
 
-    /// <summary>Up to where a log is known to be there, before a request leaves; 0 when nothing is known.</summary>
+    /// <summary>How far a log is known to reach before a request is sent; 0 if unknown.</summary>
     public long Before(GroupId group, StoreRequest request) => Find(group, request)?.Confirmed ?? 0;
 
     /// <summary>Takes note of an answer.</summary>
@@ -21,7 +21,7 @@ internal sealed class AcknowledgedLogs
     /// <returns>False when the log ends before something that it had acknowledged.</returns>
     public bool Judge(GroupId group, StoreRequest request, LogReply reply, long acknowledged)
     {
-        // Behind the watermark an earlier holder's entries may still go.
+        // Past the watermark, an earlier holder's entries may be dropped.
         if (request.Kind == StoreRequestKind.Fence && reply is { Status: LogStatus.Accepted, Log: { } log })
             _held[group] = new Held(request.Epoch, request.Nonce, log.Committed);
         if (request.Kind != StoreRequestKind.Append) return true;

@@ -6,8 +6,8 @@ using StackExchange.Redis;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Group commit for the logs of a store: appends of several groups that queue while a script is under way share the next one. Every
-/// request other than the next append of a log's own holder goes to <see cref="GroupLogStore"/>.
+/// Group commit for a store's logs: appends of several groups that queue while a script is running share the next one. Every request other
+/// than the next append of a log's own holder goes to <see cref="GroupLogStore"/>.
 /// </summary>
 /// <remarks>Safe for concurrent use. An append that could not be made this way has changed nothing.</remarks>
 internal sealed class GroupAppends
@@ -25,10 +25,10 @@ internal sealed class GroupAppends
     private readonly StoreLane<Append, long> _lane;
 
     /// <param name="store">The store; must have been connected with <see cref="Script"/> and <see cref="GroupLogStore.Script"/>.</param>
-    /// <param name="logs">The logs one by one.</param>
+    /// <param name="logs">Single-log access.</param>
     /// <param name="keys">Names.</param>
     /// <param name="groups">Number of groups.</param>
-    /// <param name="script">Another script, for the tests of the tests; null for <see cref="Script"/>.</param>
+    /// <param name="script">A substitute script, to test the tests; null for <see cref="Script"/>.</param>
     public GroupAppends(ScriptedStore store, GroupLogStore logs, StrongKeys keys, int groups, StoreScript? script = null)
     {
         (_store, _logs, _keys, _groups, _script) = (store, logs, keys, groups, script ?? Script);
@@ -63,7 +63,7 @@ internal sealed class GroupAppends
         {
             var (group, request) = appends[i];
             keys[i] = _keys.Log(group);
-            // All are of one kind: in its place stands the number of entries.
+            // All have the same kind, so the entry count replaces it.
             arguments.Add(request.Entries.Count);
             arguments.AddRange(GroupLogStore.Arguments(request, request.StoreIncarnation).AsSpan(1));
         }

@@ -15,7 +15,7 @@ namespace ActiveActive.Arbitration;
 /// them.</remarks>
 public sealed class GroupLogStore
 {
-    /// <summary>Most entries of one request. The log itself is kept shorter by trimming.</summary>
+    /// <summary>Maximum entries per request. Trimming keeps the log itself shorter.</summary>
     public const int MaxEntries = 2_000;
 
     /// <summary>The first attempt asks for the cells; another is needed when somebody else trims meanwhile.</summary>
@@ -32,7 +32,7 @@ public sealed class GroupLogStore
     {
     }
 
-    /// <summary>With another script, for the tests of the tests.</summary>
+    /// <summary>With a substitute script, to test the tests.</summary>
     internal GroupLogStore(ScriptedStore store, StrongKeys keys, StoreScript script) => (_store, _keys, _script) = (store, keys, script);
 
     /// <summary>The script.</summary>
@@ -41,7 +41,7 @@ public sealed class GroupLogStore
     /// <summary>Carries out a request.</summary>
     /// <param name="group">The group.</param>
     /// <param name="request">The request.</param>
-    /// <param name="incarnation">The store's incarnation as its admission settled it: the one a join means.</param>
+    /// <param name="incarnation">The store incarnation settled at admission: the one a join targets.</param>
     /// <param name="cancellationToken">Gives up waiting; the request may still take effect, and may be sent again.</param>
     /// <exception cref="ArgumentException">More than <see cref="MaxEntries"/> entries.</exception>
     /// <exception cref="StoreException">The store did not carry it out, or the outcome is unknown; sending it again is always
@@ -69,8 +69,7 @@ public sealed class GroupLogStore
     ];
 
     /// <summary>
-    /// A script may only touch keys it was given. Which cells the places to be trimmed belong to only the log knows: the first attempt
-    /// asks.
+    /// A script may only touch declared keys, and only the log knows which cells the trimmed entries belong to, so the first attempt asks.
     /// </summary>
     private async Task<LogReply> TrimAsync(GroupId group, StoreRequest request, string incarnation, CancellationToken cancellationToken)
     {
@@ -88,7 +87,7 @@ public sealed class GroupLogStore
             (generation, cells) = ((string)answer[5]!, [.. answer.Skip(6).Select(name => (string)name!)]);
         }
 
-        // Others trim at the same time; whoever is behind the fence comes again anyway.
+        // Others are trimming concurrently; the fence's holder retries anyway.
         throw new StoreException(CallOutcome.NotApplied, $"the log of group {group} changed under {MaxTrimAttempts} attempts to trim it.");
     }
 
@@ -159,7 +158,7 @@ public sealed class GroupLogStore
         return bytes;
     }
 
-    /// <summary>An entry as it stands in the hash: epoch in decimal, a colon, operation and body.</summary>
+    /// <summary>An entry as stored in the hash: epoch in decimal, a colon, operation and body.</summary>
     /// <exception cref="FormatException">The bytes are no entry.</exception>
     internal static LogEntry Decode(byte[] stored, long place)
     {

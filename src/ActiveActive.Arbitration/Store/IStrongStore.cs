@@ -11,12 +11,12 @@ namespace ActiveActive.Arbitration;
 /// </remarks>
 public interface IStrongStore
 {
-    /// <summary>Writes something small and durable, and tells which life of the store took it.</summary>
+    /// <summary>Makes a small durable write, and returns the incarnation that accepted it.</summary>
     /// <param name="silo">Who writes.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     Task<string> ProbeAsync(string silo, CancellationToken cancellationToken);
 
-    /// <summary>Carries out a request; a trim also brings the cells up to the place. Atomic for the log (S3).</summary>
+    /// <summary>Executes a request; a trim also updates the cells to that position. Atomic for the log (S3).</summary>
     /// <param name="group">The group.</param>
     /// <param name="request">The request.</param>
     /// <param name="cancellationToken">Gives up waiting; the request may still take effect.</param>
@@ -24,10 +24,10 @@ public interface IStrongStore
 
     /// <summary>Reads a cell for the group's holder.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="holder">Who asks; anybody but the holder whose fence stands is answered nothing.</param>
+    /// <param name="holder">The caller; only the holder of the current fence gets data.</param>
     /// <param name="name">The cell.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The cell; null when the fence or the store's life is not the asker's.</returns>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <returns>The cell; null if the fence or store incarnation is not the caller's.</returns>
     Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken);
 
     /// <summary>
@@ -35,25 +35,25 @@ public interface IStrongStore
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="holder">Who asks.</param>
-    /// <param name="from">0, then what the last page was followed by.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The page and what follows it (null at the end); null when the fence or the store's life is not the asker's.</returns>
+    /// <param name="from">0, then the previous page's cursor.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <returns>The page and the next cursor (null at the end); null if the fence or store incarnation is not the caller's.</returns>
     Task<CellPage?> ReadCellsAsync(GroupId group, StoreHolder holder, long from, CancellationToken cancellationToken);
 
     /// <summary>Takes cells of a copy while a join is being received; the same cell may come in parts.</summary>
-    /// <returns>False when the join is not this one any more.</returns>
+    /// <returns>False if this join is no longer current.</returns>
     Task<bool> ReceiveCellsAsync(
         GroupId group, StoreHolder holder, long attempt, IReadOnlyList<StoredCell> cells, CancellationToken cancellationToken);
 
     /// <summary>Makes the logs of new groups, empty; logs that have been written to are left as they are.</summary>
     /// <param name="groups">The groups.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The life of the store; null when one of the logs has been written to.</returns>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <returns>The store incarnation; null if one of the logs has been written to.</returns>
     Task<string?> PrepareAsync(IReadOnlyList<GroupId> groups, CancellationToken cancellationToken);
 }
 
-/// <summary>A holder, as a store tells it from others.</summary>
-/// <param name="Incarnation">The life of the store it means.</param>
+/// <summary>A holder's identity at a store.</summary>
+/// <param name="Incarnation">The target store incarnation.</param>
 /// <param name="Epoch">Its epoch.</param>
 /// <param name="Nonce">Its nonce.</param>
 public readonly record struct StoreHolder(string Incarnation, Epoch Epoch, string Nonce);

@@ -7,8 +7,8 @@ using StackExchange.Redis;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Strong state in redis-server or Garnet.</summary>
-/// <remarks>Connects with the first call and is refused there when its settings do not keep what is acknowledged; after a failure to
-/// connect the next call tries again.</remarks>
+/// <remarks>Connects on the first call, and refuses the store if its settings could lose acknowledged writes. After a failed connect, the
+/// next call retries.</remarks>
 public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
 {
     private const int PageSize = 32;
@@ -34,8 +34,8 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     /// <param name="serviceId">Constant for the life of the data.</param>
     /// <param name="site">Whose store it is.</param>
     /// <param name="groups">Number of groups of the installation.</param>
-    /// <param name="arbiter">Records which life the store is.</param>
-    /// <param name="mint">Draws the name of a new life; unique for ever.</param>
+    /// <param name="arbiter">Records the store's incarnation.</param>
+    /// <param name="mint">Generates a never-used incarnation name.</param>
     /// <param name="logger">One line per admission and refusal.</param>
     public RedisStrongStore(
         RedisStrongStoreOptions options, string serviceId, SiteId site, int groups, IArbiter arbiter, Func<string> mint,
@@ -53,13 +53,13 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     {
         var connection = await ConnectAsync(cancellationToken).ConfigureAwait(false);
         var before = _probed;
-        // A server may lose its place and get it back, without what was written meanwhile, while every connection to it stays open.
+        // A server may be demoted and promoted again, missing the writes in between, while every connection to it stays open.
         var recognized = connection.Store.RecognizeAsync(cancellationToken);
         var answer = (RedisResult[])(await connection.Store.RunAsync(Mark, [_keys.Store], ["probe", silo], cancellationToken)
             .ConfigureAwait(false))!;
         await recognized.ConfigureAwait(false);
         var probe = new Probe((string?)answer[0] ?? string.Empty, (long)answer[1]);
-        // Another silo noticed a restart before this one and settled another life, or somebody emptied the store.
+        // Another silo noticed a restart first and settled a new incarnation, or someone emptied the store.
         if (probe.Life != _admission.Current)
         {
             await connection.Store.ReadmitAsync(cancellationToken).ConfigureAwait(false);
@@ -81,10 +81,10 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         var acknowledged = _acknowledged.Before(group, request);
         var reply = await (connection.Appends?.ExecuteAsync(group, request, life, cancellationToken)
             ?? connection.Logs.ExecuteAsync(group, request, life, cancellationToken)).ConfigureAwait(false);
-        // Before the holder hears of it and gives the group up: whoever holds it next would go on from what is left.
+        // Before the holder learns of it and gives up the group: the next holder would continue from what is left.
         if (!_acknowledged.Judge(group, request, reply, acknowledged))
             throw await CondemnAsync(connection, life, cancellationToken).ConfigureAwait(false);
-        // Each of them ends what was there before: an earlier log, or an attempt to join that came to nothing.
+        // Each of these supersedes what was there: an earlier log, or a failed join attempt.
         if (request.Kind is StoreRequestKind.Install or StoreRequestKind.BeginJoin or StoreRequestKind.Fence
             && reply.Status == LogStatus.Accepted && request.Epoch.Value > 0)
             _ = DropOldAsync(connection, group, request);
@@ -103,7 +103,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     public async Task<CellPage?> ReadCellsAsync(GroupId group, StoreHolder holder, long from, CancellationToken cancellationToken)
     {
         var connection = await ConnectAsync(cancellationToken).ConfigureAwait(false);
-        // An empty read tells the generation, which does not change while the holder's fence stands.
+        // An empty read returns the generation, which is constant while the holder's fence is in place.
         var (generation, none) = await ReadAsync(connection, group, holder, [], cancellationToken).ConfigureAwait(false);
         if (none is null) return null;
         RedisValue[] arguments = [.. Arguments(holder, generation), "list", from, from + PageSize - 1];
@@ -158,7 +158,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         if (_connection is { } connection) await connection.Store.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Has the store go on as another life, which no set counts on: it came back older than it was.</summary>
+    /// <summary>Moves the store to a new incarnation that no set relies on: it came back with older data.</summary>
     private async Task<StoreException> CondemnAsync(Connection connection, string life, CancellationToken cancellationToken)
     {
         LogOlder(_logger, life);
@@ -234,7 +234,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
                 options, [GroupLogStore.Script, GroupAppends.Script, Read, Receive, Drop, Sweep, Mark], _admission, _logger)
                 .ConfigureAwait(false);
             var logs = new GroupLogStore(store, _keys);
-            // Servers of a cluster share the groups out among themselves, and a script runs in one of them.
+            // A cluster shards the groups across its servers, and a script runs on one server.
             var isWhole = _options.ScriptsSpanGroups && !store.IsClustered;
             return _connection = new Connection(store, logs, isWhole ? new GroupAppends(store, logs, _keys, _groups) : null);
         }
@@ -294,10 +294,10 @@ public sealed class RedisStrongStoreOptions
     /// <summary>Address and options as <see cref="StoreConnectionString"/> reads them. May hold a secret: not logged.</summary>
     public string ConnectionString { get; set; } = "";
 
-    /// <summary>The password, when the connection string has none: of any characters. Never logged.</summary>
+    /// <summary>The password, if the connection string has none; any characters. Never logged.</summary>
     public string? Password { get; set; }
 
-    /// <summary>In the place of <see cref="Password"/>: is asked for each new connection.</summary>
+    /// <summary>Replaces <see cref="Password"/>; called for each new connection.</summary>
     internal Func<string>? CurrentPassword { get; set; }
 
     /// <summary>Longest wait for an answer. Default 2 s.</summary>
@@ -306,23 +306,22 @@ public sealed class RedisStrongStoreOptions
     /// <summary>
     /// What acknowledged writes have to survive; a store that offers less is refused at start-up (S2). Default: loss of power.
     /// </summary>
-    /// <remarks>With <see cref="StoreDurability.ProcessDeath"/> a store that restarts begins a new life and has to be copied from the other
+    /// <remarks>With <see cref="StoreDurability.ProcessDeath"/>, a restarted store is a new incarnation and must be copied from the other
     /// site.</remarks>
     public StoreDurability Needed { get; set; } = StoreDurability.PowerLoss;
 
     /// <summary>
-    /// Whether one script may touch the logs of several groups. Default true; false for a proxy that shares keys out among servers. A Redis
-    /// cluster is noticed without it.
+    /// Whether one script may touch several groups' logs. Default true; set false for a proxy that shards keys across servers. A Redis
+    /// cluster is detected automatically.
     /// </summary>
     public bool ScriptsSpanGroups { get; set; } = true;
 
-    /// <summary>Where it is said whether the store takes writes; null for a tool.</summary>
+    /// <summary>Where to report whether the store accepts writes; null for tools.</summary>
     internal StoreStandings? Standings { get; set; }
 }
 
 /// <summary>
-/// The store must not keep strong state: it evicts, or forgets what it acknowledged. Ends the start of a silo; the message names the
-/// remedy.
+/// The store is unfit for strong state: it evicts, or loses acknowledged writes. Fails silo startup; the message names the remedy.
 /// </summary>
 [GenerateSerializer, Alias("aa.StrongStoreRefused")]
 public sealed class StrongStoreRefusedException(string message, Exception? inner = null)

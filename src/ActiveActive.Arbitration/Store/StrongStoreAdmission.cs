@@ -6,9 +6,9 @@ using StackExchange.Redis;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Settles which life a site's store is, between the record at the arbiter and the mark in the store, before any script that writes is
-/// loaded (F12). A new life is recorded first, then told to every group's log, so that whoever means the old one is refused, then marked in
-/// the store, and then recorded as settled: a death in between leaves a store that the next silo finishes.
+/// Determines a site's store incarnation from the arbiter's record and the store's mark, before any writing script is loaded (F12). A new
+/// incarnation is recorded, then written to every group's log so requests for the old one are refused, then marked in the store, and
+/// finally recorded as settled. If the silo dies midway, the next one finishes.
 /// </summary>
 internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, StrongKeys keys, int groups, Func<string> mint) : IStoreAdmission
 {
@@ -18,16 +18,16 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
     private volatile string? _current;
     private volatile string? _damaged;
 
-    /// <summary>Tells a group's log which life its store is.</summary>
+    /// <summary>Sets the store incarnation in a group's log.</summary>
     internal static StoreScript Adopt { get; } = StoreScript.FromResource(typeof(StrongStoreAdmission).Assembly, "log-adopt");
 
-    /// <summary>The life settled last.</summary>
+    /// <summary>Last settled incarnation.</summary>
     public string Current => _current ?? throw new InvalidOperationException("the store has not been admitted yet");
 
-    /// <summary>Whether the last attempt failed for want of an arbiter, which says nothing against the store.</summary>
+    /// <summary>Whether the last attempt failed for lack of an arbiter, which is no fault of the store.</summary>
     public bool IsArbiterSilent { get; private set; }
 
-    /// <summary>Lets the store go on only under another life than this one: something it had acknowledged is not there any more.</summary>
+    /// <summary>Forces the store into a new incarnation: it has lost acknowledged data.</summary>
     public void Condemn(string life) => _damaged = life;
 
     /// <inheritdoc/>
@@ -63,7 +63,7 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
                 judged = judged with { IsSettled = true };
             }
 
-            // Whatever comes of it, the next round reads it: another silo of this site may have been faster.
+            // Whatever the outcome, the next round rereads it: another silo of this site may have won.
             var put = ArbiterTransaction.Empty.Put(OwnershipKeys.Store(site), read.Entries[0].Revision, OwnershipRecords.Encode(judged));
             await arbiter.CommitAsync(put, cancellationToken).ConfigureAwait(false);
         }
@@ -77,7 +77,7 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
 /// <param name="ServiceId">Constant for the life of the data.</param>
 public sealed record StrongKeys(string ServiceId)
 {
-    /// <summary>The store's own word for which life it is.</summary>
+    /// <summary>The store's own incarnation mark.</summary>
     public RedisKey Store => $"{{{ServiceId}:strong}}/store";
 
     /// <summary>Where silos find out whether the store takes writes.</summary>
@@ -92,7 +92,7 @@ public sealed record StrongKeys(string ServiceId)
     /// <summary>The names of the cells of one generation.</summary>
     public RedisKey Index(GroupId group, string generation) => $"{Tag(group)}/cells/{generation}";
 
-    /// <summary>One cell: state, place and results of one grain's state.</summary>
+    /// <summary>One cell: value, position and results of one grain's state.</summary>
     public RedisKey Cell(GroupId group, string generation, string cell) => $"{Tag(group)}/cell/{generation}/{cell}";
 
     private string Tag(GroupId group) => $"{{{ServiceId}:s{group.Value:0000}}}";

@@ -3,7 +3,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>A site's store in this process's memory, for tests: forgets everything with it. Several silos of a site share one.</summary>
+/// <summary>An in-memory store for tests, lost with the process. The silos of a site share one.</summary>
 /// <remarks>May be used concurrently.</remarks>
 public sealed class VolatileStrongStore : IStrongStore
 {
@@ -14,7 +14,7 @@ public sealed class VolatileStrongStore : IStrongStore
     private string _incarnation;
 
     /// <summary>An empty store.</summary>
-    /// <param name="site">Part of the names of its lives.</param>
+    /// <param name="site">Part of its incarnation names.</param>
     public VolatileStrongStore(SiteId site)
     {
         Site = site;
@@ -45,7 +45,7 @@ public sealed class VolatileStrongStore : IStrongStore
         lock (_gate) return [.. _groups[group].Current.Keys];
     }
 
-    /// <summary>Comes back empty, as another life.</summary>
+    /// <summary>Restarts empty, as a new incarnation.</summary>
     public void LoseData()
     {
         lock (_gate)
@@ -140,7 +140,7 @@ public sealed class VolatileStrongStore : IStrongStore
         var isNewAttempt = request.Kind == StoreRequestKind.BeginJoin && reply.Status == LogStatus.Accepted
             && found.Attempt != (request.Epoch, request.Attempt);
         if (isNewAttempt) (found.Attempt, found.Received) = ((request.Epoch, request.Attempt), new(StringComparer.Ordinal));
-        // The cells are brought up to the place before the log lets go of it; to whoever looks they change together.
+        // The cells are updated before the log drops the entries; readers see both change atomically.
         if (request.Kind == StoreRequestKind.Trim)
             foreach (var entry in before.Entries.Take((int)(found.Log.Base - before.Base))) BringUp(found.Current, entry);
         if (wasReceiving && !found.Log.IsReceiving && request.Kind == StoreRequestKind.Install)
@@ -200,6 +200,6 @@ public enum StoreFault
     /// <summary>It is refused: known not applied.</summary>
     Refuse = 1,
 
-    /// <summary>It is carried out, and the caller is not told.</summary>
+    /// <summary>It is applied, but the response is lost.</summary>
     LoseAnswer = 2,
 }

@@ -5,8 +5,7 @@ using Orleans;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Two-phase commit with presumed abort, whose decision is one write of strong state. Used from one activation's turns.</summary>
-/// <remarks>Safety rests on the ledger alone. What is in memory here only keeps a question from aborting an attempt that is doing
-/// well.</remarks>
+/// <remarks>Safety rests on the ledger alone. The in-memory state only keeps a status query from aborting a healthy attempt.</remarks>
 /// <param name="number">Which coordinator this is.</param>
 /// <param name="ledger">Its decisions. A commit is an operation under the transaction's id, so it happens once (S5).</param>
 /// <param name="recall">What the ledger remembers under an id.</param>
@@ -98,8 +97,8 @@ internal sealed class Coordinator(
         : null;
 
     /// <returns>Why a state has not voted yes; null when all have.</returns>
-    /// <remarks>What was only read votes last, and unlocks with that. Ordinary reads wait for prepared states and not for locks, so the
-    /// transaction takes effect only when all its writes are prepared, and what it read has to be true until then.</remarks>
+    /// <remarks>Read-only states vote last, which unlocks them. Ordinary reads wait for prepared states, not for locks, so the transaction
+    /// takes effect only once all its writes are prepared, and its reads must stay valid until then.</remarks>
     private async Task<TransactionRefusedException?> PrepareAsync(CommitRequest request) =>
         await VoteAsync(request, writes: true) ?? await VoteAsync(request, writes: false);
 
@@ -126,8 +125,8 @@ internal sealed class Coordinator(
     }
 
     /// <summary>
-    /// A write even when nothing is being decided here: an earlier owner's decision may lie uncommitted in one store, and come back with
-    /// the next take-over. Any entry of this hold puts an end to that.
+    /// Writes even if nothing is being decided here: an earlier owner's decision may sit uncommitted in one store and reappear at the next
+    /// takeover. Any entry of this hold rules that out.
     /// </summary>
     private Task<TransactionLedger> FenceAsync(string name) => ChangeAsync(now => (now.Fence(name), now), default);
 
@@ -172,7 +171,7 @@ internal sealed class Coordinator(
         }
     }
 
-    /// <remarks>A state that does not hear of it asks when it is needed.</remarks>
+    /// <remarks>A state that misses this asks when it is next used.</remarks>
     private async Task<bool> TryFinishAsync(Guid attempt, StateAddress state, bool isCommitted)
     {
         try
@@ -194,8 +193,8 @@ internal sealed class Coordinator(
 /// <param name="MostLedgerBytes">How large a ledger may be.</param>
 /// <param name="Time">The clock.</param>
 /// <param name="Participants">Finds the owner of a state.</param>
-/// <param name="Unfinished">Is told by how many the number of states has changed that could not be told of a commit.</param>
-/// <param name="NotFinished">Is told each time that one could not.</param>
+/// <param name="Unfinished">Receives changes in the number of states that could not be notified of a commit.</param>
+/// <param name="NotFinished">Called on each failed notification.</param>
 internal sealed record CoordinatorContext(
     LockLimits Limits, int MostStates, int MostLedgerBytes, TimeProvider Time, Func<StateAddress, ITransactionParticipant> Participants,
     Action<int> Unfinished, Action<Guid, StateAddress, Exception> NotFinished);
@@ -224,7 +223,7 @@ internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<Tran
     /// <inheritdoc/>
     public async Task<CommitRecord> CommitAsync(CommitRequest request)
     {
-        // It knows its outcome. The call filter would take the calls to the states for something that was applied.
+        // It knows its own outcome. The call filter would count the calls to the states as possibly applied.
         StrongCallScope.Begin();
         return await Coordinator.CommitAsync(request);
     }

@@ -6,16 +6,16 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>One state's part in two-phase commit. Made when a transaction first uses the state; ends with its cell.</summary>
 /// <remarks>
-/// <para>Ordinary writes take the same lock as transactions, so one write of the state is under way at most.</para>
-/// <para>Nothing runs while nobody waits. A lock whose caller died, and a prepared state whose coordinator did, stay until somebody needs
-/// the state. Safe for concurrent use.</para>
+/// <para>Ordinary writes take the same lock as transactions, so at most one write per state is in flight.</para>
+/// <para>Nothing runs while nobody waits. A lock whose caller died, or a prepared state whose coordinator died, stays until someone needs
+/// the state. Thread-safe.</para>
 /// </remarks>
 internal sealed class Participant
 {
-    /// <summary>How long the write that ends a prepared state is put off. The next write of a busy state does it for nothing.</summary>
+    /// <summary>Delay of the write that clears a prepared state. On a busy state, the next write does it for free.</summary>
     private static readonly TimeSpan RewriteAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>A coordinator that does not answer is asked again after so long: it may be somebody else by then.</summary>
+    /// <summary>Retry interval for an unresponsive coordinator, which may have a new owner by then.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>Stands for ordinary writes among the attempts.</summary>
@@ -37,14 +37,14 @@ internal sealed class Participant
     /// <param name="cell">The state.</param>
     /// <param name="context">The silo.</param>
     /// <param name="found">What the store had, if that was prepared.</param>
-    /// <param name="isBeingWritten">Whether an ordinary write is under way.</param>
+    /// <param name="isBeingWritten">Whether an ordinary write is in flight.</param>
     public Participant(IParticipantCell cell, ParticipantContext context, PreparedState? found, bool isBeingWritten)
     {
         (_cell, _context, _lock, _prepared, _stored) = (cell, context, new(context.Limits), found, found?.Attempt);
         if (found is not null || isBeingWritten) _lock.AddPinned(found?.Attempt ?? Ordinary);
     }
 
-    /// <summary>Whether the state may be another than <see cref="IParticipantCell.Committed"/>, without this silo knowing.</summary>
+    /// <summary>Whether the state may differ from <see cref="IParticipantCell.Committed"/> without this silo knowing.</summary>
     public bool IsInDoubt => _prepared is not null;
 
     /// <summary>Whether the last write was of a prepared state. An ordinary operation then writes although it changed nothing.</summary>
@@ -152,7 +152,7 @@ internal sealed class Participant
         await _cell.RewriteAsync();
     }
 
-    /// <summary>Completes when no prepared state is in doubt. The next one may be by the time that the caller goes on.</summary>
+    /// <summary>Completes when no prepared state is in doubt. Another may be by the time the caller resumes.</summary>
     /// <exception cref="ActiveActiveException">Not applied.</exception>
     public Task WhenCertainAsync()
     {
@@ -182,7 +182,7 @@ internal sealed class Participant
         }
     }
 
-    /// <summary>With the lease: a later owner may have changed the state otherwise.</summary>
+    /// <summary>Includes the lease: a later owner may have changed the state.</summary>
     private bool IsIntact(LockHolder holder, Enlistment enlistment) =>
         holder.Grant == enlistment.Grant && holder.Accesses == enlistment.Accesses && _cell.IsServed;
 
@@ -280,7 +280,7 @@ internal sealed class Participant
         }
         catch (Exception)
         {
-            // Those who wait have it asked again, and are told when their time is up.
+            // Waiters trigger a retry, and are notified when they time out.
             lock (_gate)
                 if (_prepared == prepared) _askAt = Now + _context.Limits.Patience;
         }
@@ -298,7 +298,7 @@ internal interface IParticipantCell
 {
     string Name { get; }
 
-    /// <summary>The encoded state that counts, without what is prepared; empty when it was never written.</summary>
+    /// <summary>The effective encoded state, without prepared changes; empty if never written.</summary>
     ReadOnlyMemory<byte> Committed { get; }
 
     /// <summary>Whether it may be read at this instant (S4).</summary>
@@ -310,7 +310,7 @@ internal interface IParticipantCell
     /// <summary>Why it is not served; known not applied.</summary>
     ActiveActiveException Refusal();
 
-    /// <summary>Makes a state count whose transaction has committed. Nothing is written: the decision is durable.</summary>
+    /// <summary>Adopts the state of a committed transaction. Nothing is written: the decision is already durable.</summary>
     void Adopt(ReadOnlyMemory<byte> state);
 
     /// <summary>Commits a prepared state to the group's log.</summary>
@@ -328,7 +328,7 @@ internal interface IParticipantCell
 /// <param name="Time">The clock.</param>
 /// <param name="NextGrant">A number above 0 that no owner of a state has given before.</param>
 /// <param name="HasCommitted">Asks a coordinator what became of an attempt.</param>
-/// <param name="Waiting">Is told by how many the number of those who wait has changed.</param>
+/// <param name="Waiting">Receives changes in the number of waiters.</param>
 internal sealed record ParticipantContext(
     LockLimits Limits, int MostWaiting, TimeProvider Time, Func<long> NextGrant, Func<int, Guid, Task<bool>> HasCommitted,
     Action<int> Waiting);

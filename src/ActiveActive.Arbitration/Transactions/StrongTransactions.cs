@@ -11,14 +11,14 @@ internal sealed class StrongTransactions(
     StrongTransactionAgent agent, IStrongStateCodec codec, Serializer<OrleansTransactionAbortedException> aborts,
     IOptions<StrongStateOptions> options, TimeProvider time, IServiceProvider services) : IStrongTransactions
 {
-    /// <summary>Each keeps the age of the first, so it wins against all that began later.</summary>
+    /// <summary>Each retry keeps the first attempt's age, so it beats later transactions.</summary>
     private const int MostAttempts = 20;
 
     /// <inheritdoc/>
     public async Task<TResult> RunAsync<TResult>(Func<Task<TResult>> work, Operation operation, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
-        // For the call of a strong grain that runs it, a transaction is one write, whatever calls it makes.
+        // To the strong grain call that runs it, a transaction is one write, whatever calls it makes.
         var call = StrongCallScope.Current;
         StrongCallScope.Begin();
         try
@@ -102,7 +102,7 @@ internal sealed class StrongTransactions(
     {
         var (failure, doubt) = (TransactionFailures.OfAborted(cause), await agent.AbortAsync(attempt));
         var isAnswer = failure is not (TransactionRefusedException or OperationCanceledException) && !StrongRefusals.IsTemporary(failure);
-        // "Not enough" must have been true: it may rest on reads between which a lock was lost, or on the work of a twin that committed.
+        // An answer like "not enough" must have been true: it may rest on reads between which a lock was lost, or on a committed duplicate.
         if (isAnswer && doubt is not null) throw doubt;
         if (isAnswer && !operation.Id.IsNone && await FenceAsync(operation.Id) is { } twin) return Repeat<TResult>(twin, operation);
         ExceptionDispatchInfo.Throw(failure);

@@ -8,10 +8,10 @@ namespace ActiveActive.Arbitration;
 /// <summary>Gives the participants and coordinators of a silo its options, clock, grain calls, metrics and log.</summary>
 internal sealed partial class TransactionRuntime
 {
-    /// <summary>Longer than a transaction holds a lock in good times, and short enough for a deadlock that is not rare.</summary>
+    /// <summary>Longer than a healthy transaction holds a lock, and short enough for frequent deadlocks.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Begins anywhere in the lower half, so that those of two processes do not meet.</summary>
+    /// <summary>Starts at random in the lower half, so two processes' grants do not collide.</summary>
     private long _lastGrant = (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> 2);
     private int _waiting;
     private int _unfinished;
@@ -40,7 +40,7 @@ internal sealed partial class TransactionRuntime
 
     public CoordinatorContext Coordinators { get; }
 
-    /// <summary>A group without an owner is told of elsewhere, once, and not for each of its transactions.</summary>
+    /// <summary>A group without an owner is logged elsewhere, once, not for each of its transactions.</summary>
     private static LogLevel LevelOf(Exception error) =>
         error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException ? LogLevel.Debug : LogLevel.Warning;
 

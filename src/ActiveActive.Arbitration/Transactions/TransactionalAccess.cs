@@ -6,7 +6,7 @@ using Orleans.Transactions.Abstractions;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Reads and changes one state of one activation within transactions. Used from the activation's turns.</summary>
-/// <remarks>Each access gets an object of its own, so what it throws leaves nothing behind, and its result shares nothing with the
+/// <remarks>Each access gets its own copy, so an exception leaves no partial change, and its result shares nothing with the
 /// state.</remarks>
 internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet state, IStrongStateCodec codec, StrongStateOptions options)
     where T : class, new()
@@ -14,7 +14,7 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
     private bool _isWithin;
 
     /// <param name="attempt">The ambient transaction, which is told of the lock.</param>
-    /// <param name="writes">Whether the state that the operation returns is to count.</param>
+    /// <param name="writes">Whether to keep the state that the operation returns.</param>
     /// <param name="operation">Gets the state as the transaction sees it.</param>
     public async Task<TResult> RunAsync<TResult>(TransactionInfo attempt, bool writes, Func<T, (T State, TResult Result)> operation)
     {
@@ -80,7 +80,7 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
     }
 }
 
-/// <summary>Strong state in the words of Orleans' transactions, so that a grain that was written for them moves in as it is.</summary>
+/// <summary>Strong state behind Orleans' transactional interface, so grains written for it migrate unchanged.</summary>
 internal sealed class StrongTransactionalState<T>(IStrongState<T> state) : ITransactionalState<T> where T : class, new()
 {
     /// <inheritdoc/>

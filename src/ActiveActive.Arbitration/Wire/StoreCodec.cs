@@ -234,7 +234,7 @@ internal static class StoreCodec
     }
 }
 
-/// <summary>What may be asked of the other site's store. Numbers travel; never renumbered.</summary>
+/// <summary>Requests to the other site's store. Sent as numbers; never renumber them.</summary>
 internal enum StoreCallKind : byte
 {
     /// <summary>A request of a holder to a group's log.</summary>

@@ -5,9 +5,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>
-/// Carries out what a holder at another site asks of this site's store. Whom the fence admits is decided by the store alone (S3).
-/// </summary>
+/// <summary>Executes a remote holder's requests on this site's store. The store alone enforces the fence (S3).</summary>
 internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
 {
     /// <summary>Name on the site link.</summary>
@@ -16,7 +14,7 @@ internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        // The payload goes with the call, and a store's client may still be writing it out when a cancelled call has ended.
+        // The payload dies with the call, and a store's client may still be sending it after a cancelled call has ended.
         var payload = request.Payload.ToArray();
         try
         {
@@ -24,7 +22,7 @@ internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
             {
                 case StoreCallKind.Execute:
                     var (group, call) = StoreCodec.DecodeExecute(payload);
-                    // A fence returns the whole log and is for the own site's silos only: nobody holds a group from across the link.
+                    // A fence returns the whole log and is only for this site's silos: nobody holds a group from across the link.
                     if (call.Kind == StoreRequestKind.Fence) throw new FormatException("a store is not fenced over the link.");
                     StoreCodec.EncodeReply(response, await store.ExecuteAsync(group, call, cancellationToken).ConfigureAwait(false));
                     break;

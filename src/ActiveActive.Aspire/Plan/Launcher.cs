@@ -12,21 +12,21 @@ internal interface ILauncher
     /// <summary>Prepares the folder of two sites, and says what to run in them.</summary>
     /// <param name="folder">The folder.</param>
     /// <param name="silosPerSite">Silos of each site.</param>
-    /// <param name="serviceId">Service id of the application; null for the usual one.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="serviceId">Service id of the application; null for the default.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>A <see cref="PlannedWorld"/> as JSON.</returns>
-    /// <exception cref="DistributedApplicationException">It cannot be; the message says why.</exception>
+    /// <exception cref="DistributedApplicationException">Planning failed; the message says why.</exception>
     Task<string> PlanAsync(string folder, int silosPerSite, string? serviceId, CancellationToken cancellationToken);
 }
 
 /// <summary>
-/// The launcher of local worlds, a program of its own. While the app host lives it holds folder and ports; when the app host has ended,
-/// however that came, it ends what is left.
+/// The launcher of local worlds, a separate program. It reserves the folder and ports while the app host runs, and stops leftover processes
+/// however the app host exits.
 /// </summary>
-/// <param name="appHost">The app host, which a package tells where its launcher is.</param>
+/// <param name="appHost">The app host, into which a package writes the launcher's location.</param>
 internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
 {
-    /// <summary>Key of an assembly's metadata, and name of the file that takes their place in a checkout.</summary>
+    /// <summary>Assembly metadata key, and the name of the file that replaces the metadata in a checkout.</summary>
     private const string Place = "ActiveActive.Launcher";
 
     private readonly List<Process> _running = [];
@@ -38,13 +38,13 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
         lock (_running) _running.Add(process);
         var trouble = process.StandardError.ReadToEndAsync(cancellationToken);
         if (await process.StandardOutput.ReadLineAsync(cancellationToken) is { } plan) return plan;
-        // It names the option that it has for the folder itself.
+        // The launcher's message names its own folder option.
         const string Ours = nameof(ActiveActiveBuilderExtensions.WithDataFolder);
         var reason = (await trouble).Trim().Replace("--data", Ours, StringComparison.Ordinal);
         throw new DistributedApplicationException($"Both sites cannot be started: {reason}");
     }
 
-    /// <summary>Tells it that the app host ends. It stays until the processes have ended, which nobody has to wait for.</summary>
+    /// <summary>Signals that the app host is exiting. The launcher stays until the processes exit; no need to wait for it.</summary>
     public void Dispose()
     {
         lock (_running)

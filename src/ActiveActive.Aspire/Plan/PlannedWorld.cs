@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace ActiveActive.Planning;
 
 /// <summary>
-/// What runs in a local world, as the launcher's command <c>plan</c> prints it. The launcher compiles this file, too: it is the one
-/// description of what passes between the two programs.
+/// What runs in a local world, as printed by the launcher's <c>plan</c> command. The launcher compiles this file too: it is the only
+/// definition of the contract between the two programs.
 /// </summary>
 /// <param name="Key">The key of the operators' pages.</param>
 /// <param name="Processes">The processes.</param>
@@ -17,7 +17,7 @@ internal sealed record PlannedProcess
     /// <summary>Its name in the world, e.g. <c>store-a</c> or <c>a-1</c>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>What to run, program first; empty where it is a program of the application: a silo or a gateway.</summary>
+    /// <summary>The command line, program first; empty for the application's own programs (silos and gateways).</summary>
     public required IReadOnlyList<string> Command { get; init; }
 
     /// <summary>Its environment variables.</summary>
@@ -26,15 +26,15 @@ internal sealed record PlannedProcess
     /// <summary>Its addresses by name.</summary>
     public required IReadOnlyDictionary<string, Uri> Addresses { get; init; }
 
-    /// <summary>How to ask whether it serves; null for one that runs to its end.</summary>
+    /// <summary>Its readiness probe; null for a process that runs to completion.</summary>
     public PlannedQuestion? Question { get; init; }
 }
 
-/// <summary>Asks a process whether it serves.</summary>
-/// <param name="Address">Where: over HTTP, which any answer of the 200s satisfies, or over TCP, for which the rest is.</param>
+/// <summary>A readiness probe for a process.</summary>
+/// <param name="Address">HTTP, where any status in the 200s passes, or TCP, which uses the other parameters.</param>
 /// <param name="Sent">The bytes to send.</param>
-/// <param name="At">Where in the answer the bytes begin that matter.</param>
-/// <param name="Expected">These bytes.</param>
+/// <param name="At">Offset of the expected bytes in the response.</param>
+/// <param name="Expected">The expected bytes.</param>
 /// <param name="Otherwise">What another answer means.</param>
 internal sealed record PlannedQuestion(Uri Address, byte[] Sent, int At, byte[] Expected, string Otherwise);
 

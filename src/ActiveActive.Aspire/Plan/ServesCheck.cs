@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActiveActive.Planning;
 
-/// <summary>Asks processes whether they serve, as the launcher's plan says.</summary>
+/// <summary>Runs the readiness probes from the launcher's plan.</summary>
 internal sealed class ServesCheck(IReadOnlyList<PlannedProcess> processes) : IHealthCheck
 {
     private const int LongestAnswer = 512;
@@ -19,7 +19,7 @@ internal sealed class ServesCheck(IReadOnlyList<PlannedProcess> processes) : IHe
         return missing.Length == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(context.Registration.FailureStatus, missing);
     }
 
-    /// <returns>Null when it serves, otherwise what is missing.</returns>
+    /// <returns>Null if it is ready; otherwise what is missing.</returns>
     private static async Task<string?> AskAsync(PlannedProcess process, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -48,7 +48,7 @@ internal sealed class ServesCheck(IReadOnlyList<PlannedProcess> processes) : IHe
         return Reasons(await response.Content.ReadAsStringAsync(cancellationToken)) ?? $"answers {(int)response.StatusCode}";
     }
 
-    /// <summary>Our hosts say what they lack.</summary>
+    /// <summary>Our hosts report what is missing.</summary>
     private static string? Reasons(string body)
     {
         try

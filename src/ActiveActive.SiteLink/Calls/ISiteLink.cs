@@ -5,7 +5,7 @@ namespace ActiveActive.SiteLink;
 /// <summary>This silo's end of the site link: one authenticated channel to each other site. A singleton; safe for concurrent use.</summary>
 public interface ISiteLink
 {
-    /// <summary>Own site.</summary>
+    /// <summary>The local site.</summary>
     SiteId Site { get; }
 
     /// <summary>False when the link is switched off (no <c>SiteLink:ListenUrl</c>): there are no peers then and nothing listens.</summary>
@@ -22,7 +22,7 @@ public interface ISiteLink
 /// <summary>Convenience over <see cref="ISiteLinkPeer"/>.</summary>
 public static class SiteLinkPeerExtensions
 {
-    /// <summary>As <see cref="ISiteLinkPeer.CallAsync"/>, with the answer in a new array.</summary>
+    /// <summary>Like <see cref="ISiteLinkPeer.CallAsync"/>, but returns a new array.</summary>
     /// <inheritdoc cref="ISiteLinkPeer.CallAsync"/>
     public static async ValueTask<ReadOnlyMemory<byte>> CallAsync(
         this ISiteLinkPeer peer, string handler, ReadOnlyMemory<byte> request, TimeSpan deadline,

@@ -10,14 +10,14 @@ public sealed class SiteLinkException : ActiveActiveException
     /// <param name="error">What failed.</param>
     /// <param name="outcome">What is known about the effect.</param>
     /// <param name="peer">The other site.</param>
-    /// <param name="message">For people: what happened, and the remedy.</param>
+    /// <param name="message">What happened, and the remedy.</param>
     /// <param name="inner">The cause, if there is one.</param>
     public SiteLinkException(SiteLinkError error, CallOutcome outcome, SiteId peer, string message, Exception? inner = null)
         : this(error, SlugOf(error, outcome), outcome, peer, message, inner)
     {
     }
 
-    /// <summary>Creates a failure that keeps the slug of the handler's own.</summary>
+    /// <summary>Creates a failure with the slug of the handler's exception.</summary>
     internal SiteLinkException(SiteLinkError error, string slug, CallOutcome outcome, SiteId peer, string message, Exception? inner = null)
         : base(slug, outcome, message, inner)
     {
@@ -42,7 +42,7 @@ public sealed class SiteLinkException : ActiveActiveException
     };
 }
 
-/// <summary>Kinds of failure of the site link. Travel as numbers; never renumbered.</summary>
+/// <summary>Kinds of site link failure. Sent as numbers; never renumber them.</summary>
 public enum SiteLinkError
 {
     /// <summary>No peer of that site is configured, or the link is off. Not applied.</summary>
@@ -51,10 +51,10 @@ public enum SiteLinkError
     /// <summary>There is no connection to the site now. Not applied.</summary>
     PeerUnreachable = 2,
 
-    /// <summary>The own queue or the calls in flight are at their bound. Not applied.</summary>
+    /// <summary>The local queue or the calls in flight are at their limit. Not applied.</summary>
     Overloaded = 3,
 
-    /// <summary>The other site's silo has as many calls or streams of ours as it allows. Not applied.</summary>
+    /// <summary>The remote silo has reached its limit for our calls or streams. Not applied.</summary>
     PeerOverloaded = 4,
 
     /// <summary>The request is larger than this end or the other allows. Not applied.</summary>
@@ -75,6 +75,6 @@ public enum SiteLinkError
     /// <summary>The handler ran, but its answer is larger than allowed. Applied.</summary>
     ResponseTooLarge = 10,
 
-    /// <summary>The other end ended the stream with an error, or reading it found bytes that are no message.</summary>
+    /// <summary>The other end ended the stream with an error, or it contained a malformed message.</summary>
     StreamFailed = 11,
 }

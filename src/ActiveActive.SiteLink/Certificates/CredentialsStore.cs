@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// The credentials in force. Looks at the files' stamps whenever asked, which is at each handshake and at each keep-alive, and reads them
-/// again when one has changed. New files that cannot be used leave the old ones in force. Safe for concurrent use.
+/// The current credentials. Checks the files' stamps on each access (every handshake and keep-alive) and reloads them on a change. If the
+/// new files are invalid, the old credentials stay. Thread-safe.
 /// </summary>
 internal sealed partial class CredentialsStore(
     IOptions<SiteLinkOptions> options, TimeProvider time, SiteLinkMetrics metrics, SiteLinkDiagnostics diagnostics, ILogger<CredentialsStore> log)
@@ -36,7 +36,7 @@ internal sealed partial class CredentialsStore(
                 }
                 catch (CredentialsException e)
                 {
-                    // Asked again soon: the three files are not replaced at one instant. Reported once per change.
+                    // Retried soon: the three files are not replaced atomically. Reported once per change.
                     if (_rejected != stamp) Reject(e.Message, stamp);
                     return _current;
                 }
@@ -45,7 +45,7 @@ internal sealed partial class CredentialsStore(
     }
 
     /// <summary>TLS options for accepting one connection.</summary>
-    /// <param name="verify">Judges the peer's certificate.</param>
+    /// <param name="verify">Validates the peer's certificate.</param>
     public SslServerAuthenticationOptions ForServer(RemoteCertificateValidationCallback verify)
     {
         var credentials = Current;
@@ -63,7 +63,7 @@ internal sealed partial class CredentialsStore(
     }
 
     /// <summary>TLS options for dialling one connection.</summary>
-    /// <param name="verify">Judges the peer's certificate.</param>
+    /// <param name="verify">Validates the peer's certificate.</param>
     /// <param name="version">Version of the credentials used.</param>
     public SslClientAuthenticationOptions ForClient(RemoteCertificateValidationCallback verify, out long version)
     {
@@ -118,12 +118,12 @@ internal sealed partial class CredentialsStore(
 /// <summary>Verifies the peer's certificate.</summary>
 internal static class PeerVerifier
 {
-    /// <summary>What the link speaks.</summary>
+    /// <summary>Allowed protocols.</summary>
     public const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>
-    /// True when the certificate leads to a configured authority, is valid now, and names a site. The host name is not compared: the site
-    /// in the certificate is the identity (<see cref="SiteIdentity"/>).
+    /// True if the certificate chains to a configured authority, is valid now, and names a site. The host name is not checked: the site in
+    /// the certificate is the identity (<see cref="SiteIdentity"/>).
     /// </summary>
     public static bool TryVerify(
         X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, out SiteId site, out string problem)

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActiveActive.SiteLink;
 
-/// <summary>What this silo shows and what it trusts: one reading of the certificate files. Immutable.</summary>
+/// <summary>What this silo presents and trusts: an immutable snapshot of the certificate files.</summary>
 internal sealed class LinkCredentials
 {
     private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
@@ -22,7 +22,7 @@ internal sealed class LinkCredentials
 
     public SslStreamCertificateContext Own { get; }
 
-    /// <summary>When the first of the certificates ends that it takes.</summary>
+    /// <summary>The earliest expiry in the certificate chain.</summary>
     public DateTimeOffset NotAfter { get; private set; }
 
     public long Version { get; }
@@ -56,7 +56,7 @@ internal sealed class LinkCredentials
     }
 
     /// <summary>
-    /// How a peer's certificate is checked: only the configured authorities, dated by the given clock, for the purpose it is used for.
+    /// The policy for peer certificates: only the configured authorities, the given time, and the key usage of the peer's role.
     /// </summary>
     public X509ChainPolicy Policy(DateTimeOffset now, bool peerIsServer)
     {
@@ -73,7 +73,7 @@ internal sealed class LinkCredentials
         return policy;
     }
 
-    /// <summary>What a chain found, for people.</summary>
+    /// <summary>A chain's errors as text.</summary>
     public static string Why(X509Chain? chain) =>
         chain is null || chain.ChainStatus.Length == 0
             ? "no certificate chain"

@@ -6,13 +6,13 @@ using ActiveActive.Security;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// How a certificate says which site its holder belongs to: one subject alternative name of type URI, <c>urn:activeactive:site:{site}</c>.
-/// Host names are not the identity, so that a link works through a load balancer and survives a change of address; whoever holds a
-/// certificate of the authority for site <c>b</c> speaks for site <c>b</c>.
+/// A certificate identifies its holder's site by one URI subject alternative name, <c>urn:activeactive:site:{site}</c>. Host names are not
+/// the identity, so a link works through a load balancer and survives address changes. Anyone with the authority's certificate for site
+/// <c>b</c> can act as site <c>b</c>.
 /// </summary>
 public static class SiteIdentity
 {
-    /// <summary>What the URI begins with; the rest is the site id.</summary>
+    /// <summary>The URI prefix; the rest is the site id.</summary>
     public const string UriPrefix = "urn:activeactive:site:";
 
     /// <summary>The URI that names <paramref name="site"/> in a certificate.</summary>

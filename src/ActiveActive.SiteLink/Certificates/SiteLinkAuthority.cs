@@ -5,9 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// A certificate authority for the site link and nothing else: what both ends trust, in place of every authority the machine trusts. Meant
-/// for the local world, tests and self-contained deployments; where a company has its own authority, let that issue the certificates
-/// instead.
+/// A certificate authority dedicated to the site link: both ends trust it instead of the machine's trust store. Meant for the local world,
+/// tests and self-contained deployments; if your company has its own authority, use that instead.
 /// </summary>
 /// <remarks>ECDSA P-256. Not thread-safe. The private key can issue a certificate for any site: keep it away from the silos.</remarks>
 public sealed class SiteLinkAuthority : IDisposable
@@ -31,11 +30,11 @@ public sealed class SiteLinkAuthority : IDisposable
         }
     }
 
-    /// <summary>When the authority's certificate ends; nothing it issues lasts longer.</summary>
+    /// <summary>When the authority's certificate expires; nothing it issues lasts longer.</summary>
     public DateTimeOffset NotAfter => new(_certificate.NotAfter);
 
     /// <summary>Makes a new authority.</summary>
-    /// <param name="name">Common name, for people.</param>
+    /// <param name="name">Display name (CN).</param>
     /// <param name="notBefore">Start of its validity.</param>
     /// <param name="notAfter">End of its validity.</param>
     public static SiteLinkAuthority Create(string name, DateTimeOffset notBefore, DateTimeOffset notAfter)
@@ -59,7 +58,7 @@ public sealed class SiteLinkAuthority : IDisposable
     /// <param name="site">The site.</param>
     /// <param name="hosts">Host names and IP addresses to list as well, for tools that check them; the link itself does not.</param>
     /// <param name="notBefore">Start of its validity.</param>
-    /// <param name="notAfter">End of its validity; cut to that of the authority.</param>
+    /// <param name="notAfter">End of its validity; capped at the authority's.</param>
     /// <exception cref="ArgumentException"><paramref name="site"/> is the default value.</exception>
     public SiteLinkKeyPair Issue(SiteId site, IEnumerable<string> hosts, DateTimeOffset notBefore, DateTimeOffset notAfter)
     {

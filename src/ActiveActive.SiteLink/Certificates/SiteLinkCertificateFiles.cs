@@ -9,28 +9,27 @@ namespace ActiveActive.SiteLink;
 /// <param name="AuthorityFile">The authority that both sites trust.</param>
 public sealed record SiteLinkCertificateFiles(string CertificateFile, string PrivateKeyFile, string AuthorityFile)
 {
-    /// <summary>How long before its end a certificate is issued anew: 30 days.</summary>
+    /// <summary>How long before expiry a certificate is renewed: 30 days.</summary>
     public static readonly TimeSpan RenewBefore = TimeSpan.FromDays(30);
 
-    /// <summary>Validity of an issued certificate: 397 days, cut to that of the authority.</summary>
+    /// <summary>Validity of an issued certificate: 397 days, capped at the authority's.</summary>
     public static readonly TimeSpan Validity = TimeSpan.FromDays(397);
 
     /// <summary>Validity of a new authority: ten years.</summary>
     public static readonly TimeSpan AuthorityValidity = TimeSpan.FromDays(3650);
 
     /// <summary>
-    /// Makes what is missing under <paramref name="directory"/>: <c>authority.pem</c> and <c>authority.key</c>, and <c>{site}/link.pem</c>,
-    /// <c>{site}/link.key</c>, <c>{site}/authority.pem</c> for each site. Keeps what is there and still good, so that a second call changes
-    /// nothing; certificates near their end, or of another authority, are issued anew.
+    /// Creates any missing files under <paramref name="directory"/>: <c>authority.pem</c> and <c>authority.key</c>, and
+    /// <c>{site}/link.pem</c>, <c>{site}/link.key</c>, <c>{site}/authority.pem</c> for each site. Idempotent: valid files are kept.
+    /// Certificates that expire soon or come from another authority are reissued.
     /// </summary>
-    /// <param name="directory">Made when it does not exist. Only the folder of a site, not the whole, belongs on that site's
-    /// machines.</param>
+    /// <param name="directory">Created if missing. Copy only a site's own folder to that site's machines.</param>
     /// <param name="sites">The sites.</param>
     /// <param name="hosts">Host names and addresses to list in every certificate.</param>
     /// <param name="time">The clock that dates the certificates.</param>
     /// <returns>The files of each site.</returns>
-    /// <remarks>Files are replaced whole (written beside, then renamed), so that a reader never sees half a file. Not to be called by two
-    /// processes at once on one directory.</remarks>
+    /// <remarks>Files are replaced atomically (write, then rename), so a reader never sees a partial file. Do not call it from two
+    /// processes at once on the same directory.</remarks>
     /// <exception cref="IOException">The directory cannot be written.</exception>
     /// <exception cref="CryptographicException">An authority is there but cannot be read: remove it to start afresh.</exception>
     public static IReadOnlyDictionary<SiteId, SiteLinkCertificateFiles> Ensure(
@@ -54,7 +53,7 @@ public sealed record SiteLinkCertificateFiles(string CertificateFile, string Pri
             existing.Dispose();
         }
 
-        // A day of grace on the left: the two sites' clocks need not agree.
+        // Backdated by a day: the two sites' clocks may differ.
         var made = SiteLinkAuthority.Create("ActiveActive site link", now.AddDays(-1), now + AuthorityValidity);
         WriteSecret(keyFile, made.PrivateKeyPem);
         Write(certificateFile, made.CertificatePem);

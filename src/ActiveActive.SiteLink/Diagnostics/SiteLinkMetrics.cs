@@ -7,7 +7,7 @@ internal sealed class SiteLinkMetrics
 {
     public const string MeterName = "ActiveActive.SiteLink";
 
-    // From loopback to the far side of the earth, and from one frame to a full batch: the usual boundaries are made for milliseconds.
+    // Covers loopback to intercontinental latency, and one frame to a full batch: the default buckets assume milliseconds.
     private static readonly InstrumentAdvice<double> Seconds = new()
     {
         HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],

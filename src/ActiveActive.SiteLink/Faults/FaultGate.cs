@@ -1,7 +1,7 @@
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// What is in force on one direction of the traffic with one peer. Holds state and wakes whoever waits; moves no message itself.
+/// The active fault on one direction of traffic with one peer. Holds state and wakes waiters; carries no messages itself.
 /// </summary>
 internal sealed class FaultGate : IDisposable
 {
@@ -22,16 +22,16 @@ internal sealed class FaultGate : IDisposable
 
     public SiteLinkDirection Direction { get; }
 
-    /// <summary>True while messages may not simply pass.</summary>
+    /// <summary>True while a fault is active.</summary>
     public bool IsFaulty => !ReferenceEquals(_state, State.Open);
 
     /// <summary>True while nothing passes.</summary>
     public bool IsCut => _state.Cut;
 
-    /// <summary>How much later a message that comes now may pass.</summary>
+    /// <summary>The delay for a message that arrives now.</summary>
     public TimeSpan Delay => _state.Delay;
 
-    /// <summary>The fault in force with the time it has left; null when there is none.</summary>
+    /// <summary>The active fault and its remaining time; null if there is none.</summary>
     public SiteLinkFault? Active
     {
         get
@@ -63,7 +63,7 @@ internal sealed class FaultGate : IDisposable
     /// <summary>Ends the fault; false when there is none.</summary>
     public bool Clear() => Clear(onlyIfOver: false);
 
-    /// <summary>Completes when nothing cuts the direction.</summary>
+    /// <summary>Completes when the direction is not cut.</summary>
     public async ValueTask WaitUntilUncutAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -85,7 +85,7 @@ internal sealed class FaultGate : IDisposable
         State before;
         lock (_lock)
         {
-            // A replacement may have moved the end after the timer was already on its way.
+            // A replacement fault may have moved the end after the timer had already fired.
             if (!IsFaulty || (onlyIfOver && !DueTime.HasCome(_endsAt, _time, _timer))) return false;
             before = _state;
             _state = State.Open;

@@ -1,10 +1,10 @@
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// Carries the messages of one connection in one direction past a <see cref="FaultGate"/>, in order. Without a fault a message is handed on
-/// within the call; with one it is held, and everything behind it queues up until the line is empty again.
+/// Carries one connection's messages in one direction through a <see cref="FaultGate"/>, in order. Without a fault, a message is delivered
+/// inline; with one it is held, and later messages queue behind it until the line is empty.
 /// </summary>
-/// <remarks>One producer at a time, which is what keeps the order without a lock around delivery.</remarks>
+/// <remarks>One producer at a time, which preserves order without a lock around delivery.</remarks>
 internal sealed class FaultLine<T>(FaultGate gate, TimeProvider time, Func<T, ValueTask> deliver, int capacity, CancellationToken ended)
 {
     private readonly Lock _lock = new();
@@ -14,7 +14,7 @@ internal sealed class FaultLine<T>(FaultGate gate, TimeProvider time, Func<T, Va
     private Exception? _broken;
     private bool _pumping;
 
-    /// <summary>True when the next message would be handed on at once.</summary>
+    /// <summary>True if the next message would be delivered at once.</summary>
     public bool IsDirect
     {
         get
@@ -23,7 +23,7 @@ internal sealed class FaultLine<T>(FaultGate gate, TimeProvider time, Func<T, Va
         }
     }
 
-    /// <summary>Hands a message on, or holds it; waits while as many are held as the line has room for.</summary>
+    /// <summary>Delivers or holds a message; waits while the line is full.</summary>
     public ValueTask SubmitAsync(T message)
     {
         if (IsDirect) return deliver(message);
@@ -69,7 +69,7 @@ internal sealed class FaultLine<T>(FaultGate gate, TimeProvider time, Func<T, Va
         }
         catch (Exception e)
         {
-            // The producer learns of it with its next message, a waiting one at once.
+            // The producer sees it on its next message, or at once if waiting.
             lock (_lock)
             {
                 _broken = e;
@@ -88,8 +88,7 @@ internal sealed class FaultLine<T>(FaultGate gate, TimeProvider time, Func<T, Va
             var left = time.GetElapsedTime(time.GetTimestamp(), dueAt);
             if (left <= TimeSpan.Zero) return;
 
-            // The system's timers drop what is less than a millisecond, and may end just before it is due: then one more is waited for,
-            // rather than spun away.
+            // System timers truncate to whole milliseconds and may fire just early: wait one more millisecond rather than spin.
             var woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             await using var timer = time.CreateTimer(
                 static wait => ((TaskCompletionSource)wait!).TrySetResult(), woken, left > least ? left : least, Timeout.InfiniteTimeSpan)

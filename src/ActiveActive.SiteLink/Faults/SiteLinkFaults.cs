@@ -98,10 +98,10 @@ internal sealed partial class SiteLinkFaults : ISiteLinkFaults, IDisposable
 
 /// <summary>A fault on one direction of the traffic with one peer.</summary>
 /// <param name="Peer">The other site.</param>
-/// <param name="Direction">Which half.</param>
-/// <param name="Cut">True: nothing passes. Messages are held, as a network without a route holds them, and pass in order if the connection
-/// outlives the cut.</param>
-/// <param name="Delay">Every message passes this much later, in order; zero to <see cref="MaxDelay"/>.</param>
+/// <param name="Direction">Which direction.</param>
+/// <param name="Cut">True: nothing passes. Messages are held, as in a network with no route, and delivered in order if the connection
+/// survives the cut.</param>
+/// <param name="Delay">Delay added to every message, preserving order; zero to <see cref="MaxDelay"/>.</param>
 /// <param name="Duration">When the fault ends by itself; positive, at most <see cref="MaxDuration"/>.</param>
 public sealed record SiteLinkFault(SiteId Peer, SiteLinkDirection Direction, bool Cut, TimeSpan Delay, TimeSpan Duration)
 {
@@ -113,21 +113,21 @@ public sealed record SiteLinkFault(SiteId Peer, SiteLinkDirection Direction, boo
 }
 
 /// <summary>
-/// Faults of the site link on command, for the local world, drills and tests. Off unless <see cref="SiteLinkOptions.FaultsEnabled"/>.
+/// Fault injection for the site link, for the local world, drills and tests. Off unless <see cref="SiteLinkOptions.FaultsEnabled"/>.
 /// </summary>
 /// <remarks>
-/// At most one fault per peer and direction: a new one replaces the old. Faults act on messages, not on sockets: a connection under a cut
-/// looks like one whose packets are lost, until the keep-alive gives it up. Safe for concurrent use.
+/// At most one fault per peer and direction: a new one replaces the old. Faults act on messages, not sockets: a cut looks like packet loss
+/// until the keep-alive drops the connection. Thread-safe.
 /// </remarks>
 public interface ISiteLinkFaults
 {
     /// <summary>Whether faults may be injected at all.</summary>
     bool IsEnabled { get; }
 
-    /// <summary>The faults in force, with the time each has left.</summary>
+    /// <summary>The active faults and their remaining times.</summary>
     IReadOnlyList<SiteLinkFault> Active { get; }
 
-    /// <summary>Puts a fault in force; it ends by itself after its duration.</summary>
+    /// <summary>Injects a fault, which expires after its duration.</summary>
     /// <exception cref="InvalidOperationException">Faults are not enabled; the message names the key.</exception>
     /// <exception cref="InvalidRequestException">A value is out of range, or no such peer is configured.</exception>
     void Inject(SiteLinkFault fault);
@@ -139,7 +139,7 @@ public interface ISiteLinkFaults
     void HealAll();
 }
 
-/// <summary>Which half of the traffic with a peer, as this silo sees it.</summary>
+/// <summary>The direction of traffic with a peer, as this silo sees it.</summary>
 public enum SiteLinkDirection
 {
     /// <summary>What this silo sends: its requests and its answers.</summary>

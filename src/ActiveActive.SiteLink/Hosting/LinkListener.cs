@@ -8,7 +8,7 @@ using Microsoft.Extensions.Options;
 
 namespace ActiveActive.SiteLink;
 
-/// <summary>Sets up the link's own listener in Kestrel: HTTP/2 over mutual TLS, certificates looked up anew for each connection.</summary>
+/// <summary>Sets up the link's own Kestrel listener: HTTP/2 over mutual TLS, with certificates looked up per connection.</summary>
 internal sealed class LinkListener(
     IOptions<SiteLinkOptions> options, CredentialsStore credentials, LinkEndpoint endpoint) : IConfigureOptions<KestrelServerOptions>
 {
@@ -23,7 +23,7 @@ internal sealed class LinkListener(
     {
         if (!ListenAddress.TryParse(options.Value.ListenUrl, out var address)) return;
 
-        // Read now: a start-up that lacks usable certificates fails here, with the remedy, and not at the first peer.
+        // Read now, so unusable certificates fail at startup, with the remedy, rather than at the first connection.
         try
         {
             _ = credentials.Current;
@@ -39,7 +39,7 @@ internal sealed class LinkListener(
         kestrel.Limits.Http2.InitialConnectionWindowSize = Math.Max(kestrel.Limits.Http2.InitialConnectionWindowSize, ConnectionWindow);
         kestrel.Limits.Http2.InitialStreamWindowSize = Math.Max(kestrel.Limits.Http2.InitialStreamWindowSize, Dialer.StreamWindow);
 
-        // A stream whose reader takes its time is back-pressure here, not an attack; Kestrel knows this limit only for the whole server.
+        // A slow stream reader is backpressure here, not an attack; Kestrel has this limit only server-wide.
         kestrel.Limits.MinResponseDataRate = null;
         if (address.Address is null) kestrel.ListenLocalhost(address.Port, SetUp);
         else kestrel.Listen(address.Address, address.Port, SetUp);

@@ -9,10 +9,10 @@ namespace ActiveActive.SiteLink;
 /// <remarks>Validated together at start-up; a broken rule names key, value and remedy.</remarks>
 public sealed class SiteLinkOptions
 {
-    /// <summary>Own site. Set by the host; the certificate must name the same.</summary>
+    /// <summary>The local site. Set by the host; must match the certificate.</summary>
     public string Site { get; set; } = "";
 
-    /// <summary>Own name, unique in the installation, e.g. <c>a-1</c>. Set by the host. Spreads silos over a peer's endpoints.</summary>
+    /// <summary>Silo name, unique in the installation, e.g. <c>a-1</c>. Set by the host. Spreads silos over a peer's endpoints.</summary>
     public string Name { get; set; } = "";
 
     /// <summary>The installation. Set by the host. A peer of another service id is refused, even with a good certificate.</summary>
@@ -23,47 +23,44 @@ public sealed class SiteLinkOptions
     /// </summary>
     public string ListenUrl { get; set; } = "";
 
-    /// <summary>PEM file of the own certificate, followed by intermediates if there are any.</summary>
+    /// <summary>PEM file of this silo's certificate, followed by any intermediates.</summary>
     public string CertificateFile { get; set; } = "";
 
-    /// <summary>PEM file of the own private key, without a password.</summary>
+    /// <summary>PEM file of its private key, without a password.</summary>
     public string PrivateKeyFile { get; set; } = "";
 
-    /// <summary>PEM file of the authority, or authorities, that peers' certificates must lead to. Nothing else is trusted.</summary>
+    /// <summary>PEM file of the authorities (one or more) that peer certificates must chain to. Nothing else is trusted.</summary>
     public string AuthorityFile { get; set; } = "";
 
-    /// <summary>
-    /// Per other site its endpoints, <c>https://host:port</c>: the silos of that site, or a load balancer in front of them.
-    /// </summary>
+    /// <summary>The endpoints of each other site, <c>https://host:port</c>: its silos, or a load balancer in front of them.</summary>
     public IDictionary<string, IList<string>> Peers { get; } = new Dictionary<string, IList<string>>(StringComparer.Ordinal);
 
     /// <summary>Whether <see cref="ISiteLinkFaults"/> may be used. Default false. Set by the host from <c>Faults:Enabled</c>.</summary>
     public bool FaultsEnabled { get; set; }
 
-    /// <summary>Largest payload in bytes: 1 KiB to 16 MiB, default 1 MiB. The smaller of both ends counts.</summary>
+    /// <summary>Maximum payload in bytes: 1 KiB to 16 MiB, default 1 MiB. The lower of both ends applies.</summary>
     public int MaxPayloadBytes { get; set; } = 1 << 20;
 
     /// <summary>
-    /// How many bytes of queued requests one message carries at most: 4 KiB to 4 MiB, default 128 KiB. Larger saves processor time under
-    /// load, smaller keeps a short request from waiting behind many.
+    /// Maximum bytes of queued requests per message: 4 KiB to 4 MiB, default 128 KiB. Larger saves CPU under load; smaller keeps a short
+    /// request from waiting behind many others.
     /// </summary>
     public int MaxBatchBytes { get; set; } = 128 << 10;
 
-    /// <summary>Most calls to one peer waiting for their answer: 1 to 65,535, default 4,096. One more fails at once.</summary>
+    /// <summary>Maximum calls in flight to one peer: 1 to 65,535, default 4,096. Further calls fail at once.</summary>
     public int MaxCallsInFlight { get; set; } = 4096;
 
     /// <summary>
-    /// Most bytes of requests to one peer not yet written: at least <see cref="MaxPayloadBytes"/>, default 16 MiB. One more call fails at
-    /// once.
+    /// Maximum bytes of unsent requests per peer: at least <see cref="MaxPayloadBytes"/>, default 16 MiB. Further calls fail at once.
     /// </summary>
     public long MaxQueuedBytes { get; set; } = 16 << 20;
 
     /// <summary>
-    /// Most calls of one connection that this silo handles at a time: 1 to 65,535, default 4,096. More are refused as overload.
+    /// Maximum concurrent calls this silo handles per connection: 1 to 65,535, default 4,096. More are rejected as overload.
     /// </summary>
     public int MaxCallsHandled { get; set; } = 4096;
 
-    /// <summary>Most streams to one peer, and most that one connection may open here: 1 to 1,000, default 64.</summary>
+    /// <summary>Maximum streams to one peer, and per incoming connection: 1 to 1,000, default 64.</summary>
     public int MaxStreams { get; set; } = 64;
 
     /// <summary>How many bytes a stream's writer may run ahead: at least <see cref="MaxPayloadBytes"/>, default 2 MiB.</summary>
@@ -76,18 +73,18 @@ public sealed class SiteLinkOptions
     public TimeSpan KeepAliveInterval { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A connection on which a ping is not answered, and nothing else comes either, for this long is lost: longer than
-    /// <see cref="KeepAliveInterval"/>, at most 5 min, default 3 s. Shorter finds a silent peer sooner, and gives up a slow one too early.
+    /// A connection is lost after this long with a ping unanswered and no other traffic received: longer than
+    /// <see cref="KeepAliveInterval"/>, at most 5 min, default 3 s. Shorter detects a silent peer sooner but may drop a slow one.
     /// </summary>
     public TimeSpan KeepAliveTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Pause after every endpoint of a peer has failed, at first; doubles up to <see cref="ReconnectMaxDelay"/>. 10 ms to 60 s, default 100
-    /// ms.
+    /// Initial backoff after all of a peer's endpoints have failed; doubles up to <see cref="ReconnectMaxDelay"/>. 10 ms to 60 s, default
+    /// 100 ms.
     /// </summary>
     public TimeSpan ReconnectMinDelay { get; set; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Longest such pause: at least <see cref="ReconnectMinDelay"/>, at most 5 min, default 2 s.</summary>
+    /// <summary>Maximum backoff: at least <see cref="ReconnectMinDelay"/>, at most 5 min, default 2 s.</summary>
     public TimeSpan ReconnectMaxDelay { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a replaced connection may finish its calls before it is closed: 0 to 5 min, default 10 s.</summary>
@@ -116,7 +113,7 @@ internal sealed record ListenAddress(IPAddress? Address, int Port)
     }
 }
 
-/// <summary>Holds the rules of <see cref="SiteLinkOptions"/>, the ones between values included.</summary>
+/// <summary>Validates <see cref="SiteLinkOptions"/>, including rules that span several values.</summary>
 internal sealed class SiteLinkOptionsValidator : IValidateOptions<SiteLinkOptions>
 {
     /// <inheritdoc/>

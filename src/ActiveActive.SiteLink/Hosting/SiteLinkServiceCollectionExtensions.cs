@@ -25,9 +25,8 @@ public static class SiteLinkServiceCollectionExtensions
     /// <param name="identity">Sets <see cref="SiteLinkOptions.Site"/>, <see cref="SiteLinkOptions.Name"/>,
     /// <see cref="SiteLinkOptions.ServiceId"/> and <see cref="SiteLinkOptions.FaultsEnabled"/> from the host's own configuration.</param>
     /// <remarks>
-    /// Because the listener is added to Kestrel's options, Kestrel then ignores <c>urls</c>: the host must add its other listeners to
-    /// Kestrel's options as well (<c>ConfigureKestrel</c>). Wrong options fail the start of the host with an
-    /// <see cref="OptionsValidationException"/>.
+    /// Adding the listener to Kestrel's options makes Kestrel ignore <c>urls</c>, so the host must add its other listeners there too
+    /// (<c>ConfigureKestrel</c>). Invalid options fail host startup with an <see cref="OptionsValidationException"/>.
     /// </remarks>
     public static IServiceCollection AddSiteLink(this IServiceCollection services, IConfiguration section, Action<SiteLinkOptions> identity)
     {
@@ -63,10 +62,10 @@ public static class SiteLinkServiceCollectionExtensions
             throw new OptionsValidationException(nameof(SiteLinkOptions), typeof(SiteLinkOptions), problems.All.Select(p => p.ToString()));
     }
 
-    /// <summary>Registers what answers the calls of other sites to a handler name.</summary>
-    /// <typeparam name="THandler">A singleton; made by the container if it is not registered.</typeparam>
+    /// <summary>Registers a named handler for calls from other sites.</summary>
+    /// <typeparam name="THandler">A singleton; created by the container if not registered.</typeparam>
     /// <param name="services">The host's services.</param>
-    /// <param name="name">1 to 64 characters of <c>a-z</c>, <c>0-9</c>, <c>-</c> and <c>.</c>; unique among call handlers. By custom
+    /// <param name="name">1 to 64 characters of <c>a-z</c>, <c>0-9</c>, <c>-</c> and <c>.</c>; unique among call handlers. By convention
     /// <c>{library}.{what}</c>.</param>
     /// <exception cref="ArgumentException">The name is not legal.</exception>
     public static IServiceCollection AddSiteLinkHandler<THandler>(
@@ -77,8 +76,8 @@ public static class SiteLinkServiceCollectionExtensions
             new SiteLinkHandlerRegistration(HandlerName.Require(name), provider => provider.GetRequiredService<THandler>(), null));
     }
 
-    /// <summary>Registers what serves the streams other sites open to a handler name.</summary>
-    /// <typeparam name="THandler">A singleton; made by the container if it is not registered.</typeparam>
+    /// <summary>Registers a named handler for streams opened by other sites.</summary>
+    /// <typeparam name="THandler">A singleton; created by the container if not registered.</typeparam>
     /// <param name="services">The host's services.</param>
     /// <param name="name">As for <see cref="AddSiteLinkHandler{THandler}"/>; unique among stream handlers.</param>
     /// <exception cref="ArgumentException">The name is not legal.</exception>
@@ -92,7 +91,7 @@ public static class SiteLinkServiceCollectionExtensions
     }
 }
 
-/// <summary>Keeps the host's other endpoints off the link's listener: a peer's certificate is no key to dashboards or operations.</summary>
+/// <summary>Keeps the host's other endpoints off the link's listener: peers must not reach dashboards or operations.</summary>
 internal sealed class LinkListenerFilter : IStartupFilter
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>

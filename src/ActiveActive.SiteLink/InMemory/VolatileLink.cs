@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.SiteLink.InMemory;
 
 /// <summary>
-/// A silo's end of the link when all sites run in this process: calls go from one to the other in memory, by way of a network that a test may cut.
+/// A silo's end of the link when all sites run in this process: calls travel in memory, through a network that a test may cut.
 /// </summary>
 internal sealed partial class VolatileLink(
     SiteId site, string name, IReadOnlyCollection<SiteId> peers, VolatileLinks links, HandlerRegistry handlers, TimeProvider time, ILogger<VolatileLink> logger)
@@ -30,7 +30,7 @@ internal sealed partial class VolatileLink(
         ? peer : throw new SiteLinkException(SiteLinkError.UnknownPeer, CallOutcome.NotApplied, site, $"site '{site}' is no peer of this silo.");
 
     /// <summary>Handles a call of another site.</summary>
-    /// <exception cref="SiteLinkException">It failed, as its caller is told.</exception>
+    /// <exception cref="SiteLinkException">The failure that the caller sees.</exception>
     public async Task HandleAsync(string handler, SiteLinkRequest request, System.Buffers.IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var found = handlers.FindCall(System.Text.Encoding.ASCII.GetBytes(handler))
@@ -75,14 +75,14 @@ internal sealed partial class VolatileLink(
     private partial void LogFailed(Exception error, string handler);
 }
 
-/// <summary>The silos of all sites that run in this process, as the link between the sites finds them. Safe for concurrent use.</summary>
+/// <summary>The in-process silos of all sites, for the site link to look up. Thread-safe.</summary>
 internal sealed class VolatileLinks(VolatileNetwork network)
 {
     private readonly Lock _gate = new();
     private readonly List<VolatileLink> _silos = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>What is between the sites.</summary>
+    /// <summary>The network between sites.</summary>
     public VolatileNetwork Network => network;
 
     /// <summary>The silo that answers for a site; null when none is there.</summary>
@@ -91,10 +91,10 @@ internal sealed class VolatileLinks(VolatileNetwork network)
         lock (_gate) return _silos.Find(silo => silo.Site == site);
     }
 
-    /// <summary>A silo answers from now on.</summary>
+    /// <summary>Registers a silo.</summary>
     public void Add(VolatileLink silo) => Change(silos => silos.Add(silo));
 
-    /// <summary>It does so no more.</summary>
+    /// <summary>Unregisters a silo.</summary>
     public void Remove(VolatileLink silo) => Change(silos => silos.Remove(silo));
 
     /// <summary>Completes when a silo of the site can be reached.</summary>

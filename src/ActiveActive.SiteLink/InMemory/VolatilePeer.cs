@@ -3,7 +3,7 @@ using System.Threading.Channels;
 
 namespace ActiveActive.SiteLink.InMemory;
 
-/// <summary>The way from one silo to another site in this process. Handlers begin in the order in which calls were made, as on a connection.</summary>
+/// <summary>The in-process channel from one silo to another site. Handlers start in call order, as on a connection.</summary>
 internal sealed class VolatilePeer : ISiteLinkPeer
 {
     private readonly SiteId _from;

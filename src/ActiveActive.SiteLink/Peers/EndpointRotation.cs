@@ -1,8 +1,8 @@
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// Decides which endpoint of a peer to try next and how long to pause before: at once while another endpoint has not been tried in this
-/// round, with a doubling pause once all have failed. Not thread-safe.
+/// Chooses a peer's next endpoint and the backoff before trying it: none while this round has untried endpoints, exponential once all have
+/// failed. Not thread-safe.
 /// </summary>
 internal sealed class EndpointRotation
 {
@@ -36,7 +36,7 @@ internal sealed class EndpointRotation
     /// <summary>The current endpoint took a connection.</summary>
     public void Connected() => _endpoints[_next] = _endpoints[_next] with { IsHealthy = true, ConsecutiveFailures = 0, LastError = null };
 
-    /// <summary>The connection to the current endpoint proved itself: the next failure begins a new round.</summary>
+    /// <summary>The connection to the current endpoint is stable: the next failure starts a new round.</summary>
     public void Stable() => _failuresInARow = 0;
 
     /// <summary>The current endpoint failed, or its connection was lost; moves to the next.</summary>
@@ -53,6 +53,6 @@ internal sealed class EndpointRotation
         return TimeSpan.FromMilliseconds(Math.Min(pause, _maxDelay.TotalMilliseconds));
     }
 
-    /// <summary>Moves to the next endpoint without holding anything against the current one.</summary>
+    /// <summary>Moves to the next endpoint without counting a failure.</summary>
     public void Skip() => _next = (_next + 1) % _endpoints.Length;
 }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// Keeps one session to one of a peer's endpoints, and replaces it when it is lost, asked to leave, or made with old certificates.
+/// Keeps one session to one of a peer's endpoints, and replaces it if it is lost, gets a go-away, or uses old certificates.
 /// </summary>
 internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
 {
@@ -164,7 +164,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
     {
         if (await TryConnectAsync(stopped).ConfigureAwait(false) is not { } session) return;
         var connectedAt = _context.Time.GetTimestamp();
-        // Before anybody hears of the session: its time counts from now.
+        // Created before the session is published, so its time counts from now.
         using var timer = new PeriodicTimer(_context.Options.KeepAliveInterval, _context.Time);
         Replace(session);
         var renew = await KeepAsync(session, timer, stopped).ConfigureAwait(false);
@@ -192,7 +192,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
             LogConnectFailed(Site, endpoint, e.Message, pause.TotalMilliseconds);
             _context.Diagnostics.Raise(new SiteLinkEvent.ConnectFailed(Site, endpoint, e.Message, pause));
 
-            // A session that is still there (being renewed) goes on serving meanwhile.
+            // An existing session that is being renewed keeps serving meanwhile.
             await PauseAsync(pause, stopped).ConfigureAwait(false);
             return null;
         }
@@ -219,7 +219,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         }
     }
 
-    /// <summary>Takes a session out of use at its end, also while its successor is still being sought.</summary>
+    /// <summary>Takes a session out of use when it ends, even while its successor is still connecting.</summary>
     private async Task ReleaseAtEndAsync(ClientSession session)
     {
         var reason = await session.Ended.ConfigureAwait(false);
@@ -257,7 +257,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         if (before is not null) Track(before.DrainAsync("replaced", _context.Options.DrainTimeout));
     }
 
-    /// <summary>Remembers what the end of this peer has to wait for.</summary>
+    /// <summary>Tracks work that shutdown must wait for.</summary>
     private void Track(Task work)
     {
         lock (_lock)
@@ -267,7 +267,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         }
     }
 
-    /// <summary>Puts a session, or none, in use; the one that was.</summary>
+    /// <summary>Sets the current session (or none); returns the old one.</summary>
     private ClientSession? Publish(ClientSession? session)
     {
         lock (_lock)
@@ -326,7 +326,7 @@ public sealed record SiteLinkPeerStatus
     /// <summary>The endpoint in use; null without a connection.</summary>
     public Uri? Endpoint { get; init; }
 
-    /// <summary>The name the connected silo gave itself; null without a connection.</summary>
+    /// <summary>The connected silo's self-reported name; null without a connection.</summary>
     public string? RemoteName { get; init; }
 
     /// <summary>The last measured round trip; null before the first.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActiveActive.SiteLink;
 
-/// <summary>Holds the peers, starts them with the host, and leaves in order when it stops.</summary>
+/// <summary>Holds the peers, starts them with the host, and disconnects gracefully on stop.</summary>
 internal sealed class SiteLinkPeers : ISiteLink, IHostedLifecycleService
 {
     private readonly Dictionary<SiteId, SiteLinkPeer> _peers = [];
@@ -43,12 +43,12 @@ internal sealed class SiteLinkPeers : ISiteLink, IHostedLifecycleService
         return Task.CompletedTask;
     }
 
-    // Before anything else stops, so that what the other sites have under way here still finds its handlers.
+    // Runs before anything else stops, so the other sites' calls in flight still find their handlers.
     Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) => _endpoint.StopAsync(cancellationToken);
 
     Task IHostedService.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    // After everything else has stopped, so that it could still call the other sites.
+    // Runs after all other services stop, so they can call other sites until then.
     async Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken)
     {
         foreach (var peer in _peers.Values) await peer.DisposeAsync().ConfigureAwait(false);

@@ -6,8 +6,8 @@ using Grpc.Net.Client;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// One connection to one endpoint of a peer: multiplexes calls over one gRPC call, opens streams beside it, pings. Ends once, for one
-/// reason, and then every waiting call ends with it. Replaced, never repaired.
+/// One connection to one endpoint of a peer: multiplexes calls over one gRPC call, opens streams alongside, and pings. Ends once, with one
+/// reason, failing all pending calls. Replaced, never repaired.
 /// </summary>
 internal sealed class ClientSession : IAsyncDisposable
 {
@@ -66,7 +66,7 @@ internal sealed class ClientSession : IAsyncDisposable
     /// <summary>Whether it ended while it was in use; set by its peer.</summary>
     public bool WasLost { get; set; }
 
-    /// <summary>Completes when the other silo asked to be left because it stops.</summary>
+    /// <summary>Completes when the other silo sends a go-away before it stops.</summary>
     public Task GoAway => _goAway.Task;
 
     public int CallsInFlight
@@ -81,7 +81,7 @@ internal sealed class ClientSession : IAsyncDisposable
 
     public int Streams => Volatile.Read(ref _streams);
 
-    /// <summary>Dials an endpoint; completes once the peer is proven and has answered a ping through both directions.</summary>
+    /// <summary>Dials an endpoint; completes once the peer is authenticated and a ping has made the round trip.</summary>
     /// <exception cref="ConnectException">It failed; the message says why.</exception>
     public static async Task<ClientSession> ConnectAsync(
         LinkContext context, SiteId peer, Uri endpoint, RoundTripEstimator roundTrip, CancellationToken cancellationToken)
@@ -193,7 +193,7 @@ internal sealed class ClientSession : IAsyncDisposable
         }
     }
 
-    /// <summary>Lets what is under way finish, for so long, and ends the session. Completes when it has ended.</summary>
+    /// <summary>Lets work in flight finish, up to the timeout, then ends the session. Completes once it has ended.</summary>
     public async Task DrainAsync(string reason, TimeSpan timeout)
     {
         Volatile.Write(ref _draining, true);
@@ -214,7 +214,7 @@ internal sealed class ClientSession : IAsyncDisposable
         foreach (var call in waiting) call?.Lose(reason);
     }
 
-    /// <summary>Ends the session and frees its connection. Called once, by whoever watches its end.</summary>
+    /// <summary>Ends the session and frees its connection. Called once, by the watcher of its end.</summary>
     public async ValueTask DisposeAsync()
     {
         End("closed here");
@@ -300,7 +300,7 @@ internal sealed class ClientSession : IAsyncDisposable
 
     private ValueTask Process(LinkMessage message)
     {
-        // Here and not where it is read: what a fault on command holds has not come.
+        // Counted here, not on read: a message held by a fault has not arrived.
         Interlocked.Increment(ref _received);
         try
         {

@@ -5,18 +5,18 @@ using Grpc.Net.Client;
 
 namespace ActiveActive.SiteLink;
 
-/// <summary>Opens the gRPC channel of one attempt, with the credentials of that moment, and judges who answers.</summary>
+/// <summary>Opens the gRPC channel for one attempt, with the current credentials, and verifies the server.</summary>
 internal sealed class Dialer(LinkContext context, SiteId peer)
 {
-    /// <summary>How many bytes of one HTTP/2 stream may be under way unread.</summary>
+    /// <summary>Maximum unread bytes in flight per HTTP/2 stream.</summary>
     public const int StreamWindow = 4 << 20;
 
     private volatile string? _problem;
 
-    /// <summary>What was wrong with the certificate of whoever answered; null when nothing was.</summary>
+    /// <summary>What was wrong with the server's certificate; null if nothing.</summary>
     public string? Problem => _problem;
 
-    /// <summary>How a silo introduces itself, and whom it means.</summary>
+    /// <summary>Headers that identify this silo and its target.</summary>
     public static Metadata Headers(LinkContext context, SiteId peer) => new()
     {
         { LinkMethods.ProtocolHeader, LinkMethods.ProtocolVersion },
@@ -28,7 +28,7 @@ internal sealed class Dialer(LinkContext context, SiteId peer)
     };
 
     /// <summary>A channel over one TLS connection of its own.</summary>
-    /// <exception cref="CredentialsException">The own certificate files cannot be used.</exception>
+    /// <exception cref="CredentialsException">This silo's certificate files are unusable.</exception>
     public GrpcChannel Open(Uri endpoint, out long credentialsVersion)
     {
         var handler = new SocketsHttpHandler

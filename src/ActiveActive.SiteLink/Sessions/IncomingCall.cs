@@ -69,7 +69,7 @@ internal sealed class IncomingCall : IOutgoingFrame
         else _awaiter.UnsafeOnCompleted(_completed);
     }
 
-    /// <summary>Nobody waits for the answer any more.</summary>
+    /// <summary>The caller has stopped waiting.</summary>
     public void Cancel(ulong id)
     {
         lock (this)
@@ -157,7 +157,7 @@ internal sealed class HandlerRegistry
         _streams = streams.ToFrozenDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>The call handler of a name as it travels; null when there is none.</summary>
+    /// <summary>Finds a call handler by its wire name; null if there is none.</summary>
     public NamedHandler<ISiteLinkHandler>? FindCall(ReadOnlySpan<byte> name)
     {
         Span<char> chars = stackalloc char[HandlerName.MaxLength];
@@ -168,6 +168,6 @@ internal sealed class HandlerRegistry
     /// <summary>The stream handler of a name; null when there is none.</summary>
     public NamedHandler<ISiteLinkStreamHandler>? FindStream(string name) => _streams.GetValueOrDefault(name);
 
-    /// <summary>A handler and its one string of a name, so that no call makes another.</summary>
+    /// <summary>A handler with its cached name string, so calls do not allocate one.</summary>
     internal sealed record NamedHandler<T>(string Name, T Handler);
 }

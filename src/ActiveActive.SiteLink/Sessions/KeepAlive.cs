@@ -1,10 +1,10 @@
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// Decides when to ping and when a connection is lost: a ping may queue behind many requests, so that whatever comes meanwhile shows as
-/// well that the other end lives. Fed with timestamps of one monotonic clock; not thread-safe.
+/// Decides when to ping and when a connection is lost. A ping may queue behind many requests, so any incoming message also proves that the
+/// peer is alive. Takes timestamps from one monotonic clock; not thread-safe.
 /// </summary>
-/// <param name="timeout">How long nothing may come while a ping is not answered.</param>
+/// <param name="timeout">Maximum silence while a ping is unanswered.</param>
 /// <param name="frequency">Timestamps per second.</param>
 internal sealed class KeepAlive(TimeSpan timeout, long frequency)
 {
@@ -29,7 +29,7 @@ internal sealed class KeepAlive(TimeSpan timeout, long frequency)
         return Step.Ping;
     }
 
-    /// <summary>Takes the answer; the round trip, or null for an answer to nothing.</summary>
+    /// <summary>Handles a pong; returns the round trip, or null if unsolicited.</summary>
     public TimeSpan? Pong(ulong sequence, long now)
     {
         if (!_waiting || sequence != _sequence) return null;
@@ -42,13 +42,13 @@ internal sealed class KeepAlive(TimeSpan timeout, long frequency)
     /// <summary>What a tick asks for.</summary>
     public enum Step
     {
-        /// <summary>Nothing: a ping is under way.</summary>
+        /// <summary>Nothing: a ping is in flight.</summary>
         Wait,
 
         /// <summary>Send a ping.</summary>
         Ping,
 
-        /// <summary>The peer is silent: give the connection up.</summary>
+        /// <summary>The peer is silent: drop the connection.</summary>
         Lost,
     }
 }

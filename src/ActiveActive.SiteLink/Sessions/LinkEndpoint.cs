@@ -63,7 +63,7 @@ internal sealed partial class LinkEndpoint : IDisposable
         }
     }
 
-    /// <summary>Asks every caller to go elsewhere, and waits until they have gone or the time is over; then ends what is left.</summary>
+    /// <summary>Sends every caller a go-away and waits until they disconnect or time runs out; then ends the remaining sessions.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         var emptied = _emptied = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -80,7 +80,7 @@ internal sealed partial class LinkEndpoint : IDisposable
         await _stopped.CancelAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Somebody was refused, here or in the TLS handshake.</summary>
+    /// <summary>A caller was refused, here or in the TLS handshake.</summary>
     public void Refused(string remote, SiteLinkRefusal reason, string detail)
     {
         LogRefused(remote, reason, detail);
@@ -209,18 +209,16 @@ internal sealed class LinkContext(
 
     public ILogger<T> Logger<T>() => loggers.CreateLogger<T>();
 
-    /// <summary>The line that holds messages under a fault; null when faults are off, so that production code does not even look.</summary>
+    /// <summary>The line that holds messages during a fault; null if faults are off, so production skips the check.</summary>
     public FaultLine<LinkMessage>? Line(
         SiteId peer, SiteLinkDirection direction, Func<LinkMessage, ValueTask> deliver, CancellationToken ended) =>
         faults.IsEnabled ? new(faults.Gate(peer, direction), time, deliver, HeldMessages, ended) : null;
 
-    /// <summary>Bound of the messages one line holds; the calls and stream bytes in flight are usually reached first.</summary>
+    /// <summary>Maximum messages per line; the limits on calls and stream bytes in flight are usually hit first.</summary>
     private const int HeldMessages = 4096;
 }
 
-/// <summary>
-/// Decides whether somebody who dialled this silo is the peer it claims to be. Its certificate has been verified already.
-/// </summary>
+/// <summary>Decides whether a caller is the peer it claims to be. Its certificate is already verified.</summary>
 /// <param name="site">Own site.</param>
 /// <param name="serviceId">Own installation.</param>
 /// <param name="peers">The sites that may dial.</param>
@@ -265,6 +263,6 @@ internal sealed class FailureFrame(ulong id, SiteLinkError error, CallOutcome ou
 /// <param name="Site">Its site, proven by its certificate.</param>
 /// <param name="Name">The name it gave itself; informative.</param>
 /// <param name="Address">Its network address; informative.</param>
-/// <param name="CertificateEnds">When its certificate ends.</param>
+/// <param name="CertificateEnds">When its certificate expires.</param>
 /// <param name="MaxPayloadBytes">The largest answer it takes.</param>
 internal sealed record RemoteSilo(SiteId Site, string Name, string Address, DateTimeOffset CertificateEnds, int MaxPayloadBytes);

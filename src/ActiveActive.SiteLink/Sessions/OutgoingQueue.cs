@@ -4,8 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// The one writer of a connection. What queues while a write is in flight, or while work that is ready runs, becomes the next message, up
-/// to a bound: under light load a frame leaves at once, under heavy load many share the cost of one write. No timer is involved.
+/// The single writer of a connection. Frames queued during a write, or while other ready work runs, form the next message, up to a limit:
+/// under light load a frame is sent at once, under heavy load many share one write. No timer is involved.
 /// </summary>
 internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
 {
@@ -22,9 +22,9 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
     private bool _closed;
 
     /// <param name="write">Writes one message; called by one thread at a time.</param>
-    /// <param name="maxBatchBytes">Bound of one message; a single larger frame still travels alone.</param>
+    /// <param name="maxBatchBytes">Size limit of a message; a larger frame is still sent, alone.</param>
     /// <param name="line">Makes the line that holds messages under a fault; gives null when faults are off.</param>
-    /// <param name="metrics">Counts what shares a message.</param>
+    /// <param name="metrics">Records batch sizes.</param>
     public OutgoingQueue(
         Func<LinkMessage, Task> write, int maxBatchBytes, Func<Func<LinkMessage, ValueTask>, FaultLine<LinkMessage>?> line,
         SiteLinkMetrics metrics)
@@ -85,7 +85,7 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
         Wake();
     }
 
-    /// <summary>The writer goes on behind what can run now: what that sends goes along.</summary>
+    /// <summary>Resumes the writer after already runnable work, so its frames join in.</summary>
     private void Wake() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     void IThreadPoolWorkItem.Execute() => _wake.SetResult(true);
@@ -136,7 +136,7 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
         foreach (var frame in _batch) frame.WriteTo(to);
     }
 
-    /// <summary>The batch as bytes of its own: a held message counts as sent, as one under way in a network would.</summary>
+    /// <summary>Copies the batch: a held message counts as sent, like one in flight on a network.</summary>
     private LinkMessage Held()
     {
         var bytes = new ArrayBufferWriter<byte>();

@@ -4,8 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// One call waiting for its answer: what is written, what is awaited, and what ends it early. Pooled by its session; the lock on the object
-/// orders the five things that may end it (answer, failure, deadline, cancellation, loss of the connection) and the write.
+/// One call awaiting its answer: the request, the awaitable, and what can end it early. Pooled by its session. The object's lock serializes
+/// the write and the five ways it can end (answer, failure, deadline, cancellation, connection loss).
 /// </summary>
 /// <remarks>Life: free → queued → sent → done → free. The caller's request memory is read only between queued and sent, its response buffer
 /// written only between sent and done, so neither is touched after the call has ended.</remarks>
@@ -27,9 +27,8 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
     private bool _leftQueueUnwritten;
 
     /// <param name="session">The session it belongs to.</param>
-    /// <param name="slot">Its place there.</param>
-    /// <param name="predecessor">The object that had the place before: the uses of a place are counted on, so that no id comes
-    /// twice.</param>
+    /// <param name="slot">Its slot there.</param>
+    /// <param name="predecessor">The slot's previous object: its use count carries over, so ids are never reused.</param>
     public PendingCall(ClientSession session, ushort slot, PendingCall? predecessor)
     {
         (_session, Slot) = (session, slot);
@@ -48,12 +47,12 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
 
     public ushort Slot { get; }
 
-    /// <summary>Names this use of the place: a late answer to an earlier use does not match.</summary>
+    /// <summary>Identifies this use of the slot: a late answer to an earlier use does not match.</summary>
     public ulong Id => (_generation << 16) | Slot;
 
     public int Size { get; private set; }
 
-    /// <summary>False when the queue may still refer to the object, which then is not used again.</summary>
+    /// <summary>False if the queue may still reference the object; it is then not reused.</summary>
     public bool IsReusable => !_leftQueueUnwritten;
 
     public ValueTask Begin(string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline)
@@ -73,7 +72,7 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
         return new ValueTask(this, _core.Version);
     }
 
-    /// <summary>Ends the call when the caller cancels it. After <see cref="Begin"/>, because it may do so at once.</summary>
+    /// <summary>Ends the call when the caller cancels. Call after <see cref="Begin"/>: cancellation may be immediate.</summary>
     public void Watch(CancellationToken cancellation)
     {
         if (!cancellation.CanBeCanceled) return;
@@ -81,9 +80,7 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
         _registration = cancellation.UnsafeRegister(static call => ((PendingCall)call!).Cancel(), this);
     }
 
-    /// <summary>
-    /// Takes a call back that could not be queued; false when the end of the session was quicker, and the call has failed.
-    /// </summary>
+    /// <summary>Withdraws a call that could not be queued; false if the session ended first and already failed it.</summary>
     public bool TryWithdraw()
     {
         if (!TryEnd(out _)) return false;
@@ -177,8 +174,7 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
         bool sent;
         lock (this)
         {
-            // Looked at and ended in one step: the timer may have been on its way when the object was freed and used again, and that use is
-            // not overdue.
+            // Check and end atomically: the timer may have fired just as the object was freed and reused, and the new use is not overdue.
             if (_phase is not (Phase.Queued or Phase.Sent) || !DueTime.HasCome(_deadlineAt, _session.Time, _timer) || !TryEnd(out sent))
                 return;
         }
@@ -227,7 +223,7 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
 
     private void Free()
     {
-        // Waits for a cancellation callback that is running: after this nobody ends a later use by mistake.
+        // Waits for a running cancellation callback, so none can end a later use by mistake.
         _registration.Dispose();
         _registration = default;
         _cancellation = default;
@@ -245,7 +241,7 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
     }
 }
 
-/// <summary>Moments of the monotonic clock at which something ends by itself.</summary>
+/// <summary>Deadlines on the monotonic clock.</summary>
 internal static class DueTime
 {
     /// <summary>
@@ -254,12 +250,12 @@ internal static class DueTime
     /// </summary>
     /// <param name="dueAt">The moment.</param>
     /// <param name="time">Its clock.</param>
-    /// <param name="timer">The timer that has come.</param>
+    /// <param name="timer">The timer that fired.</param>
     public static bool HasCome(long dueAt, TimeProvider time, ITimer timer)
     {
         var left = time.GetElapsedTime(time.GetTimestamp(), dueAt);
         if (left <= TimeSpan.Zero) return true;
-        // Timers drop what is less than a millisecond.
+        // Timers truncate to whole milliseconds.
         timer.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
         return false;
     }

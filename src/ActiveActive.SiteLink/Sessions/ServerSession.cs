@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.SiteLink;
 
-/// <summary>One connection of a peer's silo to this one: takes its calls to their handlers and their answers back.</summary>
+/// <summary>One incoming connection from a peer's silo: dispatches its calls to handlers and sends the answers.</summary>
 internal sealed partial class ServerSession
 {
     private readonly LinkContext _context;
@@ -47,14 +47,14 @@ internal sealed partial class ServerSession
 
     public TimeProvider Time => _context.Time;
 
-    /// <summary>Serves until either end leaves; the reason.</summary>
+    /// <summary>Serves until either end leaves; returns why.</summary>
     public async Task<string> RunAsync()
     {
         var writing = WriteAsync();
         var watching = WatchAsync();
         await ReadAsync().ConfigureAwait(false);
 
-        // The caller said that it is done (or is gone): what is being handled may still answer, then the writer ends.
+        // The caller is done (or gone): running handlers may still answer, then the writer ends.
         await CloseWhenAnsweredAsync().ConfigureAwait(false);
         await writing.ConfigureAwait(false);
         await _ended.CancelAsync().ConfigureAwait(false);
@@ -169,9 +169,7 @@ internal sealed partial class ServerSession
         }
     }
 
-    /// <summary>
-    /// Gives up a caller that is silent: counted in own ticks, so that a pause of this process is not held against the other.
-    /// </summary>
+    /// <summary>Drops a silent caller. Counts local ticks, so a pause of this process is not blamed on the peer.</summary>
     private async Task WatchAsync()
     {
         var ticksAllowed = (int)Math.Ceiling(_context.Options.KeepAliveTimeout / _context.Options.KeepAliveInterval) + 1;

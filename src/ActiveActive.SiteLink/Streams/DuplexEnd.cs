@@ -5,7 +5,7 @@ using Grpc.Core;
 
 namespace ActiveActive.SiteLink;
 
-/// <summary>One end of a stream; the same at both sides but for who speaks first and who owns the gRPC call.</summary>
+/// <summary>One end of a stream. The ends differ only in who speaks first and who owns the gRPC call.</summary>
 internal sealed class DuplexEnd : ISiteLinkDuplex
 {
     private readonly LinkContext _context;
@@ -65,7 +65,7 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
         new(context, peer, handler, maxPayload, call.ResponseStream, message => call.RequestStream.WriteAsync(message), call, ended,
             released);
 
-    /// <summary>The end that is opened.</summary>
+    /// <summary>The end that accepts it.</summary>
     public static DuplexEnd Server(
         LinkContext context,
         SiteId peer,
@@ -75,7 +75,7 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
         new(context, peer, "", context.Options.MaxPayloadBytes, reader, message => writer.WriteAsync(message), null, ended,
             static () => { });
 
-    /// <summary>Says what the stream is for, and waits for the other end to accept it.</summary>
+    /// <summary>Sends the opening frame, and waits for the other end to accept it.</summary>
     public async Task OpenAsync(ReadOnlyMemory<byte> opening, TimeSpan deadline, CancellationToken cancellationToken)
     {
         // Copied: the caller's memory may change once this call has ended early.
@@ -99,7 +99,7 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
                 $"site {Peer} answered the opening of stream {Handler} with {answer?.Kind.ToString() ?? "nothing"}.");
     }
 
-    /// <summary>Reads what the stream is for; null when the other end left or did not say.</summary>
+    /// <summary>Reads the opening frame; null if the other end left or sent none.</summary>
     public async Task<(string Handler, byte[] Opening)?> ReadOpeningAsync(CancellationToken cancellationToken)
     {
         if (await NextFrameAsync(cancellationToken).ConfigureAwait(false) is not { Kind: FrameKind.Open } open) return null;
@@ -110,7 +110,7 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
     /// <summary>Tells the other end that its stream has a handler.</summary>
     public void Accept() => _queue.TryEnqueue(new ControlFrame(FrameKind.Accept));
 
-    /// <summary>Ends the own direction with an error, or normally, and waits until everything queued is on its way.</summary>
+    /// <summary>Ends the outgoing direction, normally or with an error, and waits until everything queued is sent.</summary>
     public async Task FinishAsync(FailureFrame? failure)
     {
         lock (_lock)
@@ -200,7 +200,7 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
         Break(SiteLinkError.StreamFailed, "the stream was disposed.");
         _queue.Close();
 
-        // The end that was opened lives as long as its handler; its own method tells the other end.
+        // The accepting end lives as long as its handler; its own method notifies the other end.
         if (_call is null) return;
         await _ended.CancelAsync().ConfigureAwait(false);
         await _writing.ConfigureAwait(false);
@@ -255,7 +255,7 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
                     Forget();
                 }
 
-                // A cancelled wait must not cancel the stream: the next reader goes on with the same move.
+                // A cancelled wait must not cancel the stream: the next reader resumes the same MoveNext.
                 _moving ??= _reader.MoveNext(_ended.Token);
                 if (!await _moving.WaitAsync(cancellationToken).ConfigureAwait(false)) return null;
                 _moving = null;

@@ -9,8 +9,8 @@ public interface ISiteLinkStreamHandler
     /// <summary>Serves one stream.</summary>
     /// <param name="stream">The stream; over when the returned task completes.</param>
     /// <param name="opening">Who opened it, and the first payload; the payload is valid for the whole stream.</param>
-    /// <param name="cancellationToken">Ends with the stream or the connection.</param>
-    /// <returns>Completes when this end is done. Completing normally completes the own direction; an exception fails the stream at the
+    /// <param name="cancellationToken">Cancelled when the stream or connection ends.</param>
+    /// <returns>Completes when this end is done. Normal completion closes the outgoing direction; an exception fails the stream at the
     /// other end.</returns>
     Task HandleAsync(ISiteLinkDuplex stream, SiteLinkRequest opening, CancellationToken cancellationToken);
 }
@@ -33,8 +33,7 @@ public interface ISiteLinkDuplex : IAsyncDisposable
     string Handler { get; }
 
     /// <summary>Queues a payload; waits while <see cref="SiteLinkOptions.StreamQueueBytes"/> are queued.</summary>
-    /// <param name="payload">At most <see cref="SiteLinkOptions.MaxPayloadBytes"/>; copied before the call returns to the caller's next
-    /// statement.</param>
+    /// <param name="payload">At most <see cref="SiteLinkOptions.MaxPayloadBytes"/>; copied before the caller's next statement runs.</param>
     /// <param name="cancellationToken">Gives up waiting for room; the payload is then not sent.</param>
     /// <exception cref="SiteLinkException">The stream is over, or the payload is too large.</exception>
     ValueTask WriteAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellationToken = default);
@@ -47,7 +46,7 @@ public interface ISiteLinkDuplex : IAsyncDisposable
     /// <exception cref="SiteLinkException">The stream broke first.</exception>
     ValueTask CompleteAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Everything the other end writes, until it completes. Each payload is valid until the next is asked for.</summary>
+    /// <summary>The other end's payloads, until it completes. Each is valid only until the next is requested.</summary>
     /// <exception cref="SiteLinkException">The stream broke, or the other end failed.</exception>
     IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAllAsync(CancellationToken cancellationToken = default);
 }

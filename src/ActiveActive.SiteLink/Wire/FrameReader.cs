@@ -1,8 +1,6 @@
 namespace ActiveActive.SiteLink;
 
-/// <summary>
-/// Takes a message apart. Survives arbitrary bytes (X2): what is not a frame is a <see cref="WireFormatException"/>, nothing else.
-/// </summary>
+/// <summary>Parses a message. Safe on arbitrary bytes (X2): malformed input throws only <see cref="WireFormatException"/>.</summary>
 internal struct FrameReader(ReadOnlyMemory<byte> message, int maxPayload)
 {
     private const int MaxNameBytes = 64;
@@ -92,11 +90,11 @@ internal struct FrameReader(ReadOnlyMemory<byte> message, int maxPayload)
     }
 }
 
-/// <summary>Bytes that are no message of this protocol.</summary>
+/// <summary>Bytes that are not a valid message.</summary>
 internal sealed class WireFormatException(string message) : Exception(message);
 
 /// <summary>One decoded frame. The memory belongs to the message it was read from.</summary>
-/// <param name="Kind">What it is; says which of the others mean something.</param>
+/// <param name="Kind">The frame kind; determines which other fields apply.</param>
 /// <param name="Id">Call id or ping sequence.</param>
 /// <param name="Name">Handler name or slug, ASCII.</param>
 /// <param name="DeadlineMilliseconds">How long the caller waits, from its sending.</param>

@@ -9,7 +9,7 @@ internal static class FrameWriter
     /// <summary>Longest deadline a request can carry: an hour.</summary>
     public const uint MaxDeadlineMilliseconds = 3_600_000;
 
-    /// <summary>More than any frame is larger than its payload.</summary>
+    /// <summary>Upper bound on a frame's size beyond its payload.</summary>
     public const int MaxOverhead = 128;
 
     private const int MaxFailureText = 1024;
@@ -100,7 +100,7 @@ internal static class HandlerName
 {
     public const int MaxLength = 64;
 
-    /// <summary>The built-in handler that answers with what it was sent.</summary>
+    /// <summary>The built-in handler that echoes the request.</summary>
     public const string Echo = "sitelink.echo";
 
     public static bool IsLegal(string name) =>

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace ActiveActive.SiteLink;
 
 /// <summary>
-/// One gRPC message: a batch of frames. On the way out it asks its source for the frames only when gRPC serialises it, so that whatever
-/// queued until then travels with it; on the way in it is a pooled buffer, returned when the last frame of it is done with.
+/// One gRPC message: a batch of frames. Outgoing, it pulls frames from its source only when gRPC serialises it, so it includes everything
+/// queued by then. Incoming, it is a pooled buffer, returned once its last frame is processed.
 /// </summary>
 internal sealed class LinkMessage
 {
@@ -35,10 +35,10 @@ internal sealed class LinkMessage
         else to.Write(Memory.Span);
     }
 
-    /// <summary>One more holder of a received message.</summary>
+    /// <summary>Adds a reference to a received message.</summary>
     public void Retain() => Interlocked.Increment(ref _references);
 
-    /// <summary>One holder less; the last returns the buffer. Must not be called on an outgoing message.</summary>
+    /// <summary>Drops a reference; the last returns the buffer. Must not be called on an outgoing message.</summary>
     public void Release()
     {
         if (Interlocked.Decrement(ref _references) != 0) return;

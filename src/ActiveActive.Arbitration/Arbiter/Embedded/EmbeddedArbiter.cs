@@ -7,8 +7,8 @@ using ActiveActive.Protocol.Arbiter;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Client of the project's own three-member Raft arbiter, for development and small installations. Its members acknowledge before their
-/// disk does, so that a power loss of one member may take back what it acknowledged; use etcd where that matters.
+/// Client of the project's own three-member Raft arbiter, for development and small installations. Members acknowledge before flushing to
+/// disk, so a power loss on one member may undo acknowledged writes; use etcd where that matters.
 /// </summary>
 /// <remarks>Dispose ends observations. May be used concurrently.</remarks>
 public sealed class EmbeddedArbiter : IArbiter, IDisposable
@@ -17,8 +17,8 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
     private readonly TimeProvider _time;
     private readonly Func<string> _authorization;
 
-    /// <summary>Connects to nothing yet; the first call does.</summary>
-    /// <exception cref="ArgumentException">The options cannot work.</exception>
+    /// <summary>Connects lazily, on the first call.</summary>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
     public EmbeddedArbiter(EmbeddedArbiterOptions options, TimeProvider time)
     {
         _members = new ArbiterMembers(options, time);
@@ -84,7 +84,7 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
     }
 
     /// <summary>
-    /// 421: the member does not lead; 401: wrong key; 400: malformed; 503: stopping. A member says so before it appends anything.
+    /// 421: not the leader; 401: wrong key; 400: malformed; 503: stopping. A member returns these before it appends anything.
     /// </summary>
     private static ArbiterVerdict Judge(int status, ReadOnlyMemory<byte> body) => status switch
     {
@@ -94,13 +94,13 @@ public sealed class EmbeddedArbiter : IArbiter, IDisposable
     };
 }
 
-/// <summary>How the small Raft arbiter that comes with the project is reached.</summary>
+/// <summary>Connection options for the project's built-in Raft arbiter.</summary>
 public sealed class EmbeddedArbiterOptions : ArbiterHttpOptions
 {
     /// <summary>The key every request carries. At least 16 characters. Required.</summary>
     public string Key { get; set; } = string.Empty;
 
-    /// <summary>Takes the place of <see cref="Key"/> where that may be rotated.</summary>
+    /// <summary>Replaces <see cref="Key"/> where the key may be rotated.</summary>
     internal Func<string>? CurrentKey { get; init; }
 
     /// <inheritdoc/>
@@ -118,8 +118,7 @@ public sealed class EmbeddedArbiterOptions : ArbiterHttpOptions
 public sealed record EmbeddedArbiterCommand(IReadOnlyList<EmbeddedArbiterWrite>? Writes, IReadOnlyList<string>? Keys, string? Prefix)
 {
     /// <summary>
-    /// Tells it from every other one in the log; given by the member that puts it there, null before. Members of releases that gave none
-    /// pass over it.
+    /// Unique id in the log, assigned by the member that appends it; null until then. Members of releases without ids ignore it.
     /// </summary>
     public string? Name { get; init; }
 
@@ -127,7 +126,7 @@ public sealed record EmbeddedArbiterCommand(IReadOnlyList<EmbeddedArbiterWrite>?
     public static EmbeddedArbiterCommand Of(ArbiterTransaction transaction) =>
         new([.. transaction.Writes.Select(w => new EmbeddedArbiterWrite(w.Key, w.Expected.Value, w.Kind, w.Value.ToArray()))], null, null);
 
-    /// <summary>The transaction of the command, checked anew.</summary>
+    /// <summary>The command's transaction, revalidated.</summary>
     /// <exception cref="ArgumentException">It breaks a limit of the arbiter.</exception>
     public ArbiterTransaction ToTransaction()
     {
@@ -155,8 +154,10 @@ public sealed record EmbeddedArbiterCommand(IReadOnlyList<EmbeddedArbiterWrite>?
     };
 }
 
-/// <summary>What a client and a member of the embedded arbiter say to each other: JSON over HTTP/1.1, all requests by POST with
-/// <c>Authorization: Bearer KEY</c>. A member that does not lead answers 421 and has done nothing.</summary>
+/// <summary>
+/// The embedded arbiter's protocol: JSON over HTTP/1.1, always POST with <c>Authorization: Bearer KEY</c>. A non-leader does nothing and
+/// answers 421.
+/// </summary>
 public static class EmbeddedArbiterProtocol
 {
     /// <summary>A commit: the body is an <see cref="EmbeddedArbiterCommand"/>, the answer an <see cref="EmbeddedArbiterAnswer"/>.</summary>
@@ -165,18 +166,18 @@ public static class EmbeddedArbiterProtocol
     /// <summary>A read of keys or a listing; body and answer as above.</summary>
     public const string ReadPath = "/arbiter/read";
 
-    /// <summary>An observation; the answer is one line of JSON per hint, without end.</summary>
+    /// <summary>An observation; the answer is an endless stream, one JSON line per hint.</summary>
     public const string ObservePath = "/arbiter/observe";
 
-    /// <summary>Most bytes of a request body.</summary>
+    /// <summary>Maximum request body size.</summary>
     public const int MaxBodyBytes = 2 * 1024 * 1024;
 
-    /// <summary>Writes a command as it travels and as it stands in the Raft log.</summary>
+    /// <summary>Encodes a command for the wire and the Raft log.</summary>
     public static byte[] Encode(EmbeddedArbiterCommand command) =>
         JsonSerializer.SerializeToUtf8Bytes(command, EmbeddedArbiterJson.Default.EmbeddedArbiterCommand);
 
     /// <summary>Reads a command.</summary>
-    /// <exception cref="JsonException">It is none.</exception>
+    /// <exception cref="JsonException">Malformed input.</exception>
     public static EmbeddedArbiterCommand DecodeCommand(ReadOnlySpan<byte> body) =>
         JsonSerializer.Deserialize(body, EmbeddedArbiterJson.Default.EmbeddedArbiterCommand)
         ?? throw new JsonException("null is not a command");
@@ -186,7 +187,7 @@ public static class EmbeddedArbiterProtocol
         JsonSerializer.SerializeToUtf8Bytes(answer, EmbeddedArbiterJson.Default.EmbeddedArbiterAnswer);
 
     /// <summary>Reads an answer.</summary>
-    /// <exception cref="JsonException">It is none.</exception>
+    /// <exception cref="JsonException">Malformed input.</exception>
     public static EmbeddedArbiterAnswer DecodeAnswer(ReadOnlySpan<byte> body) =>
         JsonSerializer.Deserialize(body, EmbeddedArbiterJson.Default.EmbeddedArbiterAnswer) is { Entries: not null } answer
         && answer.Entries.All(entry => entry is { Key: not null, Value: not null })

@@ -5,17 +5,16 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Arbitration;
 
-/// <content> Keeps etcd from filling up with what was overwritten. Every client does so by itself, to a revision it has seen long enough
-/// ago: one that comes second finds it done, and a silo that is gone is not missed. What is current is never touched by it, so that no call
-/// here depends on how far it is.
-/// </content>
+/// <content>Keeps etcd from filling up with old revisions. Each client compacts independently, up to a revision it saw long enough ago: a
+/// second one finds the work done, and a dead silo is not missed. Compaction never touches current values, so no call here depends on its
+/// progress.</content>
 public sealed partial class EtcdArbiter
 {
     private const string NoSpace = "database space exceeded";
     private const string IsCompacted = "has been compacted";
     private static readonly TimeSpan TellAgain = TimeSpan.FromMinutes(1);
 
-    /// <summary>Of all clients in the process: mostly there is one.</summary>
+    /// <summary>Shared by all clients in the process; usually one.</summary>
     private static readonly RareEvents NotCompacted = new(
         new Meter(StrongMetrics.MeterName), "activeactive.strong.arbiter_not_compacted", null, "Times etcd was not freed of what is old.");
 
@@ -35,7 +34,7 @@ public sealed partial class EtcdArbiter
             _mark = (revision, now);
         }
 
-        // Nobody waits for it.
+        // Fire and forget.
         if (due != default) _ = CompactAsync(due);
     }
 

@@ -22,18 +22,18 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
     private string? _token;
     private EtcdListing? _listing;
 
-    /// <summary>Connects to nothing yet; the first call does.</summary>
-    /// <exception cref="ArgumentException">The options cannot work.</exception>
+    /// <summary>Connects lazily, on the first call.</summary>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
     public EtcdArbiter(EtcdArbiterOptions options, TimeProvider time)
         : this(options, time, NullLogger<EtcdArbiter>.Instance)
     {
     }
 
-    /// <summary>Connects to nothing yet; the first call does.</summary>
+    /// <summary>Connects lazily, on the first call.</summary>
     /// <param name="options">How to reach it.</param>
     /// <param name="time">Clock of deadlines.</param>
-    /// <param name="logger">Is told when etcd is full, or cannot be compacted.</param>
-    /// <exception cref="ArgumentException">The options cannot work.</exception>
+    /// <param name="logger">Logs when etcd is full or cannot be compacted.</param>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
     public EtcdArbiter(EtcdArbiterOptions options, TimeProvider time, ILogger<EtcdArbiter> logger)
     {
         _logger = logger;
@@ -65,7 +65,7 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
             Volatile.Write(ref _listing, null);
             var (changes, count) = await ListAsync(prefix, last.Read.Revision, cancellationToken);
             if (!changes.IsAvailable) return changes;
-            // Its age once more: the answer may have taken as long as a restore.
+            // Recheck its age: the answer may have taken as long as a restore.
             if (last.IsBaseFor(prefix, _time) && last.Update(changes, count, askedAt) is { } updated) return Keep(updated);
         }
 
@@ -130,10 +130,10 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
             return refusal;
         var token = Volatile.Read(ref _token);
         var exchange = await _members.SendAsync(path, body, isRepeatable, token, Judge, cancellationToken);
-        // Who may not do something may not do it with another token either.
+        // A new token would not fix a missing permission.
         if (exchange.Verdict != ArbiterVerdict.NotApplied || token is null || exchange.Status == HttpStatusCode.Forbidden) return exchange;
 
-        // The token may have expired: nothing was applied, so that one more try with a fresh one is no repetition.
+        // The token may have expired. Nothing was applied, so one retry with a fresh token cannot apply it twice.
         Interlocked.CompareExchange(ref _token, null, token);
         if (await AuthenticateAsync(cancellationToken) is { } again) return again;
         return await _members.SendAsync(path, body, isRepeatable, Volatile.Read(ref _token), Judge, cancellationToken);
@@ -154,8 +154,7 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
 
     /// <summary>
     /// Only refusals made before etcd proposes anything count as not applied: a malformed request (400), a bad or missing token (401) and a
-    /// missing permission (403). Everything else, "no leader" and "too many requests" included, may hide a proposal that is still under
-    /// way.
+    /// missing permission (403). Anything else, including "no leader" and "too many requests", may hide a proposal still in flight.
     /// </summary>
     private static ArbiterVerdict Judge(int status, ReadOnlyMemory<byte> body) => status switch
     {
@@ -166,17 +165,17 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
 }
 
 /// <summary>How an etcd cluster is used as arbiter.</summary>
-/// <remarks>Run three members in three places, a maintained release with pre-vote on, and keep the leader in the third place, so that a cut
-/// between the sites is invisible to it.</remarks>
+/// <remarks>Run a maintained release with pre-vote on, as three members in three locations. Keep the leader in the third, so a cut between
+/// the sites does not affect it.</remarks>
 public sealed class EtcdArbiterOptions : ArbiterHttpOptions
 {
-    /// <summary>What all keys begin with, so that one cluster can serve several installations. Default <c>active-active/</c>.</summary>
+    /// <summary>Prefix of all keys, so one cluster can serve several installations. Default <c>active-active/</c>.</summary>
     public string KeyPrefix { get; set; } = "active-active/";
 
     /// <summary>User of etcd's own authentication, together with <see cref="Password"/>. Default: none.</summary>
-    /// <remarks>It reads and writes below <see cref="KeyPrefix"/>. From release 3.5.28 on it needs the role <c>root</c> to compact what is
-    /// old; without, set <see cref="KeepHistory"/> to zero and have etcd do it. With client certificates and users at once, the members'
-    /// certificates must have no common name: etcd's JSON gateway shows them to the member itself and is then refused.</remarks>
+    /// <remarks>The user reads and writes under <see cref="KeyPrefix"/>. From release 3.5.28, compaction needs the role <c>root</c>;
+    /// without it, set <see cref="KeepHistory"/> to zero and let etcd compact. If you combine client certificates with users, the members'
+    /// certificates must have no common name: etcd's JSON gateway presents them to the member itself and would be refused.</remarks>
     public string? UserName { get; set; }
 
     /// <summary>Password of the user.</summary>
@@ -186,13 +185,12 @@ public sealed class EtcdArbiterOptions : ArbiterHttpOptions
         set => (field, CurrentPassword) = (value, null);
     }
 
-    /// <summary>Tells a <see cref="Password"/> that may be replaced, until another one is set.</summary>
+    /// <summary>Supplies a rotatable <see cref="Password"/>, until another one is set.</summary>
     internal Func<string>? CurrentPassword { get; set; }
 
-    /// <summary>How long etcd keeps what was overwritten; what is older is compacted. Default 10 min; zero: never.</summary>
-    /// <remarks>Every renewal of a lease is a revision, and etcd refuses all writes once they fill it: with zero it has to compact by
-    /// itself (<c>--auto-compaction-retention</c>). Compaction is of the whole cluster: whoever else uses it can watch from no earlier
-    /// revision.</remarks>
+    /// <summary>How long etcd keeps old revisions before they are compacted. Default 10 min; zero: never compact.</summary>
+    /// <remarks>Every lease renewal is a revision, and a full etcd refuses all writes, so with zero it must compact by itself
+    /// (<c>--auto-compaction-retention</c>). Compaction is cluster-wide: other users cannot watch from an earlier revision.</remarks>
     public TimeSpan KeepHistory { get; set; } = TimeSpan.FromMinutes(10);
 
     /// <inheritdoc/>

@@ -4,26 +4,28 @@ namespace ActiveActive.Arbitration;
 public abstract class ArbiterHttpOptions
 {
     /// <summary>
-    /// Addresses of <em>all</em> members, those of other places too: when the own member is cut off from the leader it is useless, while
-    /// the third place may still have a majority. 1 to 9 absolute http or https addresses. Required.
+    /// Addresses of <em>all</em> members, including remote ones: a local member cut off from the leader is useless, while the third
+    /// location may still have a quorum. 1 to 9 absolute http or https addresses. Required.
     /// </summary>
     public IList<Uri> Endpoints { get; init; } = [];
 
-    /// <summary>How long one call may take over all members. Default 1 s; longer than <see cref="AttemptTimeout"/>. A renewal that has not
-    /// succeeded by then is made anew.</summary>
+    /// <summary>
+    /// Timeout of one call across all members. Default 1 s; longer than <see cref="AttemptTimeout"/>. A renewal that has not succeeded by
+    /// then is started afresh.
+    /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long one member may take before the next one is asked. Default 400 ms. A read goes on waiting for the first one too. A commit is
-    /// taken back, and goes to the next, only until its first byte leaves: from then on it waits for <see cref="RequestTimeout"/> and is
-    /// never sent to another member.
+    /// How long one member may take before the next is asked. Default 400 ms. A read also keeps waiting for the first. A commit moves to
+    /// the next member only if none of it was sent yet; otherwise it waits for <see cref="RequestTimeout"/> and is never sent to another
+    /// member.
     /// </summary>
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>Most connections to one member; further calls wait within their deadline. Default 16.</summary>
+    /// <summary>Maximum connections per member; further calls wait, up to their deadline. Default 16.</summary>
     public int MaxConnectionsPerMember { get; set; } = 16;
 
-    /// <summary>How long one observation stays with one member before it is made anew, which ends a silent one. Default 30 s.</summary>
+    /// <summary>How long an observation stays on one member before it is reopened, which ends a stalled one. Default 30 s.</summary>
     public TimeSpan ObserveRefresh { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Authority of the members' certificates, a PEM file. Default: the machine's own authorities.</summary>
@@ -35,8 +37,8 @@ public abstract class ArbiterHttpOptions
     /// <summary>Key of the client certificate, a PEM file.</summary>
     public string? PrivateKeyFile { get; set; }
 
-    /// <summary>Throws when the options cannot work; the message names the option, its value and the remedy.</summary>
-    /// <exception cref="ArgumentException">They cannot.</exception>
+    /// <summary>Throws if the options are invalid; the message names the option, its value and the remedy.</summary>
+    /// <exception cref="ArgumentException">They are invalid.</exception>
     public virtual void Validate()
     {
         if (Endpoints.Count is 0 or > 9)

@@ -38,8 +38,8 @@ internal sealed class ArbiterMembers : IDisposable
     /// <param name="isRepeatable">True for reads: any member may be asked again.</param>
     /// <param name="authorization">Value of the authorization header, or null.</param>
     /// <param name="judge">What the status code and body of an answer mean.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="OperationCanceledException">The caller gave up; a request that is not repeatable may have taken effect.</exception>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <exception cref="OperationCanceledException">Cancelled; a request that is not repeatable may have taken effect.</exception>
     public async Task<ArbiterExchange> SendAsync(
         string path,
         ReadOnlyMemory<byte> body,
@@ -62,8 +62,8 @@ internal sealed class ArbiterMembers : IDisposable
     }
 
     /// <summary>
-    /// Asks the next member <em>beside</em> one that is silent, and takes the first answer. The silent one may be a busy leader: the
-    /// question is in its log by then, nobody else can answer sooner, and to ask it anew would be more work for it and never an answer.
+    /// Asks the next member <em>in addition to</em> a silent one, and takes the first answer. The silent one may be a busy leader with the
+    /// request already in its log: no other can answer sooner, and restarting it would add load and never get an answer.
     /// </summary>
     private async Task<(int Member, ArbiterExchange Exchange)> AskAsync(
         int first, Func<int, TimeSpan, CancellationToken, Task<(int Member, ArbiterExchange Exchange)>> ask,
@@ -98,7 +98,7 @@ internal sealed class ArbiterMembers : IDisposable
         return last;
     }
 
-    /// <summary>Goes to another member only while nothing of the request can have reached the one before.</summary>
+    /// <summary>Tries another member only if no part of the request can have reached the previous one.</summary>
     private async Task<(int Member, ArbiterExchange Exchange)> TryInTurnAsync(
         int first, Func<int, TimeSpan, Task<(int Member, ArbiterExchange Exchange)>> attempt, CancellationToken cancellationToken)
     {
@@ -115,7 +115,7 @@ internal sealed class ArbiterMembers : IDisposable
         return last;
     }
 
-    /// <summary>Opens a long answer at the preferred member and yields its lines until it ends, fails, or has lasted long enough.</summary>
+    /// <summary>Opens a streaming response from the preferred member and yields its lines until it ends, fails, or times out.</summary>
     public async IAsyncEnumerable<string> ReadLinesAsync(
         string path, ReadOnlyMemory<byte> body, string? authorization, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -160,7 +160,7 @@ internal sealed class ArbiterMembers : IDisposable
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var content = new SendOnceContent(body, () =>
         {
-            // A change that has begun to leave is bound to this member: it may use all the time there is.
+            // A write that has started sending is bound to this member, so it gets all the remaining time.
             if (!isRepeatable) deadline.CancelAfter(remaining);
         });
         using var request = CreateRequest(member, path, content, authorization);
@@ -252,8 +252,8 @@ internal enum ArbiterVerdict
 }
 
 /// <summary>
-/// A request body that knows whether any of it was handed to a connection, and refuses to be sent a second time. The first makes "known not
-/// applied" a fact instead of an interpretation of exceptions; the second rules out the HTTP stack's own silent repetitions.
+/// A request body that tracks whether any of it reached a connection, and refuses to be sent twice. The former makes "known not applied" a
+/// fact rather than a guess from exceptions; the latter rules out the HTTP stack's silent retries.
 /// </summary>
 internal sealed class SendOnceContent : HttpContent
 {
@@ -289,7 +289,7 @@ internal sealed class SendOnceContent : HttpContent
     }
 }
 
-/// <summary>Keeps an observation going over members that come and go: opens it again after a pause when it ends.</summary>
+/// <summary>Keeps an observation alive as members come and go: when it ends, reopens it after a pause.</summary>
 internal static class ArbiterObservation
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);

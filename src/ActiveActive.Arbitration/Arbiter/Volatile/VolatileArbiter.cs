@@ -4,10 +4,7 @@ using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>
-/// An arbiter in this process's memory, for tests: forgets everything with it. Answers at once, unless <see cref="OnCall"/> asks for a
-/// fault.
-/// </summary>
+/// <summary>An in-memory arbiter for tests, lost with the process. Answers at once, unless <see cref="OnCall"/> injects a fault.</summary>
 /// <remarks>May be used concurrently.</remarks>
 public sealed class VolatileArbiter : IArbiter
 {
@@ -65,9 +62,7 @@ public sealed class VolatileArbiter : IArbiter
         }
     }
 
-    /// <summary>
-    /// Applies every transaction that a <see cref="ArbiterFault.ApplyLate"/> fault kept back, in the order they were made.
-    /// </summary>
+    /// <summary>Applies every transaction held back by an <see cref="ArbiterFault.ApplyLate"/> fault, in their original order.</summary>
     /// <returns>Their outcomes, which their callers never learn.</returns>
     public IReadOnlyList<ArbiterCommit> ApplyStraying()
     {
@@ -130,7 +125,7 @@ public enum ArbiterFault
     /// <summary>It is refused: known not applied.</summary>
     Refuse = 1,
 
-    /// <summary>It is applied, and the caller is not told.</summary>
+    /// <summary>It is applied, but the response is lost.</summary>
     LoseAnswer = 2,
 
     /// <summary>It is lost, and the caller cannot know.</summary>

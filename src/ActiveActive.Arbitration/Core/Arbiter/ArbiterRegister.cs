@@ -9,7 +9,7 @@ public sealed class ArbiterRegister
 {
     private readonly SortedDictionary<string, ArbiterEntry> _entries = new(StringComparer.Ordinal);
 
-    /// <summary>How many transactions have changed something; the revision of the youngest.</summary>
+    /// <summary>The number of transactions that changed something; the latest revision.</summary>
     public ArbiterRevision Revision { get; private set; }
 
     /// <summary>Every existing key in ordinal order.</summary>

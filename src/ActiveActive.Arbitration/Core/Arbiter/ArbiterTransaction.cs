@@ -1,31 +1,31 @@
 namespace ActiveActive.Protocol.Arbiter;
 
 /// <summary>
-/// A compare-and-swap over several keys: when every named key still has its expected revision, all writes happen at once;
-/// otherwise none does. A write without a comparison cannot be expressed.
+/// A multi-key compare-and-swap: if every key still has its expected revision, all writes apply atomically; otherwise none does. A write
+/// without a comparison cannot be expressed.
 /// </summary>
 /// <remarks>
 /// <para>A blind put is unsafe at any arbiter: one whose caller gave up may be applied seconds later, over a newer value.
 /// A comparison makes such a straggler harmless, because a revision is never reused.</para>
-/// <para>One exception: expecting a key to be absent does not tell two absences apart. Where a straggler that recreates a deleted key
-/// would do harm, write a tombstone instead of deleting.</para>
+/// <para>One exception: expecting a key to be absent cannot tell two absences apart. If a straggler must not recreate a deleted key, write
+/// a tombstone instead of deleting.</para>
 /// <para>Immutable. Not larger than <see cref="ArbiterLimits"/> allows.</para>
 /// </remarks>
 public sealed class ArbiterTransaction
 {
     private ArbiterTransaction(IReadOnlyList<ArbiterWrite> writes) => Writes = writes;
 
-    /// <summary>The transaction that compares and changes nothing; the start of every other one.</summary>
+    /// <summary>The empty transaction, from which all others are built.</summary>
     public static ArbiterTransaction Empty { get; } = new([]);
 
     /// <summary>Every key of the transaction, each exactly once.</summary>
     public IReadOnlyList<ArbiterWrite> Writes { get; }
 
-    /// <summary>Adds the condition that the key still is as it was read.</summary>
+    /// <summary>Adds the condition that the key is unchanged since it was read.</summary>
     /// <exception cref="ArgumentException">The key is illegal or already part of the transaction, or there are too many.</exception>
     public ArbiterTransaction Expect(string key, ArbiterRevision expected) => With(new(key, expected, ArbiterWriteKind.Compare, default));
 
-    /// <summary>Adds the condition that the key still is as it was read, and replaces its value.</summary>
+    /// <summary>Adds the condition that the key is unchanged since it was read, and replaces its value.</summary>
     /// <exception cref="ArgumentException">The key is illegal or already part of the transaction, there are too many, or the value is too
     /// large.</exception>
     public ArbiterTransaction Put(string key, ArbiterRevision expected, ReadOnlyMemory<byte> value)
@@ -36,7 +36,7 @@ public sealed class ArbiterTransaction
         return With(new(key, expected, ArbiterWriteKind.Put, value));
     }
 
-    /// <summary>Adds the condition that the key still is as it was read, and deletes it.</summary>
+    /// <summary>Adds the condition that the key is unchanged since it was read, and deletes it.</summary>
     /// <exception cref="ArgumentException">The key is illegal or already part of the transaction, there are too many, or the key is
     /// expected to be absent.</exception>
     public ArbiterTransaction Delete(string key, ArbiterRevision expected)
@@ -58,7 +58,7 @@ public sealed class ArbiterTransaction
 /// <summary>What every arbiter accepts; the smallest limit of the implementations.</summary>
 public static class ArbiterLimits
 {
-    /// <summary>Most keys of one transaction or read. etcd refuses more than 128 operations by default.</summary>
+    /// <summary>Maximum keys per transaction or read. etcd refuses more than 128 operations by default.</summary>
     public const int MaxKeys = 64;
 
     /// <summary>Longest key, in characters of printable ASCII without blanks.</summary>
@@ -85,8 +85,8 @@ public static class ArbiterLimits
 public sealed record ArbiterWrite(string Key, ArbiterRevision Expected, ArbiterWriteKind Kind, ReadOnlyMemory<byte> Value);
 
 /// <summary>
-/// When a key at the arbiter was last changed, counted by the arbiter over all keys. Grows with every change of the key and is
-/// never reused, so that "the revision has not moved" means "nobody has changed it".
+/// The arbiter-wide counter value at a key's last change. Increases with every change and is never reused, so an unchanged revision means
+/// an unchanged key.
 /// </summary>
 /// <param name="Value">0 for a key that does not exist, else at least 1.</param>
 public readonly record struct ArbiterRevision(long Value) : IComparable<ArbiterRevision>
@@ -118,15 +118,15 @@ public enum ArbiterWriteKind
 }
 
 /// <summary>
-/// Outcome of a transaction. After <see cref="ArbiterCommitStatus.Unknown"/> a read that does not show the change proves nothing: the
-/// transaction may be applied after that read. What settles it is a later transaction of one's own over the same keys: when it commits,
-/// or conflicts with a moved revision, the earlier one can no longer be applied.
+/// Outcome of a transaction. After <see cref="ArbiterCommitStatus.Unknown"/>, a read that does not show the change proves nothing: it may
+/// be applied later. To settle it, send another transaction on the same keys: once that commits, or conflicts with a newer revision, the
+/// earlier one can no longer be applied.
 /// </summary>
 /// <param name="Status">What is known.</param>
-/// <param name="Revision">Of the keys written, when committed; else of nothing.</param>
+/// <param name="Revision">Of the keys written, if committed; else unused.</param>
 /// <param name="Current">On conflict every key of the transaction as it was at that instant, in the order of the transaction; else
 /// empty.</param>
-/// <param name="Reason">For people: why it is not known or not available; empty otherwise.</param>
+/// <param name="Reason">Why the outcome is unknown or unavailable; otherwise empty.</param>
 public sealed record ArbiterCommit(ArbiterCommitStatus Status, ArbiterRevision Revision, IReadOnlyList<ArbiterEntry> Current, string Reason)
 {
     /// <summary>It was applied at that revision.</summary>
@@ -136,7 +136,7 @@ public sealed record ArbiterCommit(ArbiterCommitStatus Status, ArbiterRevision R
     public static ArbiterCommit Conflict(IReadOnlyList<ArbiterEntry> current) =>
         new(ArbiterCommitStatus.Conflict, default, current, string.Empty);
 
-    /// <summary>Nobody knows.</summary>
+    /// <summary>Outcome unknown.</summary>
     public static ArbiterCommit Unknown(string reason) => new(ArbiterCommitStatus.Unknown, default, [], reason);
 
     /// <summary>Known not applied.</summary>
@@ -179,7 +179,7 @@ public sealed record ArbiterEntry(string Key, ReadOnlyMemory<byte> Value, Arbite
 /// <param name="Revision">Of the arbiter as a whole at the instant of the snapshot.</param>
 /// <param name="Entries">For a read of named keys one entry for each, in that order, missing ones included; for a listing the existing keys
 /// in ordinal order.</param>
-/// <param name="Reason">For people: why it is not available; empty otherwise.</param>
+/// <param name="Reason">Why it is unavailable; otherwise empty.</param>
 public sealed record ArbiterRead(bool IsAvailable, ArbiterRevision Revision, IReadOnlyList<ArbiterEntry> Entries, string Reason)
 {
     /// <summary>A snapshot.</summary>

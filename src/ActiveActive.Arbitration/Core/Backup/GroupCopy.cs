@@ -1,14 +1,14 @@
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
-/// Follows the log of one group while its cells are copied one after the other, so that together they give the group as it was at one
-/// place of the log. It is how a store that returns gets its copy, but for the holder, who does not know of this one.
+/// Follows a group's log while its cells are copied one by one, so together they give the group's state at one log position. A returning
+/// store gets its copy the same way, but the holder does not know about this one.
 /// </summary>
 /// <remarks>
-/// <para>A cell may hold more than was committed when the copying began, and never more than is in the log when it is read. So whoever puts
-/// every entry behind that beginning on top, in order, has each cell as it is at the last of them.</para>
-/// <para>Entries leave the log when the cells have them. Where one left it unseen, or the cells became others because the store got a copy
-/// itself, the group is to be read again. Nothing that was copied before does any harm: it is older.</para>
+/// <para>A cell may be ahead of what was committed when copying began, but never ahead of the log when it is read. So applying every entry
+/// after that start, in order, brings each cell to its state at the last entry.</para>
+/// <para>Entries are trimmed once the cells have them. If one was trimmed unseen, or the cells were replaced because the store itself
+/// received a copy, the group must be read again. Data copied earlier is harmless: it is older.</para>
 /// </remarks>
 internal sealed class GroupCopy
 {
@@ -17,10 +17,10 @@ internal sealed class GroupCopy
     private string _life = "";
     private bool _hasCells;
 
-    /// <summary>Entries up to here are not needed, or were taken; a look has to show those behind it.</summary>
+    /// <summary>Entries up to here are taken or not needed; the next read must show later ones.</summary>
     public long Known { get; private set; }
 
-    /// <summary>Bytes that wait in memory for the cells to be read.</summary>
+    /// <summary>Bytes buffered until the cells have been read.</summary>
     public long WaitingBytes { get; private set; }
 
     /// <summary>Whether the cells are to be read, for the first time or again.</summary>
@@ -34,7 +34,7 @@ internal sealed class GroupCopy
     }
 
     /// <summary>All cells were read.</summary>
-    /// <returns>What belongs on top of them.</returns>
+    /// <returns>The entries to apply on top.</returns>
     public IReadOnlyList<LogEntry> EndCells()
     {
         _hasCells = !NeedsCells;
@@ -44,7 +44,7 @@ internal sealed class GroupCopy
     }
 
     /// <summary>Takes the committed entries of a read. The rest may still be replaced.</summary>
-    /// <returns>What belongs on top of what was copied.</returns>
+    /// <returns>The entries to apply on top of the copy.</returns>
     public IReadOnlyList<LogEntry> Take(LogLook look)
     {
         if (NeedsCells) return [];
@@ -65,8 +65,8 @@ internal sealed class GroupCopy
     }
 
     /// <summary>
-    /// Whether the copy is complete with this look: then the group is as it would be for who took it over from this store at that moment,
-    /// with everything that the log has, committed or not.
+    /// Whether this read completes the copy. The group is then as a holder taking over from this store at that moment would find it, with
+    /// the whole log, committed or not.
     /// </summary>
     public bool IsCompleteWith(LogLook look) =>
         _hasCells && Continues(look) && (look.Entries.Count == 0 ? Known : look.Entries[^1].Sequence) >= look.Last;
@@ -82,13 +82,13 @@ internal sealed class GroupCopy
 }
 
 /// <summary>A group's log at one moment.</summary>
-/// <param name="Life">The life of the store it is of.</param>
+/// <param name="Life">The store incarnation.</param>
 /// <param name="Epoch">Its fence.</param>
 /// <param name="Generation">Which cells lie beneath it.</param>
 /// <param name="IsReceiving">Whether the store is getting a copy: what it has is old.</param>
-/// <param name="Base">Places up to here are in the cells.</param>
+/// <param name="Base">Positions up to here are in the cells.</param>
 /// <param name="Committed">The committed watermark.</param>
-/// <param name="Last">The last place.</param>
-/// <param name="Entries">The entries behind the place that was asked for, without a gap; perhaps not all.</param>
+/// <param name="Last">The last position.</param>
+/// <param name="Entries">Contiguous entries after the requested position; perhaps not all.</param>
 internal sealed record LogLook(
     string Life, Epoch Epoch, string Generation, bool IsReceiving, long Base, long Committed, long Last, IReadOnlyList<LogEntry> Entries);

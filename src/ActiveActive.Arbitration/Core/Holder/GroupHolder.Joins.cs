@@ -1,6 +1,6 @@
 namespace ActiveActive.Protocol.Ownership;
 
-/// <content>How a store that comes back is brought into the set again.</content>
+/// <content>How a returning store rejoins the in-sync set.</content>
 public sealed partial class GroupHolder
 {
     /// <summary>Whether a returning store is being copied to, or asked to be.</summary>
@@ -14,8 +14,8 @@ public sealed partial class GroupHolder
         }
     }
 
-    /// <summary>A part of a copy has arrived: it goes on, however long the whole takes.</summary>
-    /// <returns>False when the attempt is over. What was read for it since may be ahead of what that store has received: it must not be
+    /// <summary>Part of a copy arrived: the attempt continues, however long it takes.</summary>
+    /// <returns>False if the attempt is over. Data read for it since may be ahead of what that store has received, and must not be
     /// installed.</returns>
     public bool OnCopyAdvanced(SiteId site, long attempt, MonotonicTime now)
     {
@@ -34,8 +34,8 @@ public sealed partial class GroupHolder
             return;
         }
 
-        // From here on it is sent everything the own store has not confirmed yet; the snapshot is read after this and therefore reaches at
-        // least to where the receipt begins.
+        // From here on it is sent everything the local store has not confirmed yet. The snapshot is read after this, so it reaches at least
+        // to the first entry received.
         member.Stage = JoinStage.Copying;
         member.Incarnation = reply.StoreIncarnation;
         member.Confirmed = _members[_ownSite].Confirmed;
@@ -62,8 +62,7 @@ public sealed partial class GroupHolder
         member.Stage = JoinStage.Joined;
         member.WatermarkVoidUpTo = _nextRequest;
         member.Confirm(reply.Confirmed, now);
-        // It knows as committed what was so when the copy began. Whoever takes over from it would have to commit all the rest anew, and at
-        // once.
+        // Its watermark dates from the start of the copy. A holder taking over from it would have to recommit all the rest at once.
         if (member.Confirmed >= Last) Send(member, AppendTo(member, member.Sent));
     }
 
@@ -85,7 +84,7 @@ public sealed partial class GroupHolder
     {
         JoinStage.Beginning => now - member.StageSince >= _timings.PeerSilence,
         JoinStage.Copying when now - member.StageSince >= _timings.JoinTimeout => true,
-        // It takes less than is written: waiting for it would keep ever more in memory.
+        // It cannot keep up with the writes: waiting for it would use ever more memory.
         JoinStage.Copying or JoinStage.Joined when Last - member.Confirmed > _limits.MaxJoinerLag => true,
         _ => member.WaitingSince is { } since && now - since >= _timings.PeerSilence,
     };

@@ -11,9 +11,9 @@ public sealed partial class GroupHolder
     }
 
     /// <summary>
-    /// Sends what is new. The own store has one append under way, and each of its answers sends the next: to all stores the same entries at
-    /// the same time. So a batch is as large as the own store is slow, whatever the way to the others, and nobody waits for a round trip to
-    /// another site to end before the next begins.
+    /// Sends new entries. The local store has one append in flight, and each of its answers triggers the next, with the same entries going
+    /// to all stores at once. So batch size follows local store latency, not the distance to the others, and no append waits for a
+    /// cross-site round trip.
     /// </summary>
     private void Pump(MonotonicTime now)
     {
@@ -27,15 +27,12 @@ public sealed partial class GroupHolder
             while (member.Sent < reach && member.UnderWay < MostUnderWay(member)) SendAppend(member, AppendTo(member, reach), now);
         }
 
-        // Last, because its way is the shortest; and because what its answer sends cannot overtake, on the way out, what left before it.
+        // Last, because it is the closest, and so appends triggered by its answer cannot overtake earlier ones on the way out.
         if (next is not null) SendAppend(own, next, now);
         Forget();
     }
 
-    /// <summary>
-    /// A store that is being copied to keeps whatever comes and cannot tell that something is missing: it gets the next append when it has
-    /// the last.
-    /// </summary>
+    /// <summary>A store receiving a copy accepts anything and cannot detect gaps, so it gets one append at a time.</summary>
     private int MostUnderWay(HolderMember member) => member.Stage == JoinStage.Copying ? 1 : _limits.MaxUnderWay;
 
     private void SendAppend(HolderMember member, StoreRequest request, MonotonicTime now)
@@ -45,7 +42,7 @@ public sealed partial class GroupHolder
     }
 
     /// <summary>
-    /// The next entries for a store, up to a place at most. Whatever is sent again is the same: a place once sent is never given to another
+    /// The next entries for a store, up to a position. Resends are identical: a position once sent is never reassigned to another
     /// operation.
     /// </summary>
     private StoreRequest AppendTo(HolderMember member, long upTo) => new(++_nextRequest, StoreRequestKind.Append, Epoch, Nonce)
@@ -58,8 +55,8 @@ public sealed partial class GroupHolder
     };
 
     /// <summary>
-    /// What goes into one append. Everything found at the start goes in one, whatever the limits: a store that knows more of it to be
-    /// committed than the own one did would take a part of it, under the new epoch, for the log of a holder that knows less
+    /// The entries of one append. All recovered entries go in a single append, regardless of limits: a store with a higher watermark than
+    /// the local one would mistake a partial batch under the new epoch for the log of a holder that knows less
     /// (<see cref="LogStatus.Diverged"/>).
     /// </summary>
     private List<LogEntry> EntriesBehind(long place, long upTo)
@@ -76,7 +73,7 @@ public sealed partial class GroupHolder
         return _kept.GetRange(first, count);
     }
 
-    /// <summary>Drops what every store that is written to has confirmed.</summary>
+    /// <summary>Drops entries that all target stores have confirmed.</summary>
     private void Forget()
     {
         var needed = Committed;
@@ -88,9 +85,8 @@ public sealed partial class GroupHolder
     }
 
     /// <summary>
-    /// Tells a store that has everything how far it is committed, so that an idle log can be trimmed whole and is recovered without a
-    /// write; and asks it from time to time whether it is still the store that is in the set. Silence is nothing to go by here: nobody
-    /// waits for it.
+    /// Sends the watermark to an up-to-date store, so an idle log can be fully trimmed and recovered without a write; and periodically
+    /// checks that it is still the store in the set. Silence means nothing here, since nobody is waiting for it.
     /// </summary>
     private void Remind(HolderMember member, MonotonicTime now)
     {

@@ -1,14 +1,13 @@
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
-/// One silo incarnation's hold of one group, for one epoch: recovers the log, assigns places, replicates, decides what is committed,
-/// notices a silent peer, and brings a returned store back. Pure: time and answers come in, requests go out through
-/// <see cref="TakeOutput"/>.
+/// One silo incarnation's hold on one group for one epoch: recovers the log, assigns positions, replicates, decides what is committed,
+/// detects a silent peer, and rejoins a returning store. Pure: time and answers come in, requests go out through <see cref="TakeOutput"/>.
 /// </summary>
 /// <remarks>
 /// <para>Life cycle: fencing → recovering → serving → (draining) → closed; once closed it stays closed.</para>
-/// <para>What is recorded at the arbiter is told by the silo's machine: the recorded set, and the sets of transactions whose outcome is not
-/// known. Committed means confirmed by the union of all of them (S2). Not safe for concurrent use.</para>
+/// <para>The silo's state machine supplies the arbiter's view: the recorded set, and the sets of transactions with unknown outcome.
+/// Committed means confirmed by the union of all of them (S2). Not thread-safe.</para>
 /// </remarks>
 public sealed partial class GroupHolder
 {
@@ -29,7 +28,7 @@ public sealed partial class GroupHolder
     private MonotonicTime _fencedAt;
     private MonotonicTime _tickedAt;
 
-    /// <summary>Begins to hold: the first output fences the own store.</summary>
+    /// <summary>Starts holding; the first output fences the local store.</summary>
     /// <param name="group">The group.</param>
     /// <param name="epoch">The epoch the arbiter recorded for this holder, never used by it before.</param>
     /// <param name="nonce">The silo incarnation's nonce.</param>
@@ -62,16 +61,16 @@ public sealed partial class GroupHolder
     /// <summary>The group.</summary>
     public GroupId Group { get; }
 
-    /// <summary>The epoch: with <see cref="Nonce"/> the fencing token for other systems too.</summary>
+    /// <summary>The epoch; with <see cref="Nonce"/>, also the fencing token for external systems.</summary>
     public Epoch Epoch { get; }
 
     /// <summary>The nonce.</summary>
     public string Nonce { get; }
 
-    /// <summary>The life of the own store that is in the set; the same for the whole hold.</summary>
+    /// <summary>The local store's incarnation in the set; constant for the whole hold.</summary>
     public string OwnStoreIncarnation => _members[_ownSite].Incarnation;
 
-    /// <summary>Where it stands.</summary>
+    /// <summary>Its phase.</summary>
     public HolderPhase Phase { get; private set; }
 
     /// <summary>Why it closed.</summary>
@@ -80,16 +79,16 @@ public sealed partial class GroupHolder
     /// <summary>Everything up to here is confirmed by every required store.</summary>
     public long Committed { get; private set; }
 
-    /// <summary>The last place assigned.</summary>
+    /// <summary>The last position assigned.</summary>
     public long Last => _base + _kept.Count;
 
-    /// <summary>True when nothing is under way that could still be committed.</summary>
+    /// <summary>True when nothing in flight could still be committed.</summary>
     public bool IsDrained => Phase == HolderPhase.Draining && Committed == Last && _doubts.Count == 0;
 
     /// <summary>
-    /// The place every required store itself holds as committed: up to here its log may be trimmed, because whoever holds the group next
-    /// begins behind it. While a store is being copied to, at most what that one has received: it gets the states the trimmed places are
-    /// in, and they must not be ahead of its log.
+    /// The position that every required store knows is committed. Logs may be trimmed up to here, because the next holder starts after it.
+    /// While a store receives a copy, it is capped at what that store has received: the copied states include the trimmed entries, and must
+    /// not be ahead of its log.
     /// </summary>
     public long Trimmable
     {
@@ -102,9 +101,9 @@ public sealed partial class GroupHolder
         }
     }
 
-    /// <summary>Tells that the grains' states are durable at a store up to a place, so that its log may be trimmed up to there.</summary>
+    /// <summary>Reports that the grains' states are durable at a store up to a position, so its log may be trimmed that far.</summary>
     /// <param name="site">Whose store; one of the set.</param>
-    /// <param name="upTo">The place.</param>
+    /// <param name="upTo">The position.</param>
     public void OnCheckpointed(SiteId site, long upTo)
     {
         if (Phase is HolderPhase.Fencing or HolderPhase.Closed || !IsSentTo(_members[site]) || _members[site].Stage != JoinStage.None)
@@ -130,7 +129,7 @@ public sealed partial class GroupHolder
     }
 
     /// <summary>Adds an operation to the log.</summary>
-    /// <returns>Its place; null when the group is not served here, and then the operation is known not applied.</returns>
+    /// <returns>Its position; null if the group is not served here, in which case the operation is known not applied.</returns>
     public long? Submit(OperationId operation, ReadOnlyMemory<byte> body, MonotonicTime now)
     {
         if (Phase != HolderPhase.Serving) return null;
@@ -141,11 +140,11 @@ public sealed partial class GroupHolder
 
     /// <summary>Lets time pass: resends, notices silence, begins joins.</summary>
     /// <param name="now">The present.</param>
-    /// <param name="mayBeginCopy">Whether it may begin to bring a store back now.</param>
+    /// <param name="mayBeginCopy">Whether it may start rejoining a store now.</param>
     public void Tick(MonotonicTime now, bool mayBeginCopy = true)
     {
         if (Phase == HolderPhase.Closed) return;
-        // Time in which this silo did not run is no silence of others: their answers wait to be read.
+        // A pause of this silo does not count as peer silence: their answers are waiting to be read.
         var absence = now - _tickedAt - _timings.ResendEvery;
         _tickedAt = now;
         if (absence > TimeSpan.Zero)
@@ -179,7 +178,7 @@ public sealed partial class GroupHolder
         var member = _members[site];
         if (reply.Status is LogStatus.LowerEpoch or LogStatus.OtherNonce)
         {
-            // A joiner that another holder is courting says the same, and that holder's epoch is later: this one is deposed either way.
+            // A joiner recruited by another holder answers the same, and that holder's epoch is later: this one is deposed anyway.
             Close(CloseReason.Fenced);
             return;
         }
@@ -212,7 +211,7 @@ public sealed partial class GroupHolder
         Pump(now);
     }
 
-    /// <summary>Tells what is known of the set: the recorded one, and those of transactions sent whose outcome is not known.</summary>
+    /// <summary>Reports the recorded set, and the sets of sent transactions whose outcome is unknown.</summary>
     public void OnSet(IReadOnlyList<InSyncMember> recorded, IReadOnlyList<IReadOnlyList<InSyncMember>> doubts, MonotonicTime now)
     {
         if (Phase == HolderPhase.Closed) return;
@@ -232,8 +231,8 @@ public sealed partial class GroupHolder
     }
 
     /// <summary>
-    /// The set this holder wants recorded, judged at the very instant the transaction is sent; null when the recorded one is right. A
-    /// silent peer leaves; a store that has everything acknowledged so far, and keeps receiving, is added.
+    /// The set this holder wants recorded, evaluated just as the transaction is sent; null if the recorded one is right. Removes a silent
+    /// peer; adds a store that has everything acknowledged so far and keeps receiving.
     /// </summary>
     public IReadOnlyList<InSyncMember>? WantedSet(MonotonicTime now)
     {
@@ -245,19 +244,19 @@ public sealed partial class GroupHolder
         return joined is null ? null : [.. _recorded, new InSyncMember(joined.Site, joined.Incarnation)];
     }
 
-    /// <summary>Stops taking operations, to give the group away once <see cref="IsDrained"/>.</summary>
+    /// <summary>Stops accepting operations, for a handover once <see cref="IsDrained"/>.</summary>
     public void Drain()
     {
         if (Phase == HolderPhase.Serving) Phase = HolderPhase.Draining;
     }
 
-    /// <summary>Goes on serving, when the group was not given away after all.</summary>
+    /// <summary>Resumes serving if the handover did not happen.</summary>
     public void Resume()
     {
         if (Phase == HolderPhase.Draining) Phase = HolderPhase.Serving;
     }
 
-    /// <summary>Ends the hold: what is under way has an unknown outcome, nothing is read any more.</summary>
+    /// <summary>Ends the hold: operations in flight have an unknown outcome, and reads stop.</summary>
     public void Close(CloseReason reason)
     {
         if (Phase == HolderPhase.Closed) return;
@@ -290,7 +289,7 @@ public sealed partial class GroupHolder
 
     private void OnAppended(HolderMember member, StoreRequest request, LogReply reply, MonotonicTime now)
     {
-        // An answer to what was sent to an earlier life of the store, or before it was left: it says nothing about what is there now.
+        // Stale reply: its request went to an earlier store incarnation, or predates the store's removal, so it says nothing now.
         if (request.StoreIncarnation != member.Incarnation || request.Id <= member.VoidUpTo) return;
         if (reply.Status == LogStatus.Accepted)
         {
@@ -303,7 +302,7 @@ public sealed partial class GroupHolder
         if (reply.Status != LogStatus.Gap || !member.IsExplained(request)) Fail(member, now);
     }
 
-    /// <summary>Has everything that was ever acknowledged, and the same as the own store.</summary>
+    /// <summary>Has every acknowledged write, identical to the local store.</summary>
     private bool IsComplete(HolderMember member) => member.Confirmed >= Committed;
 
     private bool IsInDoubt(HolderMember member) => _doubts.Any(d => d.Any(m => m.Site == member.Site));
@@ -320,7 +319,7 @@ public sealed partial class GroupHolder
         member.Stage is JoinStage.Copying or JoinStage.Joined
         || Array.Exists(_required, m => m.Site == member.Site && m.StoreIncarnation == member.Incarnation);
 
-    /// <summary>How far every required store is; 0 when one of them is another life than the one that is written to.</summary>
+    /// <summary>The minimum over all required stores; 0 if one is a different incarnation than the one being written to.</summary>
     private long LeastOfRequired(Func<HolderMember, long> place)
     {
         var least = long.MaxValue;
@@ -332,7 +331,7 @@ public sealed partial class GroupHolder
 
     private Epoch EpochAt(long place) => place > _recovered ? Epoch : _recoveredEpoch;
 
-    /// <summary>A store answered that it cannot take what it must take.</summary>
+    /// <summary>A store rejected a request that it must accept.</summary>
     private void Fail(HolderMember member, MonotonicTime now)
     {
         if (member.Site == _ownSite) Close(CloseReason.OwnStoreLost);
@@ -351,7 +350,7 @@ public sealed partial class GroupHolder
             _output.Add(new HolderCommitted(committed));
         }
 
-        // Everything found at the start lies before everything submitted, and nothing is submitted before the phase changes.
+        // All recovered entries precede all submitted ones, and nothing is submitted before the phase changes.
         if (Phase == HolderPhase.Recovering && Committed == Last)
         {
             Phase = HolderPhase.Serving;

@@ -3,7 +3,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// <summary>What a holder knows of one store.</summary>
 internal sealed class HolderMember(SiteId site)
 {
-    /// <summary>The pause between copies doubles so many times at most.</summary>
+    /// <summary>Maximum doublings of the backoff between copies.</summary>
     private const int MostDoublings = 5;
 
     private readonly List<SentAppend> _underWay = [];
@@ -21,7 +21,7 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>The committed watermark the store itself is known to hold.</summary>
     public long KnowsCommitted { get; set; }
 
-    /// <summary>Requests up to this one are void: the other end has been left, and perhaps has got another content, since.</summary>
+    /// <summary>Requests up to this one are void: the store has since been dropped, and its content may have changed.</summary>
     public long VoidUpTo { get; set; }
 
     /// <summary>
@@ -32,19 +32,19 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>How many appends have not been answered.</summary>
     public int UnderWay => _underWay.Count;
 
-    /// <summary>The last place sent: the next append follows it.</summary>
+    /// <summary>The last position sent; the next append follows it.</summary>
     public long Sent => _underWay.Count == 0 ? Confirmed : _underWay[^1].Request.Last;
 
-    /// <summary>Since when nothing has come of what it was sent last.</summary>
+    /// <summary>Since when its last request has produced nothing.</summary>
     public MonotonicTime QuietSince { get; set; }
 
-    /// <summary>Since when it owes an answer without making progress.</summary>
+    /// <summary>Since when it has owed an answer without making progress.</summary>
     public MonotonicTime? WaitingSince { get; set; }
 
     /// <summary>How far a join has come.</summary>
     public JoinStage Stage { get; set; }
 
-    /// <summary>Since when it stands there.</summary>
+    /// <summary>When it entered that stage.</summary>
     public MonotonicTime StageSince { get; set; }
 
     /// <summary>Attempts so far.</summary>
@@ -53,7 +53,7 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>Not before this instant.</summary>
     public MonotonicTime NextAttemptAt { get; set; } = MonotonicTime.Never;
 
-    /// <summary>An append leaves now.</summary>
+    /// <summary>Records a sent append.</summary>
     public void OnSent(StoreRequest request, MonotonicTime now)
     {
         if (_underWay.Count == 0) QuietSince = now;
@@ -61,7 +61,7 @@ internal sealed class HolderMember(SiteId site)
         _underWay.Add(new(request, FollowsUnconfirmed: request.After > Confirmed));
     }
 
-    /// <summary>Everything up to a place is durable there: that answers every append up to it, whichever answer came.</summary>
+    /// <summary>Everything up to a position is durable there: any such answer acknowledges all appends up to it.</summary>
     public void Confirm(long place, MonotonicTime now)
     {
         if (place <= Confirmed) return;
@@ -72,23 +72,21 @@ internal sealed class HolderMember(SiteId site)
         WaitingSince = _underWay.Count == 0 ? null : now;
     }
 
-    /// <summary>
-    /// How long it may be quiet before what it was sent is sent again: longer each time, or a slow store would get ever more to do.
-    /// </summary>
+    /// <summary>The resend timeout. It grows each time, or a slow store would get ever more to do.</summary>
     public TimeSpan ResendAfter(LeaseTimings timings)
     {
         var wait = timings.ResendEvery * (1 << _repeats);
         return wait < timings.PeerSilence ? wait : timings.PeerSilence;
     }
 
-    /// <summary>What it was sent is sent again.</summary>
+    /// <summary>Records a resend.</summary>
     public void Repeat()
     {
         if (_repeats < MostDoublings) _repeats++;
         Rewind();
     }
 
-    /// <summary>Nobody listened for so long: it does not count.</summary>
+    /// <summary>Discounts time in which we were not listening.</summary>
     public void Excuse(TimeSpan absence)
     {
         QuietSince += absence;
@@ -100,15 +98,15 @@ internal sealed class HolderMember(SiteId site)
     public void OnRecorded() => (Stage, _failedCopies) = (JoinStage.None, 0);
 
     /// <summary>
-    /// What is under way counts as lost: the next append follows the last place that is known to be there. It still owes an answer.
+    /// Treats appends in flight as lost: the next one follows the last confirmed position. The store still owes an answer.
     /// </summary>
     public void Rewind() => _underWay.Clear();
 
     /// <summary>
-    /// Judges the refusal of an append whose predecessor is missing there. One that followed what was not confirmed was quicker, or the
-    /// other was lost: then all of it is sent again.
+    /// Handles an append rejected for a missing predecessor. If that was unconfirmed, this append overtook it or it was lost, and
+    /// everything is resent.
     /// </summary>
-    /// <returns>False when what is missing had been confirmed.</returns>
+    /// <returns>False if the missing entry had been confirmed.</returns>
     public bool IsExplained(StoreRequest refused)
     {
         var sent = _underWay.Find(s => s.Request.Id == refused.Id);
@@ -118,8 +116,8 @@ internal sealed class HolderMember(SiteId site)
     }
 
     /// <summary>
-    /// Forgets everything about the other end but its attempts. After a copy that came to nothing the next waits twice as long; a store
-    /// that did not answer is asked again soon.
+    /// Forgets everything about the store except its attempts. A failed copy doubles the wait before the next; an unresponsive store is
+    /// retried soon.
     /// </summary>
     public void Leave(MonotonicTime now, TimeSpan pause, long lastRequest)
     {
@@ -150,6 +148,6 @@ internal enum JoinStage
     /// <summary>Receives; the snapshot is being copied.</summary>
     Copying,
 
-    /// <summary>Has everything and keeps it; not yet recorded.</summary>
+    /// <summary>Caught up and keeping up; not yet recorded.</summary>
     Joined,
 }

@@ -1,35 +1,31 @@
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>What a store's group log is asked to do; see <see cref="GroupLog"/> for the meaning of each.</summary>
-/// <param name="Id">Names the request to its sender.</param>
+/// <param name="Id">The sender's id for the request.</param>
 /// <param name="Kind">Which request.</param>
 /// <param name="Epoch">The sender's epoch.</param>
 /// <param name="Nonce">The sender's nonce.</param>
 public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, string Nonce)
 {
-    /// <summary>
-    /// The life of the store the sender means; empty for <see cref="StoreRequestKind.BeginJoin"/>, which is how it is learned.
-    /// </summary>
+    /// <summary>The target store incarnation; empty for <see cref="StoreRequestKind.BeginJoin"/>, which discovers it.</summary>
     public string StoreIncarnation { get; init; } = string.Empty;
 
-    /// <summary>For an install the life of the own store the copy must be read from; a copy of another life is worth nothing.</summary>
+    /// <summary>For an install, the local store incarnation to copy from; a copy of any other is worthless.</summary>
     public string SourceIncarnation { get; init; } = string.Empty;
 
-    /// <summary>The place the entries follow; for an install the place the copy must reach.</summary>
+    /// <summary>The position the entries follow; for an install, the one the copy must reach.</summary>
     public long After { get; init; }
 
     /// <summary>Entries of an append.</summary>
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
-    /// <summary>The last place of an append.</summary>
+    /// <summary>An append's last position.</summary>
     public long Last => After + Entries.Count;
 
-    /// <summary>For an install the copy, filled in by whoever carries it out.</summary>
+    /// <summary>For an install, the copy; filled in by the executor.</summary>
     public LogCopy Copy { get; init; } = LogCopy.Empty;
 
-    /// <summary>
-    /// For an append the place every store of the set is known to hold as committed; for a trim the place up to which to drop.
-    /// </summary>
+    /// <summary>For an append, the position every store in the set is known to hold as committed; for a trim, how far to trim.</summary>
     public long Trim { get; init; }
 
     /// <summary>The sender's committed watermark.</summary>
@@ -38,7 +34,7 @@ public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, s
     /// <summary>Attempt to join.</summary>
     public long Attempt { get; init; }
 
-    /// <summary>Has a log do what the request asks.</summary>
+    /// <summary>Applies the request to a log.</summary>
     public LogReply ApplyTo(GroupLog log) => Kind switch
     {
         StoreRequestKind.Fence => log.Fence(StoreIncarnation, Epoch, Nonce),
@@ -63,11 +59,11 @@ public enum StoreRequestKind
     BeginJoin = 2,
 
     /// <summary>
-    /// Install a snapshot of the holder's own store. Whoever carries it out reads that store's log <em>after</em> this request was made,
-    /// and puts the copy into it, provided the store is still <see cref="StoreRequest.SourceIncarnation"/>.
+    /// Install a snapshot of the holder's local store. The executor reads that store's log <em>after</em> this request was created and puts
+    /// the copy into the request, provided the store is still <see cref="StoreRequest.SourceIncarnation"/>.
     /// </summary>
     Install = 3,
 
-    /// <summary>Drop places whose effects are durable in the grains' states.</summary>
+    /// <summary>Drop entries whose effects are durable in the grains' states.</summary>
     Trim = 4,
 }

@@ -12,11 +12,11 @@ public sealed class LeaseTimings
     public TimeSpan RenewEvery { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// r: by how much any two monotonic clocks may drift from true time, as a fraction. Default 0.01; real ones stay below 0.0005.
+    /// r: the maximum drift of any two monotonic clocks from true time, as a fraction. Default 0.01; real clocks stay below 0.0005.
     /// </summary>
     public double DriftRate { get; init; } = 0.01;
 
-    /// <summary>Taken off at the holder and added at the challenger, for what no rule covers. Default 500 ms.</summary>
+    /// <summary>Safety margin, subtracted at the holder and added at the challenger. Default 500 ms.</summary>
     public TimeSpan Margin { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>T: how long the other site's store may leave a write unanswered before it is taken out of the set. Default 1 s.</summary>
@@ -31,7 +31,7 @@ public sealed class LeaseTimings
     public TimeSpan ArbiterElection { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How young the last durable write to the own store must be for a renewal. Default 2 s: a silo whose store is stuck gives up.
+    /// Maximum age of the last durable local store write for a renewal. Default 2 s: a silo whose store is stuck gives up.
     /// </summary>
     public TimeSpan StoreFreshness { get; init; } = TimeSpan.FromSeconds(2);
 
@@ -40,7 +40,7 @@ public sealed class LeaseTimings
     /// </summary>
     public TimeSpan SiteGrace { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long after one attempt to bring the other store back into the set the next one begins. Default 1 s.</summary>
+    /// <summary>Interval between attempts to bring the other store back into the set. Default 1 s.</summary>
     public TimeSpan RejoinEvery { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long copying a snapshot to a returning store may take. Default 30 s.</summary>
@@ -50,15 +50,15 @@ public sealed class LeaseTimings
     public TimeSpan ResendEvery { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// How long a silo must have been seen alive before groups that it comes first for are handed to it by the others of its site, one at a
-    /// time. Default 10 s; zero: never. Without it a site whose silos restart one after the other ends up with most groups on one of them.
+    /// How long a silo must be seen alive before the other silos of its site hand it the groups it ranks first for, one at a time. Default
+    /// 10 s; zero: never. Without it, a rolling restart leaves most of a site's groups on one silo.
     /// </summary>
     public TimeSpan RebalanceAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long the session of a silo must not have moved, as seen by one that has run as long, before it is removed from the arbiter:
-    /// silos in containers have another name after every restart. Default 1 h; zero: never. One that a group names as its holder stays,
-    /// however long: without it nobody could take the group over.
+    /// How long a silo's session must be idle, as seen by a silo running at least that long, before it is removed from the arbiter: silos
+    /// in containers get a new name on every restart. Default 1 h; zero: never. A group holder's session is never removed: without it
+    /// nobody could take the group over.
     /// </summary>
     public TimeSpan ForgetSilosAfter { get; init; } = TimeSpan.FromHours(1);
 
@@ -66,7 +66,7 @@ public sealed class LeaseTimings
     public TimeSpan HolderSpan => (Duration * (1 - DriftRate)) - Margin;
 
     /// <summary>
-    /// How long a session must not have moved before it may be ended, counted from the <em>answer</em> of a linearizable read: D(1+r) +
+    /// How long a session must be unchanged before it may be ended, counted from the <em>answer</em> of a linearizable read: D(1+r) +
     /// margin.
     /// </summary>
     public TimeSpan ChallengerSpan => (Duration * (1 + DriftRate)) + Margin;
@@ -91,7 +91,7 @@ public sealed class LeaseTimings
                 $"ForgetSilosAfter {ForgetSilosAfter} must be at least {2 * ChallengerSpan}, twice what ends a "
                 + $"session; zero switches it off.");
         if (SiteGrace < TimeSpan.Zero) throw new ArgumentException($"SiteGrace {SiteGrace} must not be negative.");
-        // One renewal may be lost with its timeout, the next may meet an election: only then is the lease in danger.
+        // The lease must survive one renewal that times out and a second that runs into an election.
         var needed = RenewEvery + ArbiterTimeout + ArbiterTimeout + ArbiterElection;
         if (HolderSpan < needed)
             throw new ArgumentException(

@@ -1,19 +1,19 @@
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
-/// What a store keeps of one group and what it does with each request, atomically: the fence (epoch, nonce), the log, the committed
-/// watermark, and the state of an attempt to join. The reference for the store's script.
+/// A store's data for one group, and its atomic handling of each request: the fence (epoch, nonce), the log, the committed watermark, and
+/// the state of a join attempt. The reference model for the store's script.
 /// </summary>
 /// <remarks>
-/// <para>Any request may arrive late, twice, or after its successor; none of that changes the outcome. Not safe for concurrent use.</para>
+/// <para>Requests may be delayed, duplicated or reordered without changing the outcome. Not thread-safe.</para>
 /// <para>The epoch of the fence only rises, and one epoch belongs to one nonce for ever: S3.</para>
-/// <para>Places up to <see cref="Base"/> are no longer in the log: the grains' own states contain them. A place is only trimmed once every
-/// store of the set knows that it is committed, so that no later holder ever asks for it.</para>
+/// <para>Positions up to <see cref="Base"/> are no longer in the log: the grains' states contain them. An entry is trimmed only once every
+/// store in the set knows it is committed, so no later holder ever asks for it.</para>
 /// </remarks>
-/// <param name="storeIncarnation">Which life of the store this is.</param>
+/// <param name="storeIncarnation">This store's incarnation.</param>
 public sealed class GroupLog(string storeIncarnation)
 {
-    /// <summary>How many places one trim drops at most. A store does nothing else meanwhile; whoever wants more asks again.</summary>
+    /// <summary>Maximum entries dropped per trim, because a trim blocks the store. Repeat the request to drop more.</summary>
     public const int MaxTrim = 500;
 
     private readonly List<LogEntry> _entries = [];
@@ -31,19 +31,19 @@ public sealed class GroupLog(string storeIncarnation)
     /// <summary>Everything up to here was acknowledged or could have been.</summary>
     public long Committed { get; private set; }
 
-    /// <summary>Places up to here are trimmed.</summary>
+    /// <summary>Positions up to here are trimmed.</summary>
     public long Base { get; private set; }
 
-    /// <summary>Whether it is in the middle of a join: content is old, what comes is kept aside.</summary>
+    /// <summary>Whether a join is in progress: the content is stale, and new entries are buffered.</summary>
     public bool IsReceiving { get; private set; }
 
-    /// <summary>Places up to here may be trimmed.</summary>
+    /// <summary>Positions up to here may be trimmed.</summary>
     public long Trimmable { get; private set; }
 
-    /// <summary>Place of the last entry; 0 when there never was one.</summary>
+    /// <summary>Position of the last entry; 0 if there never was one.</summary>
     public long Last => Base + _entries.Count;
 
-    /// <summary>The log behind <see cref="Base"/>.</summary>
+    /// <summary>The log after <see cref="Base"/>.</summary>
     public IReadOnlyList<LogEntry> Entries => _entries;
 
     /// <summary>Everything a returning store needs to become a copy of this one, besides the grains' states.</summary>
@@ -59,15 +59,15 @@ public sealed class GroupLog(string storeIncarnation)
     }
 
     /// <summary>
-    /// Adds entries behind a place both sides agree on. Several may be under way: one that comes before its predecessor is refused.
+    /// Appends entries after a position both sides agree on. Several may be in flight; one that overtakes its predecessor is refused.
     /// </summary>
-    /// <param name="incarnation">The life of the store the sender means.</param>
+    /// <param name="incarnation">The target store incarnation.</param>
     /// <param name="epoch">The sender's epoch.</param>
     /// <param name="nonce">The sender's nonce.</param>
-    /// <param name="after">The place the first entry follows.</param>
+    /// <param name="after">The position the first entry follows.</param>
     /// <param name="entries">Contiguous, all of the sender's epoch.</param>
     /// <param name="committed">The sender's committed watermark.</param>
-    /// <param name="trimmable">The place every store of the set is known to hold as committed.</param>
+    /// <param name="trimmable">The position every store in the set is known to hold as committed.</param>
     public LogReply Append(
         string incarnation, Epoch epoch, string nonce, long after, IReadOnlyList<LogEntry> entries, long committed, long trimmable)
     {
@@ -82,13 +82,11 @@ public sealed class GroupLog(string storeIncarnation)
         return Reply(LogStatus.Accepted, confirmed);
     }
 
-    /// <summary>
-    /// Drops places whose effects are in the grains' states, as far as they may be dropped, <see cref="MaxTrim"/> at most.
-    /// </summary>
-    /// <param name="incarnation">The life of the store the sender means.</param>
+    /// <summary>Drops trimmable entries whose effects are in the grains' states, <see cref="MaxTrim"/> at most.</summary>
+    /// <param name="incarnation">The target store incarnation.</param>
     /// <param name="epoch">The holder's epoch.</param>
     /// <param name="nonce">The holder's nonce.</param>
-    /// <param name="upTo">The place up to which the states are durable.</param>
+    /// <param name="upTo">The position up to which the states are durable.</param>
     public LogReply Trim(string incarnation, Epoch epoch, string nonce, long upTo)
     {
         if (Refuse(incarnation, epoch, nonce) is { } refusal) return refusal;
@@ -101,8 +99,7 @@ public sealed class GroupLog(string storeIncarnation)
     }
 
     /// <summary>
-    /// Begins to receive for a join: from here on entries are kept aside, until a snapshot is installed beneath them. Content is not
-    /// touched.
+    /// Starts receiving for a join: entries are buffered until a snapshot is installed beneath them. Existing content is untouched.
     /// </summary>
     /// <param name="epoch">The holder's epoch.</param>
     /// <param name="nonce">The holder's nonce.</param>
@@ -122,13 +119,13 @@ public sealed class GroupLog(string storeIncarnation)
     }
 
     /// <summary>Replaces the content by a snapshot taken after the join began, and puts what was received since on top.</summary>
-    /// <param name="incarnation">The life of the store the sender means.</param>
+    /// <param name="incarnation">The target store incarnation.</param>
     /// <param name="epoch">The holder's epoch.</param>
     /// <param name="nonce">The holder's nonce.</param>
     /// <param name="attempt">The attempt it belongs to.</param>
-    /// <param name="atLeast">The place the copy must reach: the holder knew its own store to have everything up to there before the receipt
-    /// began.</param>
-    /// <param name="copy">The holder's own store's log; the grains' states beneath it were copied before.</param>
+    /// <param name="atLeast">The position the copy must reach: before receiving began, the holder knew its local store had everything up to
+    /// there.</param>
+    /// <param name="copy">The log of the holder's local store; the grains' states beneath it were copied earlier.</param>
     public LogReply Install(string incarnation, Epoch epoch, string nonce, long attempt, long atLeast, LogCopy copy)
     {
         if (Refuse(incarnation, epoch, nonce) is { } refusal) return refusal;
@@ -148,9 +145,9 @@ public sealed class GroupLog(string storeIncarnation)
     }
 
     /// <summary>
-    /// A committed place never gets another operation; a new holder, whose log has everything that was ever committed, never sends less
-    /// than what is committed here, and never asks for what is trimmed here. Any of it would mean that the arbiter has lost its memory.
-    /// Checked first, because a request takes effect wholly or not at all.
+    /// A committed position never gets another operation. A new holder's log has everything ever committed, so it never sends less than is
+    /// committed here, nor asks for what is trimmed here. Any of these means the arbiter has lost data. Checked first, because a request is
+    /// all or nothing.
     /// </summary>
     private bool Contradicts(Epoch epoch, long after, IReadOnlyList<LogEntry> entries)
     {
@@ -161,8 +158,8 @@ public sealed class GroupLog(string storeIncarnation)
     }
 
     /// <summary>
-    /// Whether an earlier holder's entry stands where an append follows one of the sender's. Up to what the sender holds committed this
-    /// store has confirmed the sender's log; behind it an entry of its epoch proves that everything before was sent by it as well.
+    /// Whether the entry that an append follows is an earlier holder's rather than the sender's. Up to the sender's watermark, this store
+    /// has confirmed the sender's log; beyond it, an entry of the sender's epoch proves that it also sent all earlier ones.
     /// </summary>
     private bool IsForeign(Epoch epoch, long after, long committed) => after > Math.Max(committed, Base) && At(after).Epoch != epoch;
 
@@ -175,9 +172,8 @@ public sealed class GroupLog(string storeIncarnation)
     }
 
     /// <summary>
-    /// The same entry again changes nothing. One of a later epoch replaces what is there, and what lies behind it was sent by an earlier
-    /// holder and never committed: it goes. A committed place keeps its operation, see <see cref="Append"/>, and so do the committed ones
-    /// behind it.
+    /// A duplicate entry is a no-op. An entry of a later epoch replaces the existing one and drops those after it, which an earlier holder
+    /// sent and never committed. A committed position keeps its operation (see <see cref="Append"/>), as do later committed ones.
     /// </summary>
     private void Place(LogEntry entry)
     {
@@ -217,35 +213,35 @@ public sealed class GroupLog(string storeIncarnation)
 }
 
 /// <summary>One operation of a group's log.</summary>
-/// <param name="Epoch">Of the holder that sent it last: a new holder sends what it finds uncommitted again under its own.</param>
-/// <param name="Sequence">Its place, from 1; each place is filled once per epoch, and once committed for ever by the same
-/// operation.</param>
+/// <param name="Epoch">The epoch of its last sender: a new holder resends uncommitted entries under its own epoch.</param>
+/// <param name="Sequence">Its position, from 1. Each position is filled once per epoch, and keeps its operation forever once
+/// committed.</param>
 /// <param name="Operation">Names the intended change, so that a retry takes effect once.</param>
 /// <param name="Body">What the grain needs to apply it: opaque here.</param>
 public sealed record LogEntry(Epoch Epoch, long Sequence, OperationId Operation, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>Whether both are the same operation at the same place, whatever epoch sent them.</summary>
+    /// <summary>Whether both are the same operation at the same position, regardless of epoch.</summary>
     public bool IsSameOperation(LogEntry other) =>
         Sequence == other.Sequence && Operation == other.Operation && Body.Span.SequenceEqual(other.Body.Span);
 }
 
 /// <summary>A group's log as a store has it.</summary>
-/// <param name="Base">Places up to here are trimmed; the grains' states contain them.</param>
-/// <param name="BaseEpoch">Epoch of the entry that was at that place; 0 when none was.</param>
-/// <param name="Entries">The places behind it.</param>
+/// <param name="Base">Positions up to here are trimmed; the grains' states contain them.</param>
+/// <param name="BaseEpoch">Epoch of the entry at that position; 0 if there was none.</param>
+/// <param name="Entries">The entries after it.</param>
 /// <param name="Committed">The committed watermark.</param>
 public sealed record LogCopy(long Base, Epoch BaseEpoch, IReadOnlyList<LogEntry> Entries, long Committed)
 {
     /// <summary>The log of a store that never had one.</summary>
     public static LogCopy Empty { get; } = new(0, default, [], 0);
 
-    /// <summary>The last place.</summary>
+    /// <summary>The last position.</summary>
     public long Last => Base + Entries.Count;
 
     /// <summary>Epoch of the entry at the watermark.</summary>
     public Epoch CommittedEpoch => Committed > Base ? Entries[(int)(Committed - Base) - 1].Epoch : BaseEpoch;
 
-    /// <summary>Without what stands behind a place.</summary>
+    /// <summary>The log truncated after a position.</summary>
     public LogCopy UpTo(long place) => place >= Last
         ? this
         : this with
@@ -257,9 +253,9 @@ public sealed record LogCopy(long Base, Epoch BaseEpoch, IReadOnlyList<LogEntry>
 
 /// <summary>Answer of a store's group log.</summary>
 /// <param name="Status">What it did.</param>
-/// <param name="StoreIncarnation">Which life of the store answers.</param>
-/// <param name="Confirmed">For an accepted append or install: everything up to here is durable exactly as sent. For a trim: the
-/// place up to which the log is trimmed.</param>
+/// <param name="StoreIncarnation">The answering store's incarnation.</param>
+/// <param name="Confirmed">For an accepted append or install: everything up to here is durable exactly as sent. For a trim: how far the log
+/// is trimmed.</param>
 /// <param name="ConfirmedEpoch">Epoch of the entry there.</param>
 /// <param name="Committed">The committed watermark the store knows.</param>
 /// <param name="Log">For an accepted fence: the log; else null.</param>
@@ -272,18 +268,18 @@ public enum LogStatus
     /// <summary>It is durable, now or since an earlier identical request.</summary>
     Accepted = 0,
 
-    /// <summary>A later epoch has been here: the sender is deposed.</summary>
+    /// <summary>The store has seen a later epoch: the sender is deposed.</summary>
     LowerEpoch = 1,
 
     /// <summary>Another holder has used this epoch: the sender is an impostor or a bug.</summary>
     OtherNonce = 2,
 
-    /// <summary>What the entries build on is not here.</summary>
+    /// <summary>The preceding entry is missing.</summary>
     Gap = 3,
 
     /// <summary>
-    /// The sender does not know what is committed here. Cannot happen as long as the arbiter keeps what it recorded; nothing was changed,
-    /// and only a person can decide which of the two is right.
+    /// The sender is missing entries committed here. Impossible unless the arbiter loses data; nothing was changed, and only a person can
+    /// decide which side is right.
     /// </summary>
     Diverged = 4,
 

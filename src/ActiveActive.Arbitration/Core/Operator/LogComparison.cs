@@ -1,16 +1,16 @@
 namespace ActiveActive.Protocol.Ownership;
 
-/// <summary>Compares the logs of one group at two stores, both of them fenced, so that nothing is added any more.</summary>
+/// <summary>Compares one group's logs at two stores, both fenced so nothing more can be appended.</summary>
 public static class LogComparison
 {
     /// <summary>
-    /// Says which of two logs has everything. An acknowledged write is in at least one of two stores, whatever the arbiter remembers of
-    /// their sets: so a log that has everything the other has, has every acknowledged write.
+    /// Determines which of two logs is complete. Whatever the arbiter remembers of the sets, every acknowledged write is in at least one of
+    /// the two stores, so a log that contains the other has them all.
     /// </summary>
     /// <remarks>
-    /// Entries of one place are the same when operation and body are; their epochs may differ, because a new holder sends uncommitted
-    /// entries anew. What is trimmed at one of the stores cannot be compared. It agrees when both have an entry of one epoch at one place
-    /// at or behind it: only one holder filled that place in that epoch, and everything before it was as that holder had it.
+    /// Entries at one position are equal if operation and body are; epochs may differ, because a new holder resends uncommitted entries. A
+    /// prefix trimmed at one store cannot be compared. It matches if both logs have an entry of the same epoch at the same position, at or
+    /// after it: only one holder filled that position in that epoch, and everything before it matched that holder's log.
     /// </remarks>
     /// <param name="first">One log.</param>
     /// <param name="second">The other.</param>
@@ -41,10 +41,10 @@ public static class LogComparison
     private static LogEntry EntryAt(LogCopy log, long place) => log.Entries[(int)(place - log.Base) - 1];
 }
 
-/// <summary>How the logs of one group at two stores stand to each other.</summary>
+/// <summary>How one group's logs at two stores compare.</summary>
 public enum LogDifference
 {
-    /// <summary>It cannot be told: one is trimmed beyond what the other has.</summary>
+    /// <summary>Unknown: one is trimmed beyond the end of the other.</summary>
     Unclear = 0,
 
     /// <summary>Both have the same.</summary>
@@ -56,6 +56,6 @@ public enum LogDifference
     /// <summary>The second has everything the first has, and more.</summary>
     SecondHasMore = 3,
 
-    /// <summary>Each has something the other has not: at least one of them took writes it should not have been asked to take.</summary>
+    /// <summary>Each has entries the other lacks: at least one accepted writes that should never have been sent to it.</summary>
     Diverged = 4,
 }

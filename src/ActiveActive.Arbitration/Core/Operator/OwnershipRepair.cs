@@ -3,22 +3,21 @@ using ActiveActive.Protocol.Arbiter;
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
-/// Makes ownership safe again after the arbiter may have forgotten its last changes: what it says about epochs and in-sync sets is then not
-/// to be believed, and the stores have to be asked.
+/// Makes ownership safe again after the arbiter may have lost its latest changes: its epochs and in-sync sets cannot be trusted, so the
+/// stores must be consulted.
 /// </summary>
 /// <remarks>
-/// <para>The order is what makes it safe. First every group is closed under an epoch above everything that was ever given, with a set that
-/// no store is in: nobody can take it. Then every session is ended, so that no holder can prolong its lease, and the longest lease is
-/// waited for. Then both stores are fenced under that epoch: from here on nothing is added to their logs. Only then are the logs compared,
-/// and each group is opened for the store that has everything.</para>
-/// <para>Any step may be repeated, and the whole may be begun again.</para>
+/// <para>The order makes it safe. First, close every group under an epoch above any ever issued, with a set that contains no store, so
+/// nobody can take it. Then end every session, so no holder can renew, and wait out the longest lease. Then fence both stores under that
+/// epoch, which freezes their logs. Only then compare the logs, and open each group for the store that has everything.</para>
+/// <para>Any step may be repeated, and the whole repair restarted.</para>
 /// </remarks>
 public static class OwnershipRepair
 {
-    /// <summary>By how much an epoch is raised above the highest one seen: far more changes than an arbiter can have forgotten.</summary>
+    /// <summary>How far an epoch is raised above the highest seen: far more changes than an arbiter can have lost.</summary>
     public const long Leap = 1_000;
 
-    /// <summary>The life of a store that no store ever has.</summary>
+    /// <summary>An incarnation that no store ever has.</summary>
     public const string NoIncarnation = "?";
 
     /// <summary>Whether the record says that nobody may take the group until an operator has opened it.</summary>
@@ -27,8 +26,7 @@ public static class OwnershipRepair
     /// <summary>Closes a group, and keeps the record as it was in a note.</summary>
     /// <param name="group">The group.</param>
     /// <param name="current">Its entry as just read.</param>
-    /// <param name="highestFence">The highest epoch any store's fence of the group stands at: the arbiter may have forgotten that it gave
-    /// it.</param>
+    /// <param name="highestFence">The group's highest fence epoch at any store: the arbiter may have forgotten issuing it.</param>
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>
     /// <param name="at">When.</param>
@@ -46,7 +44,7 @@ public static class OwnershipRepair
                 OwnershipRecords.Encode(new ForcedTakeOverNote(by, reason, record, at)));
     }
 
-    /// <summary>Ends a session: whoever has it can never renew again.</summary>
+    /// <summary>Ends a session: its owner can never renew again.</summary>
     /// <param name="current">Its entry as just read.</param>
     /// <returns>Null when it has ended already.</returns>
     public static ArbiterTransaction? End(ArbiterEntry current)
@@ -64,7 +62,7 @@ public static class OwnershipRepair
     /// <param name="current">Its entry as just read.</param>
     /// <param name="closedAt">The epoch at which it was closed and both stores were fenced.</param>
     /// <param name="stores">The stores that have everything.</param>
-    /// <exception cref="InvalidOperationException">It is not closed at that epoch: somebody else is at work on it.</exception>
+    /// <exception cref="InvalidOperationException">It is not closed at that epoch: someone else is working on it.</exception>
     public static ArbiterTransaction Open(ArbiterEntry current, Epoch closedAt, IReadOnlyList<InSyncMember> stores)
     {
         ArgumentOutOfRangeException.ThrowIfZero(stores.Count);
@@ -75,7 +73,7 @@ public static class OwnershipRepair
     }
 
     /// <summary>Which stores a group may be opened for.</summary>
-    /// <param name="difference">How the first store's log stands to the second's.</param>
+    /// <param name="difference">How the first store's log compares to the second's.</param>
     /// <param name="first">The first store.</param>
     /// <param name="second">The second.</param>
     /// <returns>Empty when a person has to decide, by a forced take-over: something acknowledged may be lost either way.</returns>

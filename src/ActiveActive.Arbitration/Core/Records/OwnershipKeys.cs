@@ -2,16 +2,16 @@ using System.Globalization;
 
 namespace ActiveActive.Protocol.Ownership;
 
-/// <summary>Where the records of ownership stand at the arbiter.</summary>
+/// <summary>The keys of the ownership records at the arbiter.</summary>
 public static class OwnershipKeys
 {
-    /// <summary>What all of them begin with; one listing shows everything.</summary>
+    /// <summary>Prefix of all keys; one listing shows everything.</summary>
     public const string Root = "ownership/";
 
     private const string Sessions = Root + "session/";
     private const string Audits = Root + "audit/";
 
-    /// <summary>What the keys of all groups begin with; to be observed.</summary>
+    /// <summary>Prefix of all group keys; to be observed.</summary>
     public const string Groups = Root + "group/";
 
     /// <summary>Key of the <see cref="TakeOverRule"/>.</summary>

@@ -24,7 +24,7 @@ public static class OwnershipRecords
     public static byte[] Encode(TakeOverRule rule) => JsonSerializer.SerializeToUtf8Bytes(rule, OwnershipJson.Default.TakeOverRule);
 
     /// <summary>Reads whether groups are taken over from other sites.</summary>
-    /// <returns>Null when the bytes say nothing that this version knows.</returns>
+    /// <returns>Null if this version cannot interpret the bytes.</returns>
     public static TakeOverRule? DecodeTakeOvers(ReadOnlySpan<byte> bytes)
     {
         try
@@ -39,26 +39,26 @@ public static class OwnershipRecords
     }
 
     /// <summary>Reads the identity of a store.</summary>
-    /// <exception cref="JsonException">It is none.</exception>
+    /// <exception cref="JsonException">Malformed input.</exception>
     public static StoreIdentityRecord DecodeStore(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, OwnershipJson.Default.StoreIdentityRecord) is { Incarnation: not null, RunId: not null } store
             ? store : throw new JsonException("the record of a store lacks its incarnation or its run");
 
     /// <summary>Reads a session.</summary>
-    /// <exception cref="JsonException">It is none.</exception>
+    /// <exception cref="JsonException">Malformed input.</exception>
     public static SessionRecord DecodeSession(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, OwnershipJson.Default.SessionRecord) is { Nonce: not null } session
             ? session : throw new JsonException("the record of a session lacks its nonce");
 
     /// <summary>Reads a group.</summary>
-    /// <exception cref="JsonException">It is none.</exception>
+    /// <exception cref="JsonException">Malformed input.</exception>
     public static GroupRecord DecodeGroup(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize(bytes, OwnershipJson.Default.GroupRecord) is { } group && IsWhole(group)
             ? group : throw new JsonException("the record of a group lacks a part of its holder, in-sync set or preferred site");
 
     /// <summary>Reads the note of a forced take-over.</summary>
-    /// <exception cref="JsonException">It is none.</exception>
-    /// <returns>Null when the bytes are none: notes inform, and nobody's work depends on them.</returns>
+    /// <exception cref="JsonException">Malformed input.</exception>
+    /// <returns>Null if malformed: notes are informational, and nothing depends on them.</returns>
     public static ForcedTakeOverNote? DecodeNote(ReadOnlySpan<byte> bytes)
     {
         try
@@ -96,7 +96,7 @@ internal sealed class EpochJsonConverter : JsonConverter<Epoch>
     public override void Write(Utf8JsonWriter writer, Epoch value, JsonSerializerOptions options) => writer.WriteNumberValue(value.Value);
 }
 
-/// <summary>The sign of life of a silo at the arbiter, written by that silo alone, except for the tombstone.</summary>
+/// <summary>A silo's heartbeat at the arbiter, written only by that silo, except for the tombstone.</summary>
 /// <param name="Nonce">Of the incarnation it belongs to.</param>
 /// <param name="Renewals">Number of the attempt that wrote it, so that the incarnation knows which of its transactions was applied.</param>
 /// <param name="IsTombstone">Ended, by a challenger or by itself: this incarnation can never renew again.</param>
@@ -108,11 +108,11 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
 /// <param name="InSync">The stores that have every acknowledged write. Never empty. Only a silo of one of these sites may take
 /// over.</param>
 /// <param name="InSyncVersion">Rises with every change of the set.</param>
-/// <param name="PreferredSite">Where the group should be; a wish.</param>
+/// <param name="PreferredSite">Where the group should be; advisory.</param>
 public sealed record GroupRecord(
     Epoch Epoch, SiloIncarnation? Holder, IReadOnlyList<InSyncMember> InSync, long InSyncVersion, SiteId PreferredSite)
 {
-    /// <summary>What newer code wrote beside this; kept by every change, and not for use.</summary>
+    /// <summary>Fields written by newer code; preserved by every change, not for use.</summary>
     [JsonExtensionData]
     public IDictionary<string, JsonElement>? Newer { get; set; }
 
@@ -137,7 +137,7 @@ public sealed record ForcedTakeOverNote(string Operator, string Reason, GroupRec
 
 /// <summary>A store that has every acknowledged write of a group.</summary>
 /// <param name="Site">The site whose store it is.</param>
-/// <param name="StoreIncarnation">Which life of that store: one that lost data comes back with another and is then no longer this
+/// <param name="StoreIncarnation">The store's incarnation: a store that lost data returns with a new one and is no longer this
 /// member.</param>
 public sealed record InSyncMember(SiteId Site, string StoreIncarnation)
 {
@@ -146,7 +146,7 @@ public sealed record InSyncMember(SiteId Site, string StoreIncarnation)
 }
 
 /// <summary>
-/// One run of one silo. Two runs never share a nonce, so that a paused one which wakes up after its successor has started is told apart.
+/// One run of one silo. Runs never share a nonce, so a paused run that wakes after its successor started can be told apart.
 /// </summary>
 /// <param name="Site">Its site.</param>
 /// <param name="Silo">Its name, unique in the installation; the same for all its runs.</param>
@@ -167,10 +167,10 @@ public readonly record struct Epoch(long Value) : IComparable<Epoch>
     /// <summary>Whether one is older.</summary>
     public static bool operator <(Epoch left, Epoch right) => left.Value < right.Value;
 
-    /// <summary>Whether one is younger.</summary>
+    /// <summary>Whether one is newer.</summary>
     public static bool operator >(Epoch left, Epoch right) => left.Value > right.Value;
 
-    /// <summary>Whether one is not younger.</summary>
+    /// <summary>Whether one is not newer.</summary>
     public static bool operator <=(Epoch left, Epoch right) => left.Value <= right.Value;
 
     /// <summary>Whether one is not older.</summary>

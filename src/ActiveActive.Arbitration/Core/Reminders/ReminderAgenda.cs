@@ -3,29 +3,29 @@ using System.Runtime.InteropServices;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Which reminders of a group come when, at the silo that holds it. To look costs as much as there is due, however many there are. Not
-/// for concurrent use.
+/// The schedule of a group's reminders on its holder. A check costs in proportion to the reminders due, not to their total number. Not
+/// thread-safe.
 /// </summary>
 internal sealed class ReminderAgenda
 {
-    /// <summary>A reminder that could not be handed over comes again after a second, then two, up to this.</summary>
+    /// <summary>A failed delivery is retried after one second, then two, up to this limit.</summary>
     private const long LongestPause = 60_000;
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly HashSet<string> _underWay = new(StringComparer.Ordinal);
     private readonly PriorityQueue<(string Key, long At), long> _queue = new();
 
-    /// <summary>When the first one comes; it may have been put off since.</summary>
+    /// <summary>When the first is due; it may have been postponed since.</summary>
     public long NextAt => _queue.TryPeek(out _, out var at) ? at : long.MaxValue;
 
-    /// <summary>Places in the queue, those that do not count any more included.</summary>
+    /// <summary>Queue entries, including obsolete ones.</summary>
     public int Awaited => _queue.Count;
 
-    /// <summary>Takes note of what is kept of a reminder now.</summary>
+    /// <summary>Records a reminder's current stored form.</summary>
     public void Keep(string key, StrongReminder reminder)
     {
         ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, key, out _);
-        // What is kept may still be what another clock wrote; what this one made of it counts here.
+        // The stored value may still be from another clock; the locally adjusted one applies here.
         if (entry.Kept != reminder) entry = new(reminder, reminder, reminder.DueAt, 0);
         Await(key, entry.At);
     }
@@ -33,13 +33,13 @@ internal sealed class ReminderAgenda
     /// <summary>A reminder as it is stored; null when there is none.</summary>
     public StrongReminder? Find(string key) => _entries.TryGetValue(key, out var entry) ? entry.Kept : null;
 
-    /// <summary>The reminder is not kept any more.</summary>
+    /// <summary>The reminder is no longer stored.</summary>
     public void Forget(string key) => _entries.Remove(key);
 
-    /// <summary>Goes on with the reminders by a clock that did not write them.</summary>
+    /// <summary>Adopts reminders written by another clock.</summary>
     /// <param name="now">Unix time in milliseconds.</param>
-    /// <param name="leaveOut">Told of each reminder whose schedule cannot be followed here, and why. It does not come here.</param>
-    /// <returns>Those that have to be kept otherwise: as they are, and as they should be.</returns>
+    /// <param name="leaveOut">Gets each reminder whose schedule cannot be evaluated here, and why. It does not fire here.</param>
+    /// <returns>The reminders to rewrite, each in its stored and its new form.</returns>
     public IReadOnlyList<(string Key, StrongReminder Kept, StrongReminder Adopted)> Adopt(long now, Action<string, string> leaveOut)
     {
         var changed = new List<(string, StrongReminder, StrongReminder)>();
@@ -67,8 +67,7 @@ internal sealed class ReminderAgenda
     }
 
     /// <summary>
-    /// Takes reminders that come now, the longest due first. They are under way until <see cref="End"/>: a slow grain is not called twice
-    /// at once.
+    /// Takes due reminders, most overdue first. They are in flight until <see cref="End"/>, so a slow grain is not called twice at once.
     /// </summary>
     /// <param name="now">Unix time in milliseconds.</param>
     /// <param name="most">How many at most.</param>
@@ -87,7 +86,7 @@ internal sealed class ReminderAgenda
 
     /// <summary>A tick is over.</summary>
     /// <param name="key">The reminder.</param>
-    /// <param name="retryFrom">When it did not arrive: the present, from which a pause counts. Null: it is written down.</param>
+    /// <param name="retryFrom">If delivery failed, the current time, to back off from. Null: the tick is recorded.</param>
     public void End(string key, long? retryFrom = null)
     {
         _underWay.Remove(key);
@@ -103,7 +102,7 @@ internal sealed class ReminderAgenda
 
     private void Await(string key, long at)
     {
-        // Places that do not count any more stay until their time comes, which may be long.
+        // Obsolete entries stay queued until they are due, which may take long.
         if (_queue.Count > (2 * _entries.Count) + 1_000)
         {
             _queue.Clear();
@@ -116,10 +115,10 @@ internal sealed class ReminderAgenda
     private readonly record struct Entry(StrongReminder Kept, StrongReminder Adopted, long At, int Failures);
 }
 
-/// <summary>A reminder that comes now.</summary>
+/// <summary>A reminder that is due.</summary>
 /// <param name="Key">Which.</param>
-/// <param name="Kept">As it is kept.</param>
-/// <param name="Reminder">As this silo's clock has it; mostly the same.</param>
+/// <param name="Kept">As stored.</param>
+/// <param name="Reminder">Adjusted to this silo's clock; usually the same.</param>
 /// <param name="Began">The present, in milliseconds of Unix time.</param>
 internal readonly record struct ReminderTick(string Key, StrongReminder Kept, StrongReminder Reminder, long Began)
 {
@@ -127,17 +126,17 @@ internal readonly record struct ReminderTick(string Key, StrongReminder Kept, St
     public StrongReminder After(StrongReminder kept) => kept == Kept || kept == Reminder ? ReminderBeat.Ticked(Reminder, Began) : kept;
 }
 
-/// <summary>One reminder as it is kept. Times and durations are in milliseconds, times since 1970 in UTC.</summary>
-/// <param name="DueAt">When it comes next.</param>
-/// <param name="Period">How often it comes. When <see cref="Cron"/> says that, it is the longest there is, for silos that do not know
+/// <summary>A stored reminder. Times and durations are in milliseconds, times since 1970 in UTC.</summary>
+/// <param name="DueAt">When it is next due.</param>
+/// <param name="Period">The interval. With <see cref="Cron"/> it is the maximum period, for silos that do not know
 /// <see cref="Cron"/>.</param>
-/// <param name="DueIn">How long after it was set it comes first: for holders whose clock is behind the one that set it. Null once it has
-/// come, and where the first release set it.</param>
-/// <param name="First">When it came first; null until it has.</param>
+/// <param name="DueIn">Delay from registration to the first tick, for holders whose clock lags the registering one. Null once it has fired,
+/// or if the first release set it.</param>
+/// <param name="First">When it first fired; null until then.</param>
 /// <param name="Cron">Its schedule in cron form, instead of a period.</param>
 /// <param name="Zone">The time zone of that schedule.</param>
-/// <param name="Home">Of a grain with Orleans' own interface for reminders: its site, when it lives in each for itself; empty when it has
-/// one owner. Null for a grain with ours.</param>
+/// <param name="Home">For a grain using Orleans' own reminder interface: its site if it is site-local, empty if it has one owner. Null for
+/// a grain using our interface.</param>
 internal sealed record StrongReminder(
     long DueAt, long Period, long? DueIn = null, long? First = null, string? Cron = null, string? Zone = null, string? Home = null)
 {

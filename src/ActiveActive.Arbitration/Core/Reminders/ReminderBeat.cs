@@ -3,23 +3,22 @@ using Cronos;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// When a reminder comes (S9). Its schedule is a row of places in time; each is ticked once, at whichever holder's clock reaches it first,
-/// and the place that comes next is written down with the tick. So the beat does not depend on when a tick was delivered, by whom, or how
-/// long it took.
+/// When a reminder fires (S9). Its schedule is a series of time slots. Each slot fires once, on whichever holder's clock reaches it first,
+/// and the next slot is stored with the tick. So the schedule does not depend on when a tick was delivered, by whom, or how long it took.
 /// </summary>
 /// <remarks>
-/// <para>Places that passed while nobody served are one tick together.</para>
-/// <para>Clocks differ. One that is behind finds the next place further away than its own schedule says, and waits: the place before it was
-/// ticked by a clock that was ahead. Only what lies beyond the second place cannot be explained by that: some clock was wrong by more
-/// than a period, and the reminder must not be silent until the others get there.</para>
+/// <para>Slots missed while no silo served collapse into one tick.</para>
+/// <para>Clocks differ. A slow clock finds the next slot further away than its own schedule says, and waits: a faster clock fired the
+/// previous slot. That cannot explain a due time beyond the second slot: some clock was wrong by more than a period, and the reminder must
+/// not stay silent until the others get there.</para>
 /// </remarks>
 internal static class ReminderBeat
 {
-    /// <summary>Takes over a reminder that another clock wrote, or this one before it was set back.</summary>
-    /// <param name="reminder">As it is kept.</param>
-    /// <param name="now">By the clock that goes on with it.</param>
-    /// <returns>The same, unless it would wait too long. What differs has to be kept: reckoned anew by each holder it might never
-    /// come.</returns>
+    /// <summary>Adopts a reminder written by another clock, or by this one before it was set back.</summary>
+    /// <param name="reminder">As stored.</param>
+    /// <param name="now">The time by the adopting clock.</param>
+    /// <returns>Unchanged, unless it would wait too long. A change must be stored: if each holder recomputed it, it might never
+    /// fire.</returns>
     public static StrongReminder Adopt(StrongReminder reminder, long now)
     {
         var latest = reminder is { First: null, Cron: null }
@@ -34,7 +33,7 @@ internal static class ReminderBeat
     public static StrongReminder Ticked(StrongReminder reminder, long began) =>
         reminder with { DueAt = After(reminder, began), DueIn = null, First = reminder.First ?? reminder.DueAt };
 
-    /// <summary>The first place behind a time; <see cref="long.MaxValue"/> when there is none.</summary>
+    /// <summary>The first slot after a time; <see cref="long.MaxValue"/> if there is none.</summary>
     public static long After(StrongReminder reminder, long time)
     {
         if (time == long.MaxValue) return time;
@@ -44,16 +43,16 @@ internal static class ReminderBeat
     }
 }
 
-/// <summary>Schedules in cron form, in a time zone: the wall clock of the zone counts, also where it is put forward or back.</summary>
+/// <summary>Cron schedules in a time zone: they follow the zone's wall clock, even when it is put forward or back.</summary>
 internal static class CronSchedule
 {
-    /// <summary>Looks at a schedule before it is kept.</summary>
-    /// <exception cref="InvalidRequestException">It is no schedule, or never comes, or this machine has no such zone.</exception>
+    /// <summary>Validates a schedule before it is stored.</summary>
+    /// <exception cref="InvalidRequestException">The schedule is invalid or never fires, or this machine lacks the zone.</exception>
     public static long First(string cron, string zone, long now) => After(cron, zone, now) is var first && first < long.MaxValue
         ? first
         : throw new InvalidRequestException(nameof(cron), $"'{cron}' never comes: there is no such day.");
 
-    /// <summary>When it comes next behind a time, in milliseconds of Unix time; <see cref="long.MaxValue"/> when never again.</summary>
+    /// <summary>The next occurrence after a time, in Unix milliseconds; <see cref="long.MaxValue"/> if there is none.</summary>
     /// <inheritdoc cref="First"/>
     public static long After(string cron, string zone, long time)
     {

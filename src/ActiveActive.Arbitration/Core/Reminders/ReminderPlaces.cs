@@ -1,14 +1,14 @@
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Which of a group's tables a reminder is in. A table is written as a whole, so they are small, and a reminder stays where it is. Not for
-/// concurrent use.
+/// Tracks which of a group's tables holds each reminder. Tables are written whole, so they are kept small, and a reminder stays in its
+/// table. Not thread-safe.
 /// </summary>
-/// <remarks>The first table is the only one that the first release knows, and takes nothing that it would misread.</remarks>
-/// <param name="tableBytes">About how large a table becomes.</param>
+/// <remarks>The first release knows only the first table, so that table gets nothing the release would misread.</remarks>
+/// <param name="tableBytes">Approximate size of a table.</param>
 internal sealed class ReminderPlaces(int tableBytes)
 {
-    /// <summary>What a reminder takes besides its key, about.</summary>
+    /// <summary>Approximate size of a reminder without its key.</summary>
     private const int EachBytes = 100;
 
     private readonly Dictionary<string, Place> _places = new(StringComparer.Ordinal);
@@ -19,11 +19,11 @@ internal sealed class ReminderPlaces(int tableBytes)
 
     public IEnumerable<string> Keys => _places.Keys;
 
-    /// <summary>Whether the first table has much more than one should.</summary>
+    /// <summary>Whether the first table is far over its target size.</summary>
     public bool IsCrowded => _bytes[0] > 2 * tableBytes;
 
     /// <summary>Takes a table as it was read.</summary>
-    /// <returns>What a table before it has, too. That counts: a silo of the first release set it there.</returns>
+    /// <returns>Keys that an earlier table also has. That copy wins: a first-release silo set it there.</returns>
     public IReadOnlyList<string> Load(int table, IEnumerable<string> keys)
     {
         while (_bytes.Count <= table) _bytes.Add(0);
@@ -32,9 +32,7 @@ internal sealed class ReminderPlaces(int tableBytes)
 
     public bool Has(string key) => _places.ContainsKey(key);
 
-    /// <summary>
-    /// The table to write a reminder to, which may be the one behind the last. It counts there until <see cref="Leave"/>.
-    /// </summary>
+    /// <summary>The table to write a reminder to, possibly a new one at the end. It is counted there until <see cref="Leave"/>.</summary>
     public int Enter(string key, bool isOfFirstRelease)
     {
         if (!_places.TryGetValue(key, out var place))
@@ -61,9 +59,7 @@ internal sealed class ReminderPlaces(int tableBytes)
         _bytes[place.Table] -= Size(key);
     }
 
-    /// <summary>
-    /// Finds other places for what the first table has too much of, as it had when it was the only one; nothing may be under way.
-    /// </summary>
+    /// <summary>Moves the excess out of the first table, left from when it was the only one. No change may be in flight.</summary>
     /// <returns>The reminders that move, by the table they move to.</returns>
     public IReadOnlyDictionary<int, IReadOnlyList<string>> Spread()
     {

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Protocol.Ownership;
 
-/// <summary>What an operator or the launcher does to ownership, as transactions; silos never do.</summary>
+/// <summary>Ownership transactions for operators and the launcher; silos never run them.</summary>
 public static class OwnershipOperations
 {
     /// <summary>Creates groups, each if it is absent. Both stores must have been verified to be empty of them.</summary>
@@ -20,14 +20,14 @@ public static class OwnershipOperations
     }
 
     /// <summary>
-    /// Takes a group away from whoever holds it and gives it to a store that is not in the set: acknowledged writes may be lost, and the
-    /// note says which set had them. The holder's session is ended in the same transaction, the old record is kept, and the epoch rises by
-    /// a thousand, so that an arbiter that lost its last changes does not repeat one.
+    /// Takes a group from its holder and gives it to a store outside the set. Acknowledged writes may be lost; the note records which set
+    /// had them. The same transaction ends the holder's session, keeps the old record, and raises the epoch by a thousand, so an arbiter
+    /// that lost its last changes does not reuse one.
     /// </summary>
     /// <param name="group">The group.</param>
     /// <param name="current">Its entry as just read.</param>
     /// <param name="holderSession">The entry of its holder's session as just read; null when nobody holds it.</param>
-    /// <param name="expected">The epoch the operator means; refused when it is another by now.</param>
+    /// <param name="expected">The epoch the operator expects; refused if it has changed.</param>
     /// <param name="store">The only member of the new set.</param>
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>

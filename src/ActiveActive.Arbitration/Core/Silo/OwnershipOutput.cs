@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Protocol.Ownership;
 
-/// <summary>Something a silo's ownership wants done.</summary>
+/// <summary>A command from a silo's ownership logic.</summary>
 public abstract record OwnershipOutput;
 
 /// <summary>
@@ -16,10 +16,10 @@ public sealed record ReadOwnership(long Request) : OwnershipOutput;
 /// <param name="Transaction">The transaction.</param>
 public sealed record CommitOwnership(long Request, ArbiterTransaction Transaction) : OwnershipOutput;
 
-/// <summary>Write something small and durable to the own store; success goes to <see cref="SiloOwnership.OnStoreWritten"/>.</summary>
+/// <summary>Make a small durable write to the local store; success goes to <see cref="SiloOwnership.OnStoreWritten"/>.</summary>
 public sealed record ProbeStore : OwnershipOutput;
 
-/// <summary>The silo holds a group from now on: carry out what the holder puts out.</summary>
+/// <summary>The silo now holds a group: execute the holder's outputs.</summary>
 /// <param name="Holder">The holder.</param>
 public sealed record HoldGroup(GroupHolder Holder) : OwnershipOutput;
 

@@ -3,9 +3,8 @@ using ActiveActive.Protocol.Arbiter;
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
-/// One transaction in the making: always a renewal of the own session, and whatever else is to happen with it. Since every transaction of a
-/// silo compares and moves the one session, its transactions form a chain: of all that were sent from one revision at most one is ever
-/// applied.
+/// A transaction being built: always a renewal of this silo's session, plus any other changes. Every transaction of a silo compares and
+/// updates that session, so they form a chain: of all those sent from one revision, at most one is ever applied.
 /// </summary>
 internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 {
@@ -14,7 +13,7 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public long Attempt => attempt;
 
-    /// <summary>When it was handed out to be sent: the lease it may bring counts from here.</summary>
+    /// <summary>When it was released for sending: any lease it wins counts from here.</summary>
     public MonotonicTime SentAt => sentAt;
 
     public ArbiterTransaction Transaction { get; private set; } = ArbiterTransaction.Empty;
@@ -33,7 +32,7 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
         Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(new SessionRecord(nonce, attempt, end)));
     }
 
-    /// <summary>Ends another session at the revision at which it was seen not to move.</summary>
+    /// <summary>Ends another session at the revision at which it was seen idle.</summary>
     public void EndSession(SeenSession session)
     {
         if (_keys.Add(session.Key))
@@ -47,7 +46,7 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
         if (_keys.Add(session.Key)) Transaction = Transaction.Delete(session.Key, session.Revision);
     }
 
-    /// <summary>Makes the transaction depend on a session still being as it was seen: ended, or another incarnation's.</summary>
+    /// <summary>Makes the transaction conditional on a session still being as seen: ended, or another incarnation's.</summary>
     public void ExpectSession(SeenSession session)
     {
         if (_keys.Add(session.Key)) Transaction = Transaction.Expect(session.Key, session.Revision);

@@ -3,8 +3,8 @@ using ActiveActive.Protocol.Arbiter;
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
-/// What one silo knows of the records at the arbiter, and since when it has known each session to be at its revision. Older news never
-/// replaces younger.
+/// One silo's view of the arbiter's records, and since when it has seen each session at its current revision. Older data never replaces
+/// newer.
 /// </summary>
 internal sealed class OwnershipView
 {
@@ -19,10 +19,10 @@ internal sealed class OwnershipView
 
     public IEnumerable<SeenSession> Sessions => _sessions.Values;
 
-    /// <summary>Whether groups are taken over from other sites. One that cannot be read changes nothing.</summary>
+    /// <summary>Whether groups are taken over from other sites. An unreadable rule is ignored.</summary>
     public TakeOverRule TakeOvers { get; private set; } = TakeOverRule.Initial;
 
-    /// <summary>By number. Every tick goes through them, and none is ever removed: they are sorted when one was added.</summary>
+    /// <summary>Sorted by number. Every tick iterates them and none is ever removed, so they are re-sorted only after an add.</summary>
     public IEnumerable<GroupId> Groups => _ordered.Length == _groups.Count ? _ordered : _ordered = [.. _groups.Keys.OrderBy(g => g.Value)];
 
     public SeenSession? Session(SiteId site, string silo) => _sessions.GetValueOrDefault((site, silo));
@@ -45,18 +45,18 @@ internal sealed class OwnershipView
     {
         ListedAt = answeredAt;
         foreach (var entry in entries) OnEntry(entry, answeredAt);
-        // One that began behind the listing is not in it, and is there all the same.
+        // A session that began after the listing is not in it, but still exists.
         var gone = _sessions.Values.Where(s => s.Revision.CompareTo(revision) <= 0)
             .ExceptBy(entries.Select(e => e.Key), s => s.Key, StringComparer.Ordinal);
         foreach (var session in gone.ToArray()) _sessions.Remove((session.Site, session.Silo));
     }
 
-    /// <summary>Takes one entry of a linearizable answer. A session that has moved is counted anew from the answer that shows it.</summary>
+    /// <summary>Applies one entry of a linearizable answer. A changed session's idle time restarts at the answer that shows it.</summary>
     public void OnEntry(ArbiterEntry entry, MonotonicTime answeredAt)
     {
         if (!entry.Exists)
         {
-            // Removed since; if this answer is older than another run of that silo, the next listing shows it.
+            // Removed since. If this answer predates a newer run of that silo, the next listing shows that run.
             if (OwnershipKeys.TryParseSession(entry.Key, out var itsSite, out var itsSilo)) _sessions.Remove((itsSite, itsSilo));
             return;
         }

@@ -17,16 +17,14 @@ public sealed partial class SiloOwnership
     private bool _isLast;
 
     /// <summary>
-    /// The end of the session was sent and may be applied at any time: from then on others may take what is recorded here, without a wait,
-    /// so that nothing is served again.
+    /// The session's end was sent and may be applied at any time. Others may then take this silo's groups without waiting, so nothing is
+    /// served again.
     /// </summary>
     private bool _isEnding;
 
-    /// <summary>
-    /// Gives a group away as planned: it stops serving, finishes what is under way, and then names the new holder itself.
-    /// </summary>
+    /// <summary>Planned handover of a group: stops serving, finishes operations in flight, then records the new holder.</summary>
     /// <param name="group">A group served here.</param>
-    /// <param name="site">Where it is to go; a site whose store is in the set.</param>
+    /// <param name="site">The target; a site whose store is in the set.</param>
     /// <param name="now">The present.</param>
     /// <returns>False when the group is not served here, the site is not in the set, or no live silo is known there; then nothing
     /// changes.</returns>
@@ -41,8 +39,8 @@ public sealed partial class SiloOwnership
     }
 
     /// <summary>
-    /// Leaves in good order: hands every group over, to the own site if anybody is there, then ends the session. The last silo of all keeps
-    /// what it has, closed, and ends its session as well: whoever starts next need not wait for the lease.
+    /// Leaves gracefully: hands over every group, within the site if possible, then ends the session. The very last silo keeps its groups,
+    /// closed, and also ends its session, so the next to start need not wait for the lease.
     /// </summary>
     public void Leave(MonotonicTime now)
     {
@@ -52,9 +50,7 @@ public sealed partial class SiloOwnership
         Propose(now);
     }
 
-    /// <summary>
-    /// Again from time to time: a group that was still recovering, or that another silo gave away when it left, goes as well.
-    /// </summary>
+    /// <summary>Repeated periodically, to catch groups that were still recovering or that another leaving silo handed over.</summary>
     private void GiveAway(MonotonicTime now)
     {
         if (_isEnding || now - _gaveAwayAt < _timings.ResendEvery) return;
@@ -68,7 +64,7 @@ public sealed partial class SiloOwnership
                 continue;
             }
 
-            // Somebody has come after all.
+            // Another silo appeared after all.
             if (!_handOvers.ContainsKey(group)) holder.Resume();
             if (!HandOver(group, _self.Site, now))
                 foreach (var site in _sites)
@@ -76,13 +72,13 @@ public sealed partial class SiloOwnership
         }
     }
 
-    /// <summary>Whether nobody else lives, and nobody has come for as long as one who starts takes to be seen.</summary>
+    /// <summary>Whether no other silo is live, and none appeared in the time a starting one takes to be seen.</summary>
     private bool IsLast(MonotonicTime now) => now - _leavingSince >= _timings.RenewEvery && _view.ListedAt > _leavingSince
         && !_view.Sessions.Any(s => s.Key != _sessionKey && s.IsLive(now, _timings));
 
     /// <summary>
-    /// Hands one group to a silo of the own site that comes first for it and has been there for a while: small, rare steps, and none
-    /// towards a silo that comes and goes (S7).
+    /// Hands one group to a silo of this site that ranks first for it and has been up for a while: small, rare steps, never towards a
+    /// flapping silo (S7).
     /// </summary>
     private void Rebalance(MonotonicTime now)
     {
@@ -111,7 +107,7 @@ public sealed partial class SiloOwnership
         {
             CancelHopelessHandOvers(now);
             PlanHeldGroups(plan, now);
-            // A silo that has not heard of the others lately does not judge them.
+            // A silo with a stale view of the others does not judge them.
             if (now < _deadline && !_isLeaving && now - _view.ListedAt < 2 * _timings.RenewEvery)
             {
                 PlanClaims(plan, now);
@@ -135,12 +131,12 @@ public sealed partial class SiloOwnership
         _renewedAt = now;
         _isUrgent = false;
         _output.Add(new CommitOwnership(_outstandingRequest, plan.Transaction));
-        // From this instant on the transaction may be applied: what it would record is required as well.
+        // From now on the transaction may be applied, so the set it would record is required too.
         foreach (var group in plan.Groups.Keys)
             if (_holders.TryGetValue(group, out var holder)) holder.OnSet(_view.Group(group).Record.InSync, DoubtsAbout(group), now);
     }
 
-    /// <summary>A new run waits until the session of the one before has not moved for long enough, exactly as any challenger.</summary>
+    /// <summary>Like any challenger, a new run waits until the previous run's session has been idle long enough.</summary>
     private bool MayStart(MonotonicTime now)
     {
         if (_view.ListedAt == MonotonicTime.Never) return false;
@@ -148,7 +144,7 @@ public sealed partial class SiloOwnership
         return seen is null || seen.Record.IsTombstone || seen.Record.Nonce == _self.Nonce || seen.IsExpired(now, _timings);
     }
 
-    /// <summary>A target that has gone meanwhile, or whose store has left the set, cannot have the group: then it stays.</summary>
+    /// <summary>Cancels handovers whose target is gone or whose target's store has left the set: the group stays.</summary>
     private void CancelHopelessHandOvers(MonotonicTime now)
     {
         foreach (var (group, target) in _handOvers.ToArray())
@@ -212,8 +208,8 @@ public sealed partial class SiloOwnership
     }
 
     /// <summary>
-    /// Removes the session of a silo that is long gone, one with a renewal. Whoever still has that name, and wakes up, compares a revision
-    /// that is gone, and ends. One silo does it: the others would only lose a renewal to the conflict.
+    /// Removes the session of a long-gone silo, one per renewal. If that silo wakes up, its revision check fails and it ends. Only one silo
+    /// does this: the others would just lose a renewal to the conflict.
     /// </summary>
     private void PlanRemoval(OwnershipPlan plan, MonotonicTime now)
     {
@@ -224,15 +220,15 @@ public sealed partial class SiloOwnership
         plan.RemoveSession(gone);
     }
 
-    /// <summary>Whether a group names the silo, in whatever run: its session is what proves to others that it may be taken over.</summary>
+    /// <summary>Whether a group names any run of the silo: its session is the proof that the group may be taken over.</summary>
     private bool IsNamed(SeenSession session) =>
         _view.Groups.Any(
             group => _view.Group(group).Record.Holder is { } holder && holder.Site == session.Site && holder.Silo == session.Silo);
 
     /// <summary>
-    /// A group that is recorded here but whose place in the set belongs to a store that is gone: given free for whoever else has
-    /// everything. The record may also name a life that the store has begun and this silo has not heard of: only what the store says after
-    /// the record was seen tells the two apart.
+    /// Releases a group recorded here whose in-sync store is gone, for any other site that has everything. The record may instead name a
+    /// new store incarnation that this silo has not heard of yet: only a store answer obtained after the record was seen tells the two
+    /// apart.
     /// </summary>
     private void AbandonIfStoreIsLost(OwnershipPlan plan, GroupId group, GroupRecord record, ArbiterRevision revision)
     {
@@ -268,19 +264,19 @@ public sealed partial class SiloOwnership
         return session.IsExpired(now, _timings) ? new(session, true) : null;
     }
 
-    /// <summary>Operators may have kept it for themselves to say that a site is lost.</summary>
+    /// <summary>Operators may have reserved the right to declare a site lost.</summary>
     private bool MayTakeFrom(SiteId site) => site == _self.Site || _view.TakeOvers.Allows(site);
 
     /// <summary>
-    /// Not everybody at once, and not the other site while the holder's own can help itself (S7): silos of a site in an order that each can
-    /// compute, a step apart; the other site after a grace, as long as anybody seems to live there.
+    /// Staggers takeovers and prefers the holder's site (S7): a site's silos go one step apart, in an order each can compute; the other
+    /// site waits a grace period while any silo there seems live.
     /// </summary>
     private TimeSpan Patience(GroupId group, GroupRecord record, MonotonicTime now)
     {
         var home = record.Holder?.Site ?? record.PreferredSite;
         var rank = LiveSilos(_self.Site, now).OrderBy(silo => Weight(group, silo)).ThenBy(silo => silo, StringComparer.Ordinal)
             .TakeWhile(silo => silo != _self.Silo).Count();
-        // A group that nobody ever had waits for the site it is meant for, which is being started as well, perhaps a moment later.
+        // A group that was never held waits for its preferred site, which is also starting, perhaps a moment later.
         var isForeign = home != _self.Site && (record.Epoch == default || LiveSilos(home, now).Any());
         return (rank * _timings.ResendEvery) + (isForeign ? _timings.SiteGrace : TimeSpan.Zero);
     }

@@ -7,15 +7,15 @@ namespace ActiveActive.Protocol.Ownership;
 /// at the arbiter. Pure: time, answers and facts come in, requests go out through <see cref="TakeOutput"/>.
 /// </summary>
 /// <remarks>
-/// <para>At most one transaction is under way, and each renews the session. A transaction of unknown outcome stays in doubt until a later
-/// one of this silo is applied, or a read shows which one was; meanwhile its holders require the union of what may be recorded.</para>
-/// <para>The lease counts from the instant a transaction that was applied had been sent, never from an answer (S4). Not safe for concurrent
-/// use.</para>
+/// <para>At most one transaction is in flight, and each renews the session. A transaction of unknown outcome stays in doubt until a later
+/// one of this silo is applied, or a read shows which one was; meanwhile its holders require the union of all possibly recorded
+/// sets.</para>
+/// <para>The lease counts from when an applied transaction was sent, never from its answer (S4). Not thread-safe.</para>
 /// </remarks>
 public sealed partial class SiloOwnership
 {
     /// <summary>
-    /// Hints make one listing follow another after so many times what the last one took: the slower the arbiter, the fewer it is asked for.
+    /// A hinted listing waits this multiple of the last one's duration: the slower the arbiter, the fewer requests it gets.
     /// </summary>
     private const int HintedPauses = 8;
 
@@ -50,7 +50,7 @@ public sealed partial class SiloOwnership
 
     /// <summary>A silo that has just started: no session, no groups.</summary>
     /// <param name="self">This run of the silo.</param>
-    /// <param name="sites">All sites that have a store, the own one included.</param>
+    /// <param name="sites">All sites with a store, including this one.</param>
     /// <param name="timings">Validated durations, the same at every silo.</param>
     /// <param name="limits">How much one request of a holder carries; null for the defaults.</param>
     public SiloOwnership(SiloIncarnation self, IReadOnlyList<SiteId> sites, LeaseTimings timings, AppendLimits? limits = null)
@@ -94,7 +94,7 @@ public sealed partial class SiloOwnership
     public GroupLocation Locate(GroupId group, MonotonicTime now)
     {
         if (_holders.TryGetValue(group, out var holder) && now < _deadline) return new(GroupWhereabouts.Here, _self, holder.Epoch);
-        // Whoever has not heard the arbiter for as long as a lease lasts knows nothing of who holds one.
+        // A silo that has not heard from the arbiter for a whole lease cannot know who holds one.
         if (now - _view.ListedAt >= _timings.ChallengerSpan) return new(GroupWhereabouts.ArbiterSilent, null, default);
         if (_view.Find(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
         return record.Holder is { } other && other != _self && IsLive(other, now)
@@ -102,11 +102,11 @@ public sealed partial class SiloOwnership
             : new(GroupWhereabouts.Nobody, null, record.Epoch);
     }
 
-    /// <summary>Whether a silo incarnation's session was seen to move within its lease.</summary>
+    /// <summary>Whether a silo incarnation's session was seen to renew within its lease.</summary>
     public bool IsLive(SiloIncarnation silo, MonotonicTime now) =>
         _view.Session(silo.Site, silo.Silo) is { } session && session.Record.Nonce == silo.Nonce && session.IsLive(now, _timings);
 
-    /// <summary>Sites of which a silo is known; with <paramref name="now"/> only those of which one lives then.</summary>
+    /// <summary>Sites with a known silo; with <paramref name="now"/>, only those with a silo live at that time.</summary>
     internal IReadOnlyList<SiteId> SitesWithSilos(MonotonicTime? now = null) =>
         [.. _view.Sessions.Where(s => now is not { } at || s.IsLive(at, _timings)).Select(s => s.Site).Distinct().Order()];
 
@@ -121,11 +121,11 @@ public sealed partial class SiloOwnership
         return output;
     }
 
-    /// <summary>A durable write to the own store succeeded.</summary>
-    /// <param name="incarnation">Which life of the store took it.</param>
-    /// <param name="sentAt">When it was sent; what an earlier one says is not news.</param>
-    /// <remarks>A hold whose store is another life by now is over, even if nothing is written that would find out: nobody could load a
-    /// state from it.</remarks>
+    /// <summary>A durable local store write succeeded.</summary>
+    /// <param name="incarnation">The store incarnation that accepted it.</param>
+    /// <param name="sentAt">When it was sent; older results are stale.</param>
+    /// <remarks>A hold ends when its store's incarnation changes, even with no write to notice it: no state could be loaded from that
+    /// store.</remarks>
     public void OnStoreWritten(string incarnation, MonotonicTime sentAt)
     {
         if (sentAt <= _storeWrittenAt) return;
@@ -136,8 +136,8 @@ public sealed partial class SiloOwnership
     }
 
     /// <summary>
-    /// Something changed at the arbiter, or somebody needs to know: look soon. As many hints as there may be, one listing is under way at a
-    /// time.
+    /// Requests a listing soon: the arbiter changed, or a caller needs fresh data. However many hints arrive, only one listing is in
+    /// flight.
     /// </summary>
     public void OnHint() => _isHinted = true;
 
@@ -156,7 +156,7 @@ public sealed partial class SiloOwnership
     }
 
     /// <summary>
-    /// A store that comes back gets a few groups at a time: all of them at once would take the link and the stores from those who write.
+    /// A returning store gets a few groups at a time: copying all at once would starve writers of link and store capacity.
     /// </summary>
     private void TickHolders(MonotonicTime now)
     {
@@ -176,7 +176,7 @@ public sealed partial class SiloOwnership
     {
         if (HasEnded || request != _reading) return;
         _reading = 0;
-        // One that could not be had says nothing of how soon the next could, and an election is not to be disturbed.
+        // A failed read does not predict the next one's duration, and an election must not be disturbed.
         _readTook = read.IsAvailable ? now - _readAt : _timings.ArbiterTimeout;
         if (!read.IsAvailable) return;
         _view.OnListing(read.Entries, read.Revision, now);
@@ -218,7 +218,7 @@ public sealed partial class SiloOwnership
 
     private void OnApplied(OwnershipPlan plan, ArbiterRevision revision)
     {
-        // Every other transaction that is in doubt compares a revision of the session that is gone: it can never be applied.
+        // All other in-doubt transactions compare an outdated session revision, so they can never be applied.
         _doubts.Clear();
         _session = revision;
         _hasSession = true;
@@ -229,16 +229,16 @@ public sealed partial class SiloOwnership
     }
 
     /// <summary>
-    /// Whether the arbiter knows less of the own session than it has acknowledged: restored from a backup, say. What this silo knows is of
-    /// no use then, and every later transaction would be refused; another incarnation looks at it anew.
+    /// Whether the arbiter has lost acknowledged writes to this session, e.g. after a restore. This silo's view is then useless and every
+    /// later transaction would be refused; a new incarnation starts afresh.
     /// </summary>
     private bool HasForgotten(IEnumerable<ArbiterEntry> found) =>
         _hasSession && found.Any(e => e.Key == _sessionKey && e.Revision.CompareTo(_session) < 0);
 
-    /// <summary>Compares what an answer shows of the own session with what this silo has sent.</summary>
+    /// <summary>Compares this silo's session in an answer with what the silo has sent.</summary>
     private void ResolveSession()
     {
-        // Older than what was written here is no news: a listing that was under way when this session began shows what was there before it.
+        // Ignore anything older than our last write: a listing in flight when this session began shows the state before it.
         if (_view.Session(_self.Site, _self.Silo) is not { } seen || seen.Revision.CompareTo(_session) <= 0) return;
         if (seen.Record.Nonce != _self.Nonce || seen.Record.IsTombstone)
         {
@@ -250,8 +250,7 @@ public sealed partial class SiloOwnership
         var applied = _doubts.Append(_outstanding).FirstOrDefault(p => p?.Attempt == seen.Record.Renewals);
         if (applied is null)
         {
-            // Not one of this silo's transactions that could still be applied: the arbiter has lost memory, or somebody else uses the
-            // nonce.
+            // Not one of this silo's still applicable transactions: the arbiter has lost data, or someone else uses the nonce.
             End(CloseReason.SessionEnded);
             return;
         }
@@ -275,7 +274,7 @@ public sealed partial class SiloOwnership
                 else holder.OnSet(record.InSync, DoubtsAbout(group), now);
             }
 
-            // An epoch is opened once. A lapsed or failed hold continues under a new one, because places sent under the old are not known.
+            // An epoch is opened once. A lapsed or failed hold continues under a new one: the positions sent under the old are unknown.
             if (isOurs && !_isEnding && now < _deadline && record.Epoch > _opened.GetValueOrDefault(group) && record.Has(OwnStore))
                 Open(group, record, now);
         }
@@ -306,7 +305,7 @@ public sealed partial class SiloOwnership
 
     private void Read(MonotonicTime now)
     {
-        // An answer is waited for until it is overdue: whoever asks again before would never hear a busy arbiter, and keep it busy.
+        // Wait until the answer is overdue: retrying earlier would keep a busy arbiter busy and never get its answer.
         if (_reading != 0 && now - _readAt < _timings.ArbiterTimeout) return;
         var pause = _isHinted ? HintedPauses * _readTook : _timings.RenewEvery;
         if (now - _readAt < (pause < _timings.RenewEvery ? pause : _timings.RenewEvery)) return;
@@ -343,8 +342,8 @@ public sealed partial class SiloOwnership
         _output.Add(new IncarnationEnded(reason));
     }
 
-    // Why nothing happens, for those who wait for it.
-    /// <summary>The groups that nobody holds, or only a silo that shows no sign of life.</summary>
+    // Explains to waiters why nothing happens.
+    /// <summary>The groups with no holder, or an unresponsive one.</summary>
     public IEnumerable<GroupId> Unowned(MonotonicTime now) =>
         _view.Groups.Where(group => _view.Group(group).Record.Holder is not { } holder || !IsLive(holder, now));
 

@@ -4,8 +4,8 @@ using ActiveActive.Transactions;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// A state that a transaction has prepared: stored in the state's place until the next write. So whoever loads the state finds it, backups
-/// carry it, and a release that knows no transactions refuses the state instead of showing what may be wrong.
+/// A state prepared by a transaction, stored instead of the state until the next write. So any load finds it, backups include it, and a
+/// release without transactions refuses the state rather than show possibly wrong data.
 /// </summary>
 /// <param name="Attempt">Who prepared it.</param>
 /// <param name="Coordinator">Who knows the outcome.</param>
@@ -20,7 +20,7 @@ internal sealed record PreparedState(Guid Attempt, int Coordinator, ReadOnlyMemo
     private const int LengthAt = CoordinatorAt + 2;
     private const int HeaderBytes = LengthAt + 4;
 
-    /// <summary>So long that no codec of an application begins with it by chance. The last byte is the format.</summary>
+    /// <summary>Long enough that no application codec emits it as a prefix by chance. The last byte is the format.</summary>
     private static ReadOnlySpan<byte> Mark => [0xff, (byte)'a', (byte)'a', (byte)'.', (byte)'p', (byte)'r', (byte)'e', (byte)'p', 1];
 
     public int Length => HeaderBytes + Before.Length + After.Length;

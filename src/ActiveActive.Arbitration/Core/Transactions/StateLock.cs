@@ -2,11 +2,11 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>The lock of one state, shared or exclusive. In memory only: whoever loses it finds out at the commit.</summary>
+/// <summary>The lock of one state, shared or exclusive. In memory only: a lost lock is detected at commit.</summary>
 /// <remarks>
-/// Deadlocks end by wound-wait (Rosenkrantz, Stearns and Lewis 1978), with some patience so that an ordinary queue aborts nobody: the older
-/// of two transactions takes the lock from the younger one, and the younger waits for the older. A holder that is pinned waits for no lock,
-/// so it is in no cycle. Ages need one order that everybody agrees on, and no true clock.
+/// Deadlocks are resolved by wound-wait (Rosenkrantz, Stearns and Lewis 1978), with a grace period so ordinary queueing aborts nobody: an
+/// older transaction takes the lock from a younger one, and a younger one waits for an older. A pinned holder waits for no lock, so it is
+/// in no cycle. Ages need only an agreed order, not an accurate clock.
 /// </remarks>
 internal sealed class StateLock(LockLimits limits)
 {
@@ -14,7 +14,7 @@ internal sealed class StateLock(LockLimits limits)
     private readonly List<LockRequest> _waiting = [];
 
     /// <summary>
-    /// Attempts whose lock has ended lately. With a new one they would go on without their own changes, or after their end.
+    /// Attempts whose lock ended recently. Given a new one, they would continue without their changes, or after they ended.
     /// </summary>
     private readonly HashSet<Guid> _ended = [];
     private readonly Queue<(Guid Attempt, MonotonicTime At)> _endedByAge = [];
@@ -24,10 +24,10 @@ internal sealed class StateLock(LockLimits limits)
 
     public LockHolder? Find(Guid attempt) => _holders.Find(holder => holder.Attempt == attempt);
 
-    /// <summary>Whether an attempt has had the lock, and gets it no more.</summary>
+    /// <summary>Whether an attempt had the lock and may not get it again.</summary>
     public bool HasEnded(Guid attempt) => _ended.Contains(attempt);
 
-    /// <summary>Adds a holder that there was before the lock: a write under way, or a prepared state that was found in the store.</summary>
+    /// <summary>Adds a holder that predates the lock: a write in flight, or a prepared state found in the store.</summary>
     public void AddPinned(Guid attempt) =>
         _holders.Add(new(new(attempt, 0, LockMode.Pinned, MonotonicTime.Never), MonotonicTime.Never) { IsExclusive = true });
 
@@ -37,7 +37,7 @@ internal sealed class StateLock(LockLimits limits)
     public void Release(LockHolder holder)
     {
         _holders.Remove(holder);
-        // Ordinary writes all go by one name.
+        // Ordinary writes all share one id.
         if (holder.First.Mode != LockMode.Pinned && _ended.Add(holder.Attempt)) _endedByAge.Enqueue((holder.Attempt, _now));
     }
 
@@ -86,7 +86,7 @@ internal sealed class StateLock(LockLimits limits)
     {
         if (holder.IsPinned) return false;
         var hadItsTurn = _now - holder.Since >= limits.Patience;
-        // Counted from when it asked: callers that died together are then waited for together.
+        // Counted from its request, so callers that died together time out together.
         if (hadItsTurn && _now - holder.First.Since >= limits.Abandoned) return true;
         if (!request.IsOlderThan(holder.First)) return false;
         if (hadItsTurn && _now - request.Since >= limits.Patience) return true;
@@ -105,8 +105,8 @@ internal sealed class StateLock(LockLimits limits)
 
 /// <summary>How long locks are waited for and held.</summary>
 /// <param name="Patience">How long a transaction waits for a younger one before it takes the lock.</param>
-/// <param name="Abandoned">After how long anybody may take a lock that is not pinned: its caller may have died.</param>
-/// <param name="Longest">After how long a request is refused, and a lock that is not pinned ends although nobody needs it.</param>
+/// <param name="Abandoned">When anyone may take an unpinned lock: its caller may have died.</param>
+/// <param name="Longest">When a request is refused, and an unpinned lock expires even if uncontended.</param>
 internal sealed record LockLimits(TimeSpan Patience, TimeSpan Abandoned, TimeSpan Longest);
 
 /// <summary>What a lock is wanted for.</summary>
@@ -118,7 +118,7 @@ internal enum LockMode
     /// <summary>To write.</summary>
     Exclusive,
 
-    /// <summary>To write to the stores at once, outside a transaction. Nobody can take it away.</summary>
+    /// <summary>To write directly to the stores, outside a transaction. Cannot be preempted.</summary>
     Pinned,
 }
 
@@ -153,10 +153,10 @@ internal sealed class LockHolder(LockRequest first, MonotonicTime since)
 
     public bool IsExclusive { get; set; }
 
-    /// <summary>Whether something is in the stores, or on its way there, so that only the holder can end the lock.</summary>
+    /// <summary>Whether data is in the stores or in flight to them, so only the holder can release the lock.</summary>
     public bool IsPinned { get; set; } = first.Mode == LockMode.Pinned;
 
-    /// <summary>Tells it from every other lock that this state has had; 0 before its first use.</summary>
+    /// <summary>Unique among all locks this state has had; 0 before first use.</summary>
     public long Grant { get; set; }
 
     public int Accesses { get; set; }

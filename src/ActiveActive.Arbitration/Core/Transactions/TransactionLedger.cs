@@ -6,18 +6,18 @@ using ActiveActive.Transactions;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>What one coordinator has decided. Immutable. Stored: names and types must stay.</summary>
+/// <summary>One coordinator's decisions. Immutable. Stored: do not change names or types.</summary>
 /// <remarks>
-/// An attempt has committed when it is in <see cref="Unfinished"/>, and is presumed aborted otherwise. Before anybody is told so, a fence
-/// makes it true. A commit stays for as long as any state may ask, however long that is, and not for a time.
+/// An attempt has committed if it is in <see cref="Unfinished"/>, and is presumed aborted otherwise. A fence makes that true before anyone
+/// is told. A commit is kept as long as any state may ask about it, with no time limit.
 /// </remarks>
 [StateSchema(1)]
 internal sealed record TransactionLedger
 {
-    /// <summary>Older fences become one for everybody. That aborts only attempts that saw so many fences of their coordinator.</summary>
+    /// <summary>Older fences merge into one for all. That aborts only attempts that saw this many fences of their coordinator.</summary>
     private const int MostFences = 16;
 
-    /// <summary>Kept free of commits, because a fence that cannot be stored would leave a state locked.</summary>
+    /// <summary>Space reserved for fences: one that cannot be stored would leave a state locked.</summary>
     private const int FenceBytes = 2 << 10;
 
     /// <summary>Number of fences so far.</summary>
@@ -31,7 +31,7 @@ internal sealed record TransactionLedger
 
     public bool HasCommitted(Guid attempt) => Unfinished.Any(commit => commit.Attempt == attempt);
 
-    /// <summary>Keeps what has begun so far from committing.</summary>
+    /// <summary>Prevents attempts started so far from committing.</summary>
     /// <param name="name">An attempt as text, or an id for all its attempts.</param>
     public TransactionLedger Fence(string name) =>
         this with { Round = Round + 1, Fences = [.. Fences.TakeLast(MostFences - 1), DigestOf(name)] };
@@ -48,7 +48,7 @@ internal sealed record TransactionLedger
     {
         var (attempt, since) = (request.Record.Attempt, Round - request.Round);
         var fences = since >= 0 && since <= Fences.Length ? Fences.TakeLast((int)since).ToArray() : null;
-        // An attempt is never repeated, so its fence counts even when it is older than the round.
+        // An attempt is never repeated, so its fence applies even if it predates the round.
         if (Fences.Contains(DigestOf(attempt.ToString())))
             throw new TransactionRefusedException(
                 TransactionRefusal.Contention, "the transaction was aborted while it was being prepared. Repeat it.");
