@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// Makes an application with its own host end on a user's mistake as our programs do: with the problem, the remedy and an exit code, and
+/// Makes an application with its own host exit on a user's mistake as our programs do: with the problem, the remedy and an exit code, and
 /// no stack trace.
 /// </summary>
 internal static class StartMistakes
@@ -12,7 +12,7 @@ internal static class StartMistakes
     private static readonly List<Func<Exception, Exception?>> Explanations = [];
 
     /// <summary>Reports such mistakes from now on, unless the application catches them or a debugger is attached.</summary>
-    /// <param name="explain">Translates a failure into one that a person can fix; null for one that it does not know.</param>
+    /// <param name="explain">Translates a failure into one a person can fix; null for an unknown one.</param>
     public static void Tell(Func<Exception, Exception?> explain)
     {
         lock (Explanations)

@@ -5,7 +5,7 @@ using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Dns;
 using ActiveActive.Gateway.Hosting;
 
-// Programs that were compiled against this one find here what is in ActiveActive.Gateway now.
+// Forwards types that moved to ActiveActive.Gateway, so that old programs still load.
 [assembly: TypeForwardedTo(typeof(AuditEntry))]
 [assembly: TypeForwardedTo(typeof(AuditOutcome))]
 [assembly: TypeForwardedTo(typeof(AuditPage))]

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActiveActive.Silo;
 
-// Programs that were compiled against this one find here what is in ActiveActive.Orleans now.
+// Forwards types that moved to ActiveActive.Orleans, so that old programs still load.
 [assembly: TypeForwardedTo(typeof(ArbiterOptions))]
 [assembly: TypeForwardedTo(typeof(ConnectionFault))]
 [assembly: TypeForwardedTo(typeof(ConnectionGate))]

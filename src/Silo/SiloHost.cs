@@ -4,9 +4,8 @@ using Shop.Grains;
 namespace ActiveActive.Silo;
 
 /// <summary>One silo with its operations listener.</summary>
-/// <remarks>Life cycle: <see cref="Build"/> reads and validates the configuration and touches nothing else but the key file;
-/// <see cref="StartAsync"/> prepares the membership database, joins the cluster and opens the operations listener; disposal ends what still
-/// runs.</remarks>
+/// <remarks>Lifecycle: <see cref="Build"/> reads and validates the configuration and touches only the key file; <see cref="StartAsync"/>
+/// prepares the membership database, joins the cluster and opens the operations listener; disposal stops what still runs.</remarks>
 public sealed class SiloHost : IAsyncDisposable
 {
     private readonly SiloSettings _settings;
@@ -24,7 +23,7 @@ public sealed class SiloHost : IAsyncDisposable
     /// <summary>Builds a silo from <c>appsettings.json</c>, environment and command line.</summary>
     /// <param name="args">The command line.</param>
     /// <param name="time">The clock; the machine's by default.</param>
-    /// <exception cref="ConfigurationException">The configuration cannot work.</exception>
+    /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
     public static SiloHost Build(string[] args, TimeProvider? time = null) => Build(args, static _ => { }, time);
 
     /// <summary>Builds a silo for grains that need services of their application.</summary>
@@ -32,9 +31,9 @@ public sealed class SiloHost : IAsyncDisposable
     /// <param name="configure">Registers them, as in any application; it may also add storage, streams and filters to Orleans
     /// (<c>builder.UseOrleans(…)</c>). Called last.</param>
     /// <param name="time">The clock; the machine's by default.</param>
-    /// <exception cref="ConfigurationException">The configuration cannot work.</exception>
-    /// <remarks>What is mapped on <see cref="App"/> is served where operators look, and needs their key unless it says otherwise. An application with addresses of its
-    /// own takes <c>builder.AddActiveActiveSilo()</c> instead.</remarks>
+    /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
+    /// <remarks>Endpoints mapped on <see cref="App"/> are served on the operations listener, and need its key unless they opt out. An
+    /// application with its own addresses uses <c>builder.AddActiveActiveSilo()</c> instead.</remarks>
     public static SiloHost Build(string[] args, Action<WebApplicationBuilder> configure, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -51,8 +50,8 @@ public sealed class SiloHost : IAsyncDisposable
         return new SiloHost(app, settings);
     }
 
-    /// <summary>Starts, and runs until the process is told to end.</summary>
-    /// <exception cref="OperationCanceledException">It was told so before it had started.</exception>
+    /// <summary>Starts, and runs until the process is told to stop.</summary>
+    /// <exception cref="OperationCanceledException">It was stopped before it had started.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await StartAsync(cancellationToken);
@@ -64,7 +63,7 @@ public sealed class SiloHost : IAsyncDisposable
     /// <exception cref="HostStartException">The membership database or the store does not answer.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        // By itself it would be done, too, and its failure be logged with a stack.
+        // Start-up would do this too, but would log a failure with a stack trace.
         await App.Services.GetRequiredService<SiloStart>().PrepareAsync(cancellationToken);
         try
         {
@@ -82,12 +81,12 @@ public sealed class SiloHost : IAsyncDisposable
     {
         try
         {
-            // Leaves the cluster; without it the others would have to find out.
+            // Leaves the cluster; otherwise the others would have to detect it.
             await App.StopAsync();
         }
         catch (Exception) when (!_isStarted)
         {
-            // One that did not come up cannot be stopped in full; why it did not is told already, and must not be hidden by this.
+            // A silo that failed to start cannot be fully stopped; the cause is already reported, and this must not hide it.
             await UnfinishedStart.EndAsync(App.Services);
         }
         finally

@@ -27,10 +27,10 @@ using OpenTelemetry.Metrics;
 
 namespace ActiveActive.Gateway.Admin;
 
-/// <summary>The listener for operators: closed without a role but for health and metrics.</summary>
+/// <summary>The operators' listener: everything but health and metrics requires a role.</summary>
 internal static class AdminListener
 {
-    /// <summary>Requests in work and waiting: operators and gateways are few.</summary>
+    /// <summary>Active and queued requests: operators and gateways are few.</summary>
     private const int MaxConcurrent = 64;
 
     public static WebApplication Build(IServiceProvider owner, GatewaySettings settings, GatewayFiles files)
@@ -51,7 +51,7 @@ internal static class AdminListener
         signOn.AddTo(builder.Services);
 
         var app = builder.Build();
-        // The callers of drills work on state of their own, behind the key, also where the public listener does not show it.
+        // Drill callers use their own state, behind the key, even if the public listener does not expose it.
         app.UseWhen(context => context.Request.Path.StartsWithSegments("/test"), test => test.UseContractHeaders(
             settings.Sites.Home, new SessionToken.SessionKey(files.Key), cookie: ""));
         app.UseMiddleware<ProblemMiddleware>();
@@ -91,7 +91,7 @@ internal static class AdminListener
 /// <summary>What the served application adds below <c>/admin</c>.</summary>
 internal sealed record AdminRoutes(Action<IEndpointRouteBuilder> Map);
 
-/// <summary>Headers that keep a browser from doing with the operators' pages what nobody meant it to.</summary>
+/// <summary>Security headers that stop browsers from misusing the operators' pages.</summary>
 internal static class SecurityHeaders
 {
     public static IApplicationBuilder UseSecurityHeaders(this IApplicationBuilder app) => app.Use((context, next) =>
@@ -102,7 +102,7 @@ internal static class SecurityHeaders
         headers["Referrer-Policy"] = "no-referrer";
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
         headers.CacheControl = "no-store";
-        // Nothing but the console is a page; it replaces this by what it needs.
+        // Only the console is a page; it overrides this with what it needs.
         headers.ContentSecurityPolicy = "default-src 'none'; frame-ancestors 'none'";
         return next(context);
     });
@@ -111,7 +111,7 @@ internal static class SecurityHeaders
 /// <summary>Where this gateway's own admin listener is reached from this machine; known once it listens.</summary>
 internal sealed class AdminAddress
 {
-    /// <summary>The address, without a slash at its end.</summary>
+    /// <summary>The address, without a trailing slash.</summary>
     public string Url { get; private set; } = "";
 
     /// <summary>Notes where it listens.</summary>

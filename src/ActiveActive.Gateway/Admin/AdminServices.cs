@@ -15,7 +15,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin;
 
-/// <summary>What the admin listener works with.</summary>
+/// <summary>The admin listener's services.</summary>
 internal static class AdminServices
 {
     private static readonly TimeSpan ControlTimeout = TimeSpan.FromSeconds(15);
@@ -54,7 +54,7 @@ internal static class AdminServices
         services.AddSingleton<HistoryRecorder>().AddHostedService(s => s.GetRequiredService<HistoryRecorder>());
         services.AddSingleton(settings.Drills).AddSingleton<AdminAddress>().AddSingleton<DrillLibrary>().AddSingleton<DrillBoard>()
             .AddSingleton<DrillMetrics>().AddSingleton<DrillHands>().AddSingleton<DrillFaults>().AddSingleton<DrillDesk>();
-        // The desk stops first, and with it the drill that runs.
+        // The desk stops first, and with it the running drill.
         services.AddHostedService<DrillWatch>().AddHostedService(s => s.GetRequiredService<DrillDesk>());
         services.AddSingleton<DoctorReader>();
     }

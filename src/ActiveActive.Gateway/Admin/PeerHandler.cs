@@ -5,7 +5,7 @@ using ActiveActive.Security;
 namespace ActiveActive.Gateway.Admin;
 
 /// <summary>
-/// Proves this gateway to an admin listener: by its certificate over <c>https</c>, so that the key never travels, and else by the key.
+/// Authenticates this gateway to an admin listener: by certificate over <c>https</c>, so the key is never sent, and otherwise by the key.
 /// </summary>
 internal sealed class PeerHandler : DelegatingHandler
 {

@@ -1,22 +1,22 @@
 namespace ActiveActive.Gateway.Admin;
 
 /// <summary>
-/// An answer that costs calls to every site and that each open console asks for every second: worked out at most once per
-/// <see cref="MaxAge"/>, however many look.
+/// A result that costs calls to every site, polled by each open console every second: computed at most once per <see cref="MaxAge"/>, for
+/// all viewers.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <remarks>Safe for concurrent use.</remarks>
 internal sealed class SharedAnswer<T>(TimeProvider time)
 {
-    /// <summary>Age up to which an answer is given again.</summary>
+    /// <summary>How long a result is reused.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
     private Task<Dated>? _newest;
 
-    /// <summary>A recent answer, the one that is being worked out, or a new one.</summary>
-    /// <param name="workOut">Works it out, within a bounded time: it goes on when whoever asked first has left.</param>
-    /// <param name="cancellationToken">Leaves.</param>
+    /// <summary>A recent result, the one being computed, or a new one.</summary>
+    /// <param name="workOut">Computes it, in bounded time: it continues even if the first caller leaves.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     public async Task<T> GetAsync(Func<Task<T>> workOut, CancellationToken cancellationToken)
     {
         Task<Dated> answer;
@@ -29,7 +29,7 @@ internal sealed class SharedAnswer<T>(TimeProvider time)
         return (await answer.WaitAsync(cancellationToken)).Answer;
     }
 
-    /// <summary>Something has changed: whoever asks from now on gets an answer that was begun after it.</summary>
+    /// <summary>Invalidates the cache: later callers get a result whose computation began after this.</summary>
     public void Outdate()
     {
         lock (_lock) _newest = null;

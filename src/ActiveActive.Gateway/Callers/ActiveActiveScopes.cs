@@ -4,12 +4,12 @@ using ActiveActive.Operations;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Closes routes of a gateway to callers without a scope.</summary>
+/// <summary>Restricts a gateway's routes to callers with a scope.</summary>
 public static class ActiveActiveScopes
 {
     /// <summary>
-    /// Serves only callers whose token or key has one of the scopes (<c>docs/security.md</c>). Strangers are answered 401 and other callers
-    /// 403. Where no credentials are configured, nobody is served.
+    /// Serves only callers whose token or key has one of the scopes (<c>docs/security.md</c>). Anonymous callers get 401, and other callers
+    /// 403. If no credentials are configured, nobody is served.
     /// </summary>
     /// <param name="endpoints">A route, or a group of them.</param>
     /// <param name="anyOf">At least one scope, without spaces.</param>
@@ -21,7 +21,7 @@ public static class ActiveActiveScopes
         if (anyOf.Length == 0 || anyOf.Any(scope => string.IsNullOrEmpty(scope) || scope.Contains(' ', StringComparison.Ordinal)))
             throw new ArgumentException("name at least one scope, each as an argument of its own.", nameof(anyOf));
         endpoints.WithMetadata(new NeededScopes(anyOf));
-        // Around the finished endpoint, so that it holds for every kind of them, wherever authentication stands in the pipeline.
+        // Wrap the finished endpoint, so this applies to every kind, wherever authentication is in the pipeline.
         endpoints.Finally(endpoint =>
         {
             var serve = endpoint.RequestDelegate;

@@ -6,13 +6,13 @@ using Microsoft.AspNetCore.HttpOverrides;
 
 namespace ActiveActive.Gateway.Callers;
 
-/// <summary>Puts into the request who sent it. A credential that does not hold is none: each route decides whether it needs one.</summary>
+/// <summary>Identifies a request's sender. An invalid credential counts as none: each route decides whether it needs one.</summary>
 internal static class CallerIdentity
 {
     /// <summary>Marks a token's identity that is only good for matching traffic rules.</summary>
     public const string ForRulesOnly = "traffic-rules";
 
-    /// <summary>Not the framework's <c>Bearer</c>, which the application may have itself.</summary>
+    /// <summary>Not the framework's <c>Bearer</c>, which the application may use itself.</summary>
     private const string Scheme = "ActiveActive.Callers";
 
     public static void AddCallers(this IServiceCollection services, CallerSettings callers)
@@ -29,7 +29,7 @@ internal static class CallerIdentity
             });
         if (callers.Issuer is not null) services.AddAuthorization();
         if (!callers.AreTokensRead) return;
-        // The application's default stays, also where it is one only by being its only scheme.
+        // Keep the application's default scheme, even if it is the default only as the sole scheme.
         services.PostConfigure<AuthenticationOptions>(options => options.DefaultScheme ??=
             options.Schemes.Where(scheme => scheme.Name != Scheme).ToArray() is [var only] ? only.Name : Scheme);
         TokenIssuer.AddAuthentication(services).AddJwtBearer(Scheme, options =>
@@ -38,14 +38,14 @@ internal static class CallerIdentity
             else (options.MapInboundClaims, options.TokenValidationParameters) = (false, callers.RuleTokens!);
             options.Events.OnMessageReceived = received =>
             {
-                // A key is no token, and must not wait for an issuer that is away.
+                // A key is not a token, and must not wait for an issuer that is down.
                 if (KeyOf(received.Request, callers) is not null) received.NoResult();
                 return Task.CompletedTask;
             };
         });
     }
 
-    /// <summary>Behind routing. An address spends its quota before any signature is checked for it.</summary>
+    /// <summary>Call after routing. An address is charged its quota before any signature is checked.</summary>
     public static void UseCallers(this WebApplication app, CallerSettings callers)
     {
         var quotas = app.Services.GetRequiredService<Quotas>();
@@ -67,11 +67,11 @@ internal static class CallerIdentity
         if (callers.Issuer is not null) app.UseAuthorization();
     }
 
-    /// <summary>Whether the caller has proved anything, here or to the application's own authentication.</summary>
+    /// <summary>Whether the caller is authenticated, here or by the application's own authentication.</summary>
     public static bool IsKnown(this ClaimsPrincipal user) =>
         user.Identity is { IsAuthenticated: true, AuthenticationType: not ForRulesOnly };
 
-    /// <summary>Who the caller is; null for a stranger.</summary>
+    /// <summary>Who the caller is; null if anonymous.</summary>
     public static string? Subject(this ClaimsPrincipal user) =>
         user.IsKnown() ? user.FindFirstValue("sub") ?? user.FindFirstValue(ClaimTypes.NameIdentifier) : null;
 

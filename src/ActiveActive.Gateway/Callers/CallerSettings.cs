@@ -7,10 +7,10 @@ using IPNetwork = System.Net.IPNetwork;
 namespace ActiveActive.Gateway.Callers;
 
 /// <summary>How the gateway learns who its callers are: section <c>Callers</c>, and the older settings in <c>Gateway</c>.</summary>
-/// <param name="Proxies">Proxies that are believed.</param>
+/// <param name="Proxies">Trusted proxies.</param>
 /// <param name="Issuer">The issuer whose tokens are accepted; null for none.</param>
 /// <param name="Keys">Keys of programs.</param>
-/// <param name="Quota">How much one caller may ask.</param>
+/// <param name="Quota">The per-caller quota.</param>
 /// <param name="RuleTokens">Checks tokens by <c>Gateway:TokenKeysFile</c>; null without that. Their issuer is not checked, so they serve
 /// the rules of the traffic policy and give no scope.</param>
 internal sealed record CallerSettings(
@@ -21,7 +21,7 @@ internal sealed record CallerSettings(
     public static IEnumerable<OptionHelp> Help =>
         [.. OptionsSection.Describe<CallerOptions>("Callers"), .. OptionsSection.Describe<KeyOptions>("Callers:Keys:{name}")];
 
-    /// <summary>Whether bearer tokens are looked at.</summary>
+    /// <summary>Whether bearer tokens are read.</summary>
     public bool AreTokensRead => Issuer is not null || RuleTokens is not null;
 
     /// <summary>Whether any caller can have a scope.</summary>
@@ -100,5 +100,5 @@ internal sealed record CallerSettings(
     }
 }
 
-/// <summary>The key of a program that calls, and its scopes, separated by spaces.</summary>
+/// <summary>A calling program's key and its space-separated scopes.</summary>
 internal sealed record CallerKey(string Name, OperationsKey Key, string Scopes);

@@ -9,9 +9,7 @@ using ActiveActive.Operations;
 
 namespace ActiveActive.Gateway.Callers;
 
-/// <summary>
-/// Keeps one caller, or one address, from using up the gateway. Counted for routes that call grains, in each gateway alone.
-/// </summary>
+/// <summary>Stops one caller or address from monopolizing the gateway. Counted per gateway, for routes that call grains.</summary>
 internal sealed class Quotas : IDisposable
 {
     private readonly QuotaOptions _options;
@@ -44,7 +42,7 @@ internal sealed class Quotas : IDisposable
         address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false }
             ? Convert.ToHexString(address.GetAddressBytes(), 0, 8) : address.MapToIPv4().ToString();
 
-    /// <summary>None where there is no quota: a limiter has a timer, with which it also forgets those who have stopped calling.</summary>
+    /// <summary>Null if there is no quota: a limiter has a timer, which also evicts idle callers.</summary>
     private PartitionedRateLimiter<string>? Create(int limit) => limit == 0 ? null : PartitionedRateLimiter.Create<string, string>(
         who => RateLimitPartition.GetFixedWindowLimiter(who, _ => new() { PermitLimit = limit, Window = _options.Period }));
 

@@ -11,7 +11,7 @@ namespace ActiveActive.Gateway.Clusters;
 /// <summary>Connects to the clusters of all sites.</summary>
 internal static class ClusterHosting
 {
-    /// <summary>Has calls go to them as the settings say: those of a gateway, or of an application with a client alone.</summary>
+    /// <summary>Routes calls to them as configured, for a gateway or a client-only application.</summary>
     /// <param name="options">The client's.</param>
     /// <param name="gateway">Home site, service id and times.</param>
     /// <param name="clusters">The clusters by site.</param>
@@ -55,7 +55,7 @@ internal sealed class SitesHealthCheck(ITrafficControl traffic) : IHealthCheck
 }
 
 /// <summary>Gives an application that calls both sites Orleans' <see cref="ITransactionClient"/>.</summary>
-/// <remarks>Its parts have a container of their own, as each cluster's client has: the application's gets nothing else of
+/// <remarks>Its services have their own container, like each cluster's client, so the application's gets nothing else from
 /// Orleans.</remarks>
 internal sealed class ClientTransactions : IClientBuilder, IDisposable
 {

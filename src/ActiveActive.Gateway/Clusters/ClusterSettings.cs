@@ -13,7 +13,7 @@ public sealed class ClusterOptions
     [Description("Orleans cluster of that site; by default {ServiceId}-{site}, as its silos have it")]
     public string ClusterId { get; set; } = "";
 
-    /// <summary>Whether its silos are called without TLS although there is a certificate: while sites change over one at a time.</summary>
+    /// <summary>Whether its silos are called without TLS despite a certificate, while sites switch over one at a time.</summary>
     [Description("call this site's silos without TLS although Tls is set: while sites change over one at a time")]
     public bool PlainText { get; set; }
 
@@ -28,7 +28,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
 {
     private const int MaxNameLength = 150;
 
-    /// <summary>What its silos are shown; null for plain text.</summary>
+    /// <summary>The credentials for its silos; null for plain text.</summary>
     public WatchedFiles<TlsCredentials>? Tls { get; private init; }
 
     /// <summary>What a name may be, for messages.</summary>
@@ -37,14 +37,14 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
     private static string SiteRule => $"1 to {SiteId.MaxLength} characters of a-z, 0-9 and '-', beginning with a letter.";
 
     /// <summary>
-    /// Reads all that calls need: the clusters, and whose calls they are. Gateways do, and applications with a client alone, so that one file
-    /// of settings serves both.
+    /// Reads all that calls need: the clusters and the caller's identity. Used by gateways and client-only applications, so that one
+    /// settings file serves both.
     /// </summary>
     /// <param name="configuration">The root.</param>
     /// <param name="gateway">Section <c>Gateway</c>.</param>
     /// <param name="tls">Section <c>Tls</c>.</param>
     /// <param name="areListed">Whether silos are found in the clusters' membership databases.</param>
-    /// <param name="problems">Receives what is wrong; the result must not be used then.</param>
+    /// <param name="problems">Collects the problems; if there are any, do not use the result.</param>
     public static Dictionary<SiteId, ClusterSettings> ReadAll(
         IConfiguration configuration, GatewayOptions gateway, TlsSettings tls, bool areListed, ConfigurationProblems problems)
     {
@@ -56,7 +56,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
         foreach (var section in configuration.GetSection("Clusters").GetChildren())
         {
             var options = OptionsSection.Bind<ClusterOptions>(configuration, section.Path, problems);
-            // An environment may be all capitals; site ids never are.
+            // Environment variables may be upper case; site ids never are.
             var isSite = SiteId.TryParse(section.Key.ToLowerInvariant(), out var site);
             names.Add(isSite ? site.Value : section.Key);
             if (problems.Require(
@@ -102,7 +102,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
     {
         if (Membership is { } members)
             MembershipDatabase.Check(tls.Rule, $"{key}:Membership:ConnectionString", members.Invariant, members.ConnectionString);
-        // Where silos are is known only when they run. Each holds its own address to the rule.
+        // Silo addresses are known only at run time. Each silo checks its own against the rule.
         if (options.PlainText) tls.Rule.Check($"{key}:PlainText", "true", ["silos"], isTls: false, "remove it once the silos have TLS");
         return this with { Tls = options.PlainText ? null : tls.Own };
     }
@@ -132,10 +132,10 @@ public sealed class MembershipOptions
     public string ConnectionString { get; set; } = "";
 
     /// <summary>
-    /// Reads them. The list of silos is read every two seconds, so few connections do; and a site that is gone must not hold up the routing
-    /// to the other.
+    /// Reads them. The list of silos is read every two seconds, so few connections suffice; and a lost site must not delay routing to the
+    /// other.
     /// </summary>
-    /// <exception cref="ArgumentException">They cannot work; the message says why, without repeating the connection string.</exception>
+    /// <exception cref="ArgumentException">They are invalid; the message says why, without repeating the connection string.</exception>
     internal MembershipDatabase Read() =>
         MembershipDatabase.Read(Invariant, ConnectionString, "activeactive-gateway", maxPoolSize: 4, timeoutSeconds: 3);
 }

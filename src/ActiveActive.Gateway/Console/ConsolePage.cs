@@ -4,8 +4,8 @@ using System.Text;
 namespace ActiveActive.Gateway.Console;
 
 /// <summary>The console: one self-contained page that shows the admin endpoints live, and one that asks for a key.</summary>
-/// <remarks>Style and script are part of a page and named in its policy by their digests, so that nothing else runs in it, whatever finds
-/// its way into the text. The page holds no data; it fetches all of it under the operator's cookie.</remarks>
+/// <remarks>Style and script are inlined and listed by digest in the page's security policy, so nothing else can run, whatever is injected
+/// into the text. The page holds no data; it fetches everything with the operator's cookie.</remarks>
 internal sealed class ConsolePage : IResult
 {
     private static readonly string[] Styles =
@@ -16,7 +16,7 @@ internal sealed class ConsolePage : IResult
         "console.charts.css",
     ];
 
-    /// <summary>They become one script, in this order, and share its names.</summary>
+    /// <summary>Concatenated in this order into one script with one scope.</summary>
     private static readonly string[] Scripts =
     [
         "console.theme.js",
@@ -53,10 +53,10 @@ internal sealed class ConsolePage : IResult
         _status = status;
     }
 
-    /// <summary>For who is signed in.</summary>
+    /// <summary>For signed-in users.</summary>
     public static ConsolePage Front { get; } = new("console.html", Styles, Scripts, StatusCodes.Status200OK);
 
-    /// <summary>For everybody else: it says nothing of the installation.</summary>
+    /// <summary>For everybody else: it reveals nothing about the installation.</summary>
     public static ConsolePage SignIn { get; } =
         new("console.sign-in.html", ["console.css"], ["console.theme.js", "console.sign-in.js"], StatusCodes.Status401Unauthorized);
 

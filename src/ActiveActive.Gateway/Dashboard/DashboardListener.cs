@@ -10,8 +10,8 @@ using Orleans.Dashboard;
 namespace ActiveActive.Gateway.Dashboard;
 
 /// <summary>
-/// The dashboard of this site's cluster, under the operators' key. The dashboard shows the one cluster its container knows, so that it has
-/// a listener of its own; it borrows the client that routes to the site.
+/// The dashboard of this site's cluster, behind the operators' key. It shows only the cluster its container knows, so it has its own
+/// listener; it borrows the client that routes to the site.
 /// </summary>
 internal static class DashboardListener
 {

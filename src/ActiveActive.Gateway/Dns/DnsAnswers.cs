@@ -7,8 +7,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Gateway.Dns;
 
 /// <summary>
-/// Decides what the name of the shop leads to, by the snapshot that routes calls: health, drains, weights, shifts, and rules about
-/// networks. As long as any site has an address, there is one in the answer. Pure.
+/// Decides what the shop's name resolves to, from the snapshot that routes calls: health, drains, weights, shifts and network rules. The
+/// answer has an address as long as any site has one. Pure.
 /// </summary>
 internal sealed class DnsAnswers(DnsSettings settings)
 {
@@ -17,9 +17,9 @@ internal sealed class DnsAnswers(DnsSettings settings)
     private static readonly (AddressFamily Family, string Record)[] Families =
         [(AddressFamily.InterNetwork, "A"), (AddressFamily.InterNetworkV6, "AAAA")];
 
-    /// <summary>The records of a name: the zone's, or that of a name server inside it; null when this is not its place.</summary>
-    /// <param name="traffic">The picture of the moment.</param>
-    /// <param name="name">The name, with or without a dot at its end.</param>
+    /// <summary>The records for the zone's name or for a name server inside it; null if this server is not responsible.</summary>
+    /// <param name="traffic">The current snapshot.</param>
+    /// <param name="name">The name, with or without a trailing dot.</param>
     /// <param name="type">The type, or <c>ANY</c>.</param>
     /// <param name="client">The client's network, as the resolver reports it.</param>
     public IReadOnlyList<DnsRecord>? Of(TrafficSnapshot traffic, string name, string type, IPNetwork client)
@@ -47,10 +47,10 @@ internal sealed class DnsAnswers(DnsSettings settings)
 
     private DnsRecord Record(string type, string content) => new(type, settings.Zone, content, Seconds);
 
-    /// <summary>Those of the first site, in the order in which calls would try them, that has such addresses.</summary>
+    /// <summary>The addresses of the first site, in routing order, that has any of this family.</summary>
     private IPAddress[] AddressesFor(TrafficSnapshot traffic, IPNetwork client, AddressFamily family)
     {
-        // Askers of one network always get the same part of the shares.
+        // Clients in one network always fall into the same share.
         var grain = GrainId.Create(Resolver, client.ToString());
         var wish = new RouteWish { Caller = new Caller { Address = client.BaseAddress } };
         return traffic.OrderFor(grain, isWrite: false, wish).Concat(traffic.Sites.Select(s => s.Site))
@@ -61,19 +61,19 @@ internal sealed class DnsAnswers(DnsSettings settings)
 
 /// <summary>A record as PowerDNS' remote back end takes it.</summary>
 /// <param name="Qtype">Type.</param>
-/// <param name="Qname">Name, with a dot at its end.</param>
+/// <param name="Qname">Name, with a trailing dot.</param>
 /// <param name="Content">Value.</param>
 /// <param name="Ttl">Time to live, in seconds.</param>
 internal sealed record DnsRecord(string Qtype, string Qname, string Content, int Ttl)
 {
-    /// <summary>For how much of the client's network the answer holds.</summary>
+    /// <summary>How much of the client's network the answer covers.</summary>
     public int ScopeMask { get; init; }
 }
 
 /// <summary>Reads the network that a resolver names.</summary>
 internal static class ClientNetwork
 {
-    /// <summary>The network of a header like <c>192.0.2.0/24</c> or <c>192.0.2.7</c>; everybody when it is neither.</summary>
+    /// <summary>The network of a header like <c>192.0.2.0/24</c> or <c>192.0.2.7</c>; all addresses if it is neither.</summary>
     public static IPNetwork Read(string? text)
     {
         if (text is null) return default;

@@ -6,8 +6,8 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Dns;
 
 /// <summary>
-/// Answers PowerDNS' remote back end over HTTP: a real name server speaks DNS, and the gateway only decides. Knows the methods that a zone
-/// without signatures needs; to all others it says no.
+/// Answers PowerDNS' remote back end over HTTP: a real name server speaks DNS, and the gateway only decides. Supports the methods that an
+/// unsigned zone needs, and declines all others.
 /// </summary>
 internal static class DnsListener
 {
@@ -32,7 +32,7 @@ internal static class DnsListener
 
     private static DnsZone Zone(DnsSettings dns) => new(1, dns.Zone, "NATIVE", 1);
 
-    /// <summary>The back end needs the length of a body, and reads false as "there is none".</summary>
+    /// <summary>The back end needs a content length, and reads false as "no result".</summary>
     private static IResult Answer<T>(T? result) where T : class
     {
         var body = result is null
@@ -49,7 +49,7 @@ internal sealed record DnsReply<T>(T Result);
 /// <summary>The zone as the back end knows it.</summary>
 /// <param name="Id">Its number.</param>
 /// <param name="Zone">Its name.</param>
-/// <param name="Kind">That it is neither sent to other name servers nor fetched from them.</param>
+/// <param name="Kind">Marks it as not transferred to or from other name servers.</param>
 /// <param name="Serial">Its version, which nobody looks at.</param>
 internal sealed record DnsZone(int Id, string Zone, string Kind, int Serial);
 

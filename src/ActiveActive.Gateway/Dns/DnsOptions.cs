@@ -6,14 +6,14 @@ using ActiveActive.Operations;
 
 namespace ActiveActive.Gateway.Dns;
 
-/// <summary>Section <c>Dns</c>: what a name server (PowerDNS with its remote back end) is told. Off without <see cref="Url"/>.</summary>
+/// <summary>Section <c>Dns</c>: answers for a name server (PowerDNS with its remote back end). Off without <see cref="Url"/>.</summary>
 public sealed class DnsOptions
 {
     /// <summary>Listener for the name server; empty switches it off.</summary>
     [Description("listener for PowerDNS' remote back end (HTTP); empty switches it off. Keep it on loopback: it asks for no key")]
     public string Url { get; set; } = "";
 
-    /// <summary>The zone, e.g. <c>shop.example</c>: the sites' addresses are those of this name.</summary>
+    /// <summary>The zone, e.g. <c>shop.example</c>: this name resolves to the sites' addresses.</summary>
     [Description("the zone, e.g. shop.example; its own name leads to the sites")]
     public string Zone { get; set; } = "";
 
@@ -24,7 +24,7 @@ public sealed class DnsOptions
     [Description("names of the name servers, separated by commas; one inside the zone with its address: ns1.shop.example 192.0.2.1")]
     public string NameServer { get; set; } = "";
 
-    /// <summary>How long resolvers may keep an answer; 1 s to 1 h.</summary>
+    /// <summary>How long resolvers may cache an answer; 1 s to 1 h.</summary>
     [Description("how long resolvers may keep an answer: the time until a shift has reached everybody")]
     public TimeSpan Ttl { get; set; } = TimeSpan.FromSeconds(5);
 
@@ -35,17 +35,17 @@ public sealed class DnsOptions
 
 /// <summary>The validated section.</summary>
 /// <param name="Listener">For the name server.</param>
-/// <param name="Zone">With a dot at its end.</param>
+/// <param name="Zone">With a trailing dot.</param>
 /// <param name="NameServers">At least one.</param>
 /// <param name="Ttl">Time to live.</param>
 /// <param name="Addresses">By site.</param>
 internal sealed record DnsSettings(
     Listener Listener, string Zone, IReadOnlyList<NameServer> NameServers, TimeSpan Ttl, IReadOnlyDictionary<SiteId, IPAddress[]> Addresses)
 {
-    /// <summary>Whether a name is that of the zone, with or without a dot at its end.</summary>
+    /// <summary>Whether a name is the zone's, with or without a trailing dot.</summary>
     public bool IsZone(string name) => Full(name) == Zone;
 
-    /// <summary>The name server of a name inside the zone; null when that is none.</summary>
+    /// <summary>The in-zone name server with this name; null if there is none.</summary>
     public NameServer? FindNameServer(string name) =>
         NameServers.FirstOrDefault(server => server.Addresses.Count > 0 && server.Name == Full(name));
 
@@ -107,6 +107,6 @@ internal sealed record DnsSettings(
 }
 
 /// <summary>A name server of the zone.</summary>
-/// <param name="Name">With a dot at its end.</param>
+/// <param name="Name">With a trailing dot.</param>
 /// <param name="Addresses">Its addresses, if it is inside the zone: no other server knows them then.</param>
 internal sealed record NameServer(string Name, IReadOnlyList<IPAddress> Addresses);

@@ -6,12 +6,12 @@ using Orleans.Runtime;
 namespace ActiveActive.Gateway.Dns;
 
 /// <summary>
-/// <c>GET /readyz/site</c>: whether callers should come to this site, for services that lead them there by a health address (Route 53,
-/// Azure Traffic Manager, k8gb). Follows drains, weights and shifts.
+/// <c>GET /readyz/site</c>: whether callers should come to this site, for services that steer them by a health check (Route 53, Azure
+/// Traffic Manager, k8gb). Follows drains, weights and shifts.
 /// </summary>
 internal static class SiteReadiness
 {
-    /// <summary>Callers that are asked about, each by a key of its own.</summary>
+    /// <summary>Callers sampled, each with its own key.</summary>
     private const int Samples = 100;
 
     private static readonly GrainType Caller = GrainType.Create("dns.resolver");
@@ -25,7 +25,7 @@ internal static class SiteReadiness
                 statusCode: share > 0 ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable);
         }).ExcludeFromDescription();
 
-    /// <summary>How many of a hundred callers that come to a site are served there.</summary>
+    /// <summary>Percentage of the callers arriving at a site that are served there.</summary>
     public static int ShareOf(TrafficSnapshot traffic, SiteId site) => Enumerable.Range(0, Samples)
         .Count(i => traffic.OrderFor(GrainId.Create(Caller, $"{i}"), isWrite: false) is [var first, ..] && first == site);
 }

@@ -9,26 +9,26 @@ using Orleans.Runtime;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Has an application call the grains of both sites.</summary>
+/// <summary>Lets an application call the grains of both sites.</summary>
 public static class ActiveActiveClient
 {
     /// <summary>
-    /// Gives the application an <see cref="IGrainFactory"/> whose calls are served by either site. It takes the place of
-    /// <c>UseOrleansClient</c>: what injects <see cref="IGrainFactory"/> or <see cref="IClusterClient"/> stays as it is.
-    /// <see cref="IMultiClusterClient"/> and Orleans' <see cref="ITransactionClient"/> are there, too.
+    /// Gives the application an <see cref="IGrainFactory"/> whose calls are served by either site. It replaces <c>UseOrleansClient</c>:
+    /// code that injects <see cref="IGrainFactory"/> or <see cref="IClusterClient"/> needs no change. <see cref="IMultiClusterClient"/> and
+    /// Orleans' <see cref="ITransactionClient"/> are also registered.
     /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="configuration">The application's settings. The keys are those of a gateway, of which <c>Gateway:Site</c> and
-    /// <c>Clusters</c> are needed (<c>docs/configuration.md</c>).</param>
+    /// <param name="configuration">The application's settings. The keys are the same as a gateway's; <c>Gateway:Site</c> and
+    /// <c>Clusters</c> are required (<c>docs/configuration.md</c>).</param>
     /// <param name="connect">
     /// Configures the Orleans client of a site: its streams and filters, or where its silos are listed when that is neither PostgreSQL nor
     /// SQLite. Cluster and service id are set already. Called several times for each site, and must do the same each time.
     /// </param>
     /// <returns>The services.</returns>
     /// <remarks>
-    /// The settings are read when the application starts. What cannot work ends the start with a <see cref="ConfigurationException"/>, which
-    /// has every reason. The application takes requests as soon as one site is up; without any it does so after 10 s at most.
-    /// Observers and streams belong to one cluster: <see cref="IMultiClusterClient.GetCluster"/>.
+    /// The settings are read when the application starts. Invalid settings fail start-up with a <see cref="ConfigurationException"/>, which
+    /// lists every problem. The application accepts requests as soon as one site is up, or after 10 s at the latest. Observers and streams
+    /// belong to one cluster: <see cref="IMultiClusterClient.GetCluster"/>.
     /// </remarks>
     public static IServiceCollection AddActiveActiveClient(
         this IServiceCollection services, IConfiguration configuration, Action<SiteId, IClientBuilder>? connect = null)
@@ -65,8 +65,8 @@ public static class ActiveActiveClient
     }
 
     /// <summary>
-    /// Holds up the start until a site is up, because the server takes requests after it. <c>UseOrleansClient</c> does so, and the first
-    /// requests after a start would fail otherwise.
+    /// Delays start-up until a site is up, because the server accepts requests right afterwards and the first ones would otherwise fail.
+    /// <c>UseOrleansClient</c> does the same.
     /// </summary>
     private sealed class FirstSite(IMultiClusterClient client, IOptions<MultiClusterClientOptions> options) : IHostedService
     {

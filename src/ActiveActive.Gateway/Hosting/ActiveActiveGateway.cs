@@ -16,7 +16,7 @@ public static class ActiveActiveGateway
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <returns>The application.</returns>
-    /// <exception cref="ConfigurationException">The settings cannot work; every reason is given, with its key and what to do.</exception>
+    /// <exception cref="ConfigurationException">The settings are invalid; each problem is listed with its key and remedy.</exception>
     /// <remarks>It listens at <c>Gateway:PublicUrl</c>.</remarks>
     public static WebApplicationBuilder AddActiveActiveGateway(this WebApplicationBuilder builder) => Add(builder, connect: null);
 
@@ -44,12 +44,11 @@ public static class ActiveActiveGateway
     }
 
     /// <summary>
-    /// Maps health, and has every call of the application answered as <c>docs/traffic.md</c> says: with the site that served it, or a
-    /// problem document. Called before
-    /// anything else is mapped.
+    /// Maps health, and makes the application's responses follow <c>docs/traffic.md</c>: each names the site that served it, or is a
+    /// problem document. Call before mapping anything else.
     /// </summary>
     /// <param name="app">The application.</param>
-    /// <returns>Where to map endpoints that call grains: each call goes to the site that its request asks for and the traffic policy allows.</returns>
+    /// <returns>Where to map endpoints that call grains: each call goes to the site its request asks for and the policy allows.</returns>
     public static RouteGroupBuilder MapActiveActiveGateway(this WebApplication app)
     {
         ArgumentNullException.ThrowIfNull(app);

@@ -7,14 +7,14 @@ namespace ActiveActive.Gateway.Hosting;
 /// <param name="ControlKey">The key of the local world's control endpoint; null when there is none.</param>
 /// <param name="PolicyFile">The traffic policy.</param>
 /// <param name="AuditFile">The audit log.</param>
-/// <param name="Hold">Held while this gateway lives, so that no second one works in the same folder.</param>
+/// <param name="Hold">Held while this gateway lives, so that no second one uses the same folder.</param>
 internal sealed record GatewayFiles(
     OperationsKey Key, OperationsKey? ControlKey, string PolicyFile, string AuditFile, FileStream Hold) : IDisposable
 {
     /// <summary>What the console's charts show.</summary>
     public string HistoryFile => Path.Combine(Path.GetDirectoryName(AuditFile)!, "history.jsonl");
 
-    /// <summary>Reads the keys, making the admin key when there is none, and makes the data folder.</summary>
+    /// <summary>Reads the keys, creates the admin key if it is missing, and creates the data folder.</summary>
     /// <exception cref="ConfigurationException">A file cannot be used.</exception>
     public static GatewayFiles Open(GatewaySettings settings)
     {

@@ -3,12 +3,12 @@ using ActiveActive.Operations;
 namespace ActiveActive.Gateway.Hosting;
 
 /// <summary>
-/// One gateway: the public, the admin and the dashboard listener, each a web application of its own with its own table of endpoints, so
-/// that no mistake in routing serves an admin endpoint to the public.
+/// One gateway: the public, admin and dashboard listeners. Each is a separate web application with its own endpoint table, so no routing
+/// mistake can expose an admin endpoint to the public.
 /// </summary>
-/// <remarks>Life cycle: <see cref="Build"/> reads and validates the configuration and touches nothing else but the key file and the data
-/// folder; <see cref="StartAsync"/> connects to the clusters in the background and opens the listeners; a cluster that is away delays
-/// nothing. Disposal ends what still runs.</remarks>
+/// <remarks>Lifecycle: <see cref="Build"/> reads and validates the configuration and touches only the key file and the data folder;
+/// <see cref="StartAsync"/> connects to the clusters in the background and opens the listeners; an unreachable cluster causes no delay.
+/// Disposal stops what still runs.</remarks>
 internal sealed class GatewayHost : IAsyncDisposable
 {
     private readonly GatewayFiles _files;
@@ -32,7 +32,7 @@ internal sealed class GatewayHost : IAsyncDisposable
     /// <param name="args">The command line.</param>
     /// <param name="application">What it serves to callers; null for nothing of its own.</param>
     /// <param name="connect">How to reach the cluster of a site; through its membership database by default.</param>
-    /// <exception cref="ConfigurationException">The configuration cannot work.</exception>
+    /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
     public static GatewayHost Build(string[] args, ServedApplication? application = null, Action<SiteId, IClientBuilder>? connect = null)
     {
         var builder = HostProgram.CreateBuilder(args);
@@ -46,7 +46,7 @@ internal sealed class GatewayHost : IAsyncDisposable
         return new GatewayHost(open, files, GatewayListeners.Build(open.Services));
     }
 
-    /// <summary>Starts, and runs until the process is told to end.</summary>
+    /// <summary>Starts, and runs until the process is told to stop.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await StartAsync(cancellationToken);
@@ -65,7 +65,7 @@ internal sealed class GatewayHost : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        // Those that borrow go before the one that owns.
+        // Dispose the borrowers before the owner.
         await _listeners.DisposeAsync();
         await Public.DisposeAsync();
         _files.Dispose();
@@ -73,6 +73,6 @@ internal sealed class GatewayHost : IAsyncDisposable
 }
 
 /// <summary>What a gateway serves to callers.</summary>
-/// <param name="AddServices">Registers what it works with.</param>
+/// <param name="AddServices">Registers its services.</param>
 /// <param name="Map">Maps its endpoints.</param>
 internal sealed record ServedApplication(Action<IServiceCollection> AddServices, Action<WebApplication> Map);

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace ActiveActive.Gateway.Hosting;
 
-/// <summary>The listeners beside the public one. They borrow its services, and end before it.</summary>
+/// <summary>The listeners other than the public one. They borrow its services and stop first.</summary>
 internal sealed class GatewayListeners(
     GatewaySettings settings, AdminAddress address, WebApplication admin, WebApplication? dashboard, WebApplication? names) : IAsyncDisposable
 {
@@ -67,7 +67,7 @@ internal sealed class GatewayListeners(
 /// <summary>Recognises the ways a listener fails for reasons outside this program.</summary>
 internal static class ListenFailure
 {
-    /// <summary>The remedy; null for a failure that is not understood, which keeps its stack.</summary>
+    /// <summary>The remedy; null for an unrecognised failure, which keeps its stack trace.</summary>
     public static string? Explain(Exception error)
     {
         for (var cause = error; cause is not null; cause = cause.InnerException)
@@ -105,7 +105,7 @@ internal sealed class OpenListeners(IServiceProvider services, GatewayFiles file
         files.Dispose();
     }
 
-    // While the application can still be called, so can the operators' pages.
+    // The operators' pages stay up as long as the application does.
     public Task StoppedAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -2,10 +2,10 @@ using System.ComponentModel;
 
 namespace ActiveActive.Gateway.Hosting;
 
-/// <summary>Section <c>Gateway</c>: who this gateway is, where it listens and how much it takes at once.</summary>
+/// <summary>Section <c>Gateway</c>: this gateway's identity, listeners and concurrency limits.</summary>
 public sealed class GatewayOptions
 {
-    /// <summary>Id of the own site. Required.</summary>
+    /// <summary>Id of the local site. Required.</summary>
     [Description("id of the own site, e.g. a")]
     public string Site { get; set; } = "";
 
@@ -21,7 +21,7 @@ public sealed class GatewayOptions
     [Description("listener of the HTTP contract")]
     public string PublicUrl { get; set; } = "http://127.0.0.1:8080";
 
-    /// <summary>PEM certificate of an <c>https</c> <see cref="PublicUrl"/>; empty for that of section <c>Tls</c>.</summary>
+    /// <summary>PEM certificate of an <c>https</c> <see cref="PublicUrl"/>; empty for the one in section <c>Tls</c>.</summary>
     [Description("PEM file of the certificate that callers are shown; by default Tls:CertificateFile")]
     public string PublicCertificateFile { get; set; } = "";
 
@@ -41,7 +41,7 @@ public sealed class GatewayOptions
     [Description("listener of this site's Orleans dashboard; empty switches it off")]
     public string DashboardUrl { get; set; } = "";
 
-    /// <summary>File with the admin key; made when it does not exist. Required: the admin listener never works without a key.</summary>
+    /// <summary>File with the admin key; created if missing. Required: the admin listener never works without a key.</summary>
     [Description("file with the admin key; made, readable by its owner only, when it does not exist")]
     public string AdminKeyFile { get; set; } = "";
 
@@ -49,15 +49,15 @@ public sealed class GatewayOptions
     [Description("folder for the traffic policy and the audit log")]
     public string DataFolder { get; set; } = "";
 
-    /// <summary>Admin listeners of the other gateways by any name: traffic policy is exchanged with them.</summary>
+    /// <summary>The other gateways' admin listeners, under any names; the traffic policy is exchanged with them.</summary>
     [Description("admin listeners of the other gateways, one key each, e.g. Gateway:Peers:gateway-b=http://10.0.0.2:8090")]
     public Dictionary<string, string> Peers { get; set; } = [];
 
-    /// <summary>Requests in work at once; 1 to 100,000. Higher serves bursts, and lets a slow site hold more memory.</summary>
+    /// <summary>Concurrent requests; 1 to 100,000. A higher value absorbs bursts, but lets a slow site tie up more memory.</summary>
     [Description("requests in work at once; more wait")]
     public int MaxConcurrentRequests { get; set; } = 1024;
 
-    /// <summary>Requests waiting beyond those in work; 0 to 100,000. A request beyond them is answered 429.</summary>
+    /// <summary>Requests queued beyond the concurrent ones; 0 to 100,000. Further requests get a 429.</summary>
     [Description("requests waiting beyond those in work; a request beyond them is answered 429")]
     public int MaxQueuedRequests { get; set; } = 1024;
 
@@ -66,45 +66,44 @@ public sealed class GatewayOptions
     public int MaxConnections { get; set; } = 10_000;
 
     /// <summary>
-    /// How long one attempt of a grain call may take before its outcome counts as unknown; 100 ms to 5 min. A read, and a call that may be
-    /// repeated, is then tried again.
+    /// Timeout of one attempt of a grain call, after which its outcome is unknown; 100 ms to 5 min. Reads and idempotent calls are then
+    /// retried.
     /// </summary>
     [Description("how long one attempt of a grain call may take before its outcome counts as unknown")]
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// How long a grain call may go on with all its attempts; from <see cref="AttemptTimeout"/> to 5 min. Longer than detection and repair
-    /// of a lost silo, or calls that could have been repaired fail.
+    /// Timeout of a grain call across all attempts; from <see cref="AttemptTimeout"/> to 5 min. Keep it longer than detecting and
+    /// recovering from a lost silo takes, or recoverable calls fail.
     /// </summary>
     [Description("how long a grain call may go on with all its attempts")]
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long a site may take to answer a probe; 50 ms to 60 s. A few probes in a row that took longer take the site down. Shorter
-    /// notices a frozen site sooner, and mistakes a busy one for it.
+    /// Probe timeout; 50 ms to 60 s. A few consecutive timeouts mark the site down. A lower value detects a frozen site sooner, but
+    /// mistakes a busy site for a frozen one.
     /// </summary>
     [Description("how long a site may take to answer a probe of its health")]
     public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How busy a site's machines may be before other sites take a part of its calls, as a part of their processors; 0.1 to 1, which is
-    /// never. Where the sites share their machines, calls that move free nothing.
+    /// CPU utilization of a site's machines above which some of its calls spill over to other sites; 0.1 to 1, where 1 means never. If the
+    /// sites share machines, moving calls frees nothing.
     /// </summary>
     [Description("how busy a site's machines may be before other sites take a part of its calls; 1: never")]
     public double BusyLimit { get; set; } = 0.9;
 
     /// <summary>
-    /// How long a gateway that is told to stop goes on serving after it has said that it is not ready; 0 to 5 min. Longer than load
-    /// balancers need to notice.
+    /// How long a stopping gateway keeps serving after it reports not ready; 0 to 5 min. Set it longer than load balancers need to notice.
     /// </summary>
     [Description("how long a gateway that is told to stop says 'not ready' and serves on, so that load balancers notice")]
     public TimeSpan LeaveTime { get; set; }
 
-    /// <summary>Name of a cookie that carries the session for browsers, which return no header; empty for none.</summary>
+    /// <summary>Name of a cookie that carries the session for browsers, which do not echo headers; empty for none.</summary>
     [Description("name of a cookie that carries the session for browsers; empty for none")]
     public string SessionCookie { get; set; } = "";
 
-    /// <summary>Networks of the proxies whose <c>X-Forwarded-For</c> is believed, separated by commas.</summary>
+    /// <summary>Networks of the proxies whose <c>X-Forwarded-For</c> is trusted, separated by commas.</summary>
     [Description("networks of proxies in front, e.g. 10.0.0.0/8: their X-Forwarded-For says where callers are")]
     public string TrustedProxies { get; set; } = "";
 
@@ -116,7 +115,7 @@ public sealed class GatewayOptions
     [Description("audience that callers' tokens have to name; empty takes any")]
     public string TokenAudience { get; set; } = "";
 
-    /// <summary>How long a graceful shutdown waits for requests in work; 1 s to 5 min.</summary>
+    /// <summary>How long a graceful shutdown waits for requests in flight; 1 s to 5 min.</summary>
     [Description("how long a graceful shutdown waits for requests in work")]
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(10);
 }

@@ -10,7 +10,7 @@ using ActiveActive.Security;
 
 namespace ActiveActive.Gateway.Hosting;
 
-/// <summary>Everything this host is configured by, bound and validated together before anything starts.</summary>
+/// <summary>All settings of this host, bound and validated together before anything starts.</summary>
 internal sealed record GatewaySettings
 {
     /// <summary>Lines of <c>--help</c>.</summary>
@@ -36,7 +36,7 @@ internal sealed record GatewaySettings
     /// <summary>Section <c>Testing</c>.</summary>
     public required TestingOptions Testing { get; init; }
 
-    /// <summary>The own site among all.</summary>
+    /// <summary>All sites, and the local one.</summary>
     public required KnownSites Sites { get; init; }
 
     /// <summary>The clusters by site.</summary>
@@ -57,16 +57,16 @@ internal sealed record GatewaySettings
     /// <summary>Control endpoint of the local world; null when there is none.</summary>
     public Uri? Control { get; init; }
 
-    /// <summary>What name servers are told; null when they are told nothing.</summary>
+    /// <summary>The answers for name servers; null when switched off.</summary>
     public DnsSettings? Dns { get; init; }
 
-    /// <summary>How drills are made.</summary>
+    /// <summary>The drill settings.</summary>
     public DrillSettings Drills { get; init; } = new(null, null, []);
 
     /// <summary>Its certificates.</summary>
     public GatewayTls Tls { get; init; } = new(null, null);
 
-    /// <summary>What is to be said of the settings at each start.</summary>
+    /// <summary>Warnings about the settings, for every start.</summary>
     public IReadOnlyList<ConfigurationProblem> Warnings { get; init; } = [];
 
     /// <summary>Who the operators are.</summary>
@@ -78,7 +78,7 @@ internal sealed record GatewaySettings
     /// <summary>Reads the settings.</summary>
     /// <param name="configuration">The root.</param>
     /// <param name="areListed">Whether silos are found in the clusters' membership databases.</param>
-    /// <exception cref="ConfigurationException">They cannot work; every reason is given.</exception>
+    /// <exception cref="ConfigurationException">They are invalid; all problems are listed.</exception>
     public static GatewaySettings Read(IConfiguration configuration, bool areListed = true)
     {
         var problems = new ConfigurationProblems();
@@ -100,7 +100,7 @@ internal sealed record GatewaySettings
     }
 }
 
-/// <summary>Section <c>World</c>: who knows more about the processes than the clusters do. All optional.</summary>
+/// <summary>Section <c>World</c>: sources that know more about the processes than clusters do. All optional.</summary>
 public sealed class WorldOptions
 {
     /// <summary>A <c>world.json</c> that supplies pids and addresses.</summary>
@@ -129,7 +129,7 @@ internal static class GatewaySettingsValidator
 {
     private const int MaxPeers = 16;
 
-    /// <returns>The parsed settings; null when there is a problem that keeps them from being parsed.</returns>
+    /// <returns>The parsed settings; null if a problem prevents parsing.</returns>
     public static GatewaySettings? Validate(
         GatewayOptions gateway, WorldOptions world, TestingOptions testing, IReadOnlyDictionary<SiteId, ClusterSettings> clusters,
         CallerSettings callers, ConfigurationProblems problems)
@@ -145,7 +145,7 @@ internal static class GatewaySettingsValidator
         problems.Require(gateway.DataFolder.Length > 0, "Gateway:DataFolder", gateway.DataFolder,
             "the traffic policy and the audit log have to survive a restart: name a folder, it is made when it does not exist.");
         var peers = ValidatePeers(gateway.Peers, problems);
-        // Gateways that are copies of one another are all given the same list.
+        // Replicas of a gateway all get the same list.
         peers.Remove(gateway.Name);
         var control = ValidateWorld(world, problems);
         if (problems.All.Count > 0) return null;
@@ -230,10 +230,10 @@ internal static class GatewaySettingsValidator
 
 /// <summary>A gateway's certificates.</summary>
 /// <param name="Own">For silos, other gateways and operators; null when there is none.</param>
-/// <param name="Public">For callers; the same, unless they get one of an authority that they know.</param>
+/// <param name="Public">For callers; the same, unless they get one from a CA they trust.</param>
 internal sealed record GatewayTls(WatchedFiles<TlsCredentials>? Own, WatchedFiles<TlsCredentials>? Public)
 {
-    /// <summary>Reads them, and holds listeners and peers to the rule on plain text.</summary>
+    /// <summary>Reads them, and checks listeners and peers against the plain-text rule.</summary>
     public static GatewayTls Read(
         GatewayOptions gateway, DnsOptions dns, WorldOptions world, TlsSettings tls, ConfigurationProblems problems)
     {

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace ActiveActive.Gateway.Hosting;
 
 /// <summary>
-/// The first part of a stop: the gateway says that it is not ready and goes on serving for a while, so that load balancers send new callers
-/// elsewhere before it closes the door.
+/// The first phase of shutdown: the gateway reports not ready but keeps serving for a while, so that load balancers send new callers
+/// elsewhere before it closes its listeners.
 /// </summary>
 internal sealed partial class Leaving(TimeSpan lasts, TimeProvider time, ILogger<Leaving> logger) : IHostedLifecycleService, IHealthCheck
 {

@@ -10,14 +10,14 @@ namespace ActiveActive.Gateway.Hosting;
 /// <param name="IsTls">Whether it is <c>https</c>.</param>
 internal sealed record Listener(IPAddress? Address, int Port, bool IsTls = false)
 {
-    /// <summary>What is legal, for error messages.</summary>
+    /// <summary>The valid form, for error messages.</summary>
     public const string Expected =
         "http://HOST:PORT or https://HOST:PORT with an IP address or 'localhost' and no path, e.g. http://127.0.0.1:8080.";
 
     /// <summary>Whether only this machine reaches it.</summary>
     public bool IsLoopback => Address is null || IPAddress.IsLoopback(Address);
 
-    /// <summary>Reads an address; false when it is not legal.</summary>
+    /// <summary>Parses an address; false if it is invalid.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out Listener? listener)
     {
         listener = null;
@@ -26,7 +26,7 @@ internal sealed record Listener(IPAddress? Address, int Port, bool IsTls = false
             return false;
         var isTls = url.Scheme == Uri.UriSchemeHttps;
         if (IPAddress.TryParse(url.Host.Trim('[', ']'), out var address)) listener = new Listener(address, url.Port, isTls);
-        // Kestrel takes no free port for two addresses at once.
+        // Kestrel cannot pick a free port for two addresses at once.
         else if (url.Host == "localhost") listener = new Listener(url.Port == 0 ? IPAddress.Loopback : null, url.Port, isTls);
         return listener is not null;
     }

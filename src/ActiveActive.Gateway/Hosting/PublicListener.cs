@@ -16,7 +16,7 @@ namespace ActiveActive.Gateway.Hosting;
 /// <summary>The listener that callers of the application reach.</summary>
 internal static class PublicListener
 {
-    /// <summary>Adds what it works with, and what the other listeners borrow from it.</summary>
+    /// <summary>Adds its services, and those the other listeners borrow.</summary>
     public static void AddGateway(this WebApplicationBuilder builder, GatewaySettings settings, GatewayFiles files, Action<SiteId, IClientBuilder>? connect)
     {
         var gateway = settings.Gateway;
@@ -43,7 +43,7 @@ internal static class PublicListener
         }).AddCheck<SitesHealthCheck>("sites").AddCheck<Leaving>("leaving");
     }
 
-    /// <summary>Puts in front of the application's endpoints what holds for every call, and maps the gateway's own.</summary>
+    /// <summary>Adds the middleware for every call ahead of the application's endpoints, and maps the gateway's own.</summary>
     public static void UseGateway(this WebApplication app)
     {
         var (settings, files) = (app.Services.GetRequiredService<GatewaySettings>(), app.Services.GetRequiredService<GatewayFiles>());

@@ -6,16 +6,16 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace ActiveActive.Gateway.Hosting;
 
-/// <summary>An OpenID Connect issuer whose tokens are believed: that of callers, or that of operators.</summary>
-/// <param name="Url">Its address, below which it describes itself and its keys.</param>
-/// <param name="Audience">For whom tokens have to be issued.</param>
-/// <param name="Authority">Of its certificate; null for those of the machine.</param>
+/// <summary>A trusted OpenID Connect issuer, for callers or for operators.</summary>
+/// <param name="Url">Its address, under which it publishes its metadata and keys.</param>
+/// <param name="Audience">The audience tokens must have.</param>
+/// <param name="Authority">Its certificate's CA; null for the machine's own.</param>
 internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<TlsCredentials>? Authority)
 {
     /// <summary>How long the issuer may take to answer; requests wait for its keys the first time.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <returns>Null when none is set, or it cannot work.</returns>
+    /// <returns>Null if none is set, or it is invalid.</returns>
     public static TokenIssuer? Read(string section, string url, string audience, string authorityFile, ConfigurationProblems problems)
     {
         if (url.Length == 0)
@@ -40,9 +40,7 @@ internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<Tls
     /// <summary>Whether its keys must come over TLS.</summary>
     public bool IsTls => new Uri(Url).Scheme == Uri.UriSchemeHttps;
 
-    /// <summary>
-    /// Authentication without the data protection that the usual way brings, which would write keys into the home folder.
-    /// </summary>
+    /// <summary>Adds authentication without the usual data protection, which would write keys into the home folder.</summary>
     public static AuthenticationBuilder AddAuthentication(IServiceCollection services)
     {
         services.AddAuthenticationCore().AddWebEncoders();

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace ActiveActive.Gateway.Hosting;
 
-/// <summary>What all listeners have in common: bounds, and services of the one that owns them.</summary>
+/// <summary>What all listeners share: limits, and the owning listener's services.</summary>
 internal static class WebHosting
 {
     private const int MaxHeaderCount = 64;
@@ -13,9 +13,8 @@ internal static class WebHosting
     private const int MaxRequestLineBytes = 8 * 1024;
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Listens on one address within the bounds of the gateway.</summary>
-    /// <remarks>What exceeds a bound while the request's head is read is answered by the server itself, without a body: 400, 408, 414 or
-    /// 431.</remarks>
+    /// <summary>Listens on one address, with the gateway's limits.</summary>
+    /// <remarks>If a request's head exceeds a limit, the server itself responds, without a body: 400, 408, 414 or 431.</remarks>
     public static void ListenOn(
         this WebApplicationBuilder builder, Listener listener, int maxConnections, WatchedFiles<TlsCredentials>? certificate,
         ServiceRoles clients = ServiceRoles.None) => builder.WebHost.ConfigureKestrel(kestrel =>
@@ -34,7 +33,7 @@ internal static class WebHosting
         });
     });
 
-    /// <summary>A builder of a listener that borrows logging from the one that owns it and ends when that one does.</summary>
+    /// <summary>A builder for a listener that borrows its owner's logging and stops with it.</summary>
     public static WebApplicationBuilder CreateBorrower(IServiceProvider owner)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
@@ -50,7 +49,7 @@ internal static class WebHosting
     public static IServiceCollection Borrow<T>(this IServiceCollection services, IServiceProvider owner) where T : class =>
         services.AddSingleton(owner.GetRequiredService<T>());
 
-    /// <summary>Signals of the process are the owner's business.</summary>
+    /// <summary>The owner handles process signals.</summary>
     private sealed class BorrowedLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

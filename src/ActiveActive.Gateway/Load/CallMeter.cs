@@ -1,7 +1,7 @@
 namespace ActiveActive.Gateway.Load;
 
-/// <summary>What went to each site lately, second by second, as this gateway saw it: for the console, not for decisions.</summary>
-/// <remarks>Holds <see cref="Seconds"/> buckets a site and nothing else. Safe for concurrent use.</remarks>
+/// <summary>This gateway's recent calls to each site, per second: for the console, not for decisions.</summary>
+/// <remarks>Holds <see cref="Seconds"/> buckets per site and nothing else. Safe for concurrent use.</remarks>
 internal sealed class CallMeter
 {
     /// <summary>Seconds remembered.</summary>
@@ -22,14 +22,14 @@ internal sealed class CallMeter
 
     /// <summary>Counts one call.</summary>
     /// <param name="site">The site that executed it.</param>
-    /// <param name="took">How long it took; null when others took a part of the time.</param>
-    /// <param name="failed">Whether the site failed it; a refusal of the application is no failure.</param>
+    /// <param name="took">Its duration; null if it took several attempts.</param>
+    /// <param name="failed">Whether the site failed it; an application's rejection is not a failure.</param>
     public void Record(SiteId site, TimeSpan? took, bool failed)
     {
         if (_sites.TryGetValue(site, out var window)) window.Record(Now(), took, failed);
     }
 
-    /// <summary>What went to a site in the last full seconds.</summary>
+    /// <summary>A site's calls in the last full seconds.</summary>
     public SiteCalls Report(SiteId site) =>
         _sites.TryGetValue(site, out var window) ? window.Report(Now()) : new SiteCalls(0, 0, 0, [], []);
 
@@ -98,7 +98,7 @@ internal sealed class CallMeter
 
 /// <summary>Calls that one gateway sent to one site.</summary>
 /// <param name="CallsPerSecond">Average of the last five full seconds.</param>
-/// <param name="FailuresPerSecond">Part of them that the site failed.</param>
+/// <param name="FailuresPerSecond">Those of them that the site failed.</param>
 /// <param name="MeanMilliseconds">Their mean duration; 0 without calls.</param>
 /// <param name="Calls">Calls in each of the last sixty full seconds, oldest first.</param>
 /// <param name="Failures">Failures in each of them.</param>

@@ -7,11 +7,11 @@ using Microsoft.AspNetCore.Http.Features;
 namespace ActiveActive.Gateway.Load;
 
 /// <summary>
-/// Sheds early (T5): so many requests at once, so many more waiting in order of arrival; a request beyond both is answered 429 before
-/// anything is done for it.
+/// Sheds early (T5): a limit on concurrent requests, plus a bounded FIFO queue. A request beyond both gets a 429 before any work is done
+/// for it.
 /// </summary>
-/// <remarks>Health, readiness and metrics are never shed: a busy gateway is not a dead one. The middleware of ASP.NET Core for this has a
-/// timer that wakes the process ten times a second, and goes on when the host has ended.</remarks>
+/// <remarks>Health, readiness and metrics are never shed: a busy gateway is not a dead one. ASP.NET Core's own middleware has a timer that
+/// wakes the process ten times a second, even after the host has stopped.</remarks>
 internal sealed class LoadShedding : IDisposable
 {
     private const int RetryAfterSeconds = 1;
@@ -62,7 +62,7 @@ internal sealed class LoadShedding : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _limiter.Dispose();
 
-    /// <summary>Whether a request would be refused now: then nothing is done for it.</summary>
+    /// <summary>Whether a request would be rejected now; if so, no work is done for it.</summary>
     private bool IsFull() => _limiter.GetStatistics() is { CurrentAvailablePermits: 0 } now && now.CurrentQueuedCount >= _queued;
 
     /// <summary>Waits for the body without consuming it, so that a slow sender does not hold a permit.</summary>
@@ -73,7 +73,7 @@ internal sealed class LoadShedding : IDisposable
         {
             var arrived = await body.ReadAsync(context.RequestAborted);
             body.AdvanceTo(arrived.Buffer.Start, arrived.Buffer.End);
-            // The rest of a larger one would not be taken before this is.
+            // The rest of a larger body is not received until this part is consumed.
             if (arrived.IsCompleted || arrived.Buffer.Length >= JsonBody.MaxBytes) return;
         }
     }
@@ -96,7 +96,7 @@ internal static class LoadSheddingHosting
     public static void AddLoadShedding(this IServiceCollection services, string listener, int concurrent, int queued) =>
         services.AddSingleton(s => new LoadShedding(listener, concurrent, queued, s.GetRequiredService<IMeterFactory>()));
 
-    /// <summary>Asks it about each request to an endpoint that is <see cref="Shed"/>.</summary>
+    /// <summary>Applies it to each request to an endpoint marked <see cref="Shed"/>.</summary>
     public static void UseLoadShedding(this WebApplication app)
     {
         var shedding = app.Services.GetRequiredService<LoadShedding>();

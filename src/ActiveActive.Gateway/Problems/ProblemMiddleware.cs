@@ -4,9 +4,7 @@ using ActiveActive.Transactions;
 
 namespace ActiveActive.Gateway.Problems;
 
-/// <summary>
-/// Turns whatever fails behind it, and bare error statuses of the framework, into problem documents. Never shows a stack.
-/// </summary>
+/// <summary>Turns downstream failures and the framework's bare error statuses into problem documents. Never shows a stack trace.</summary>
 internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger<ProblemMiddleware> logger)
 {
     private const int StatusClientClosedRequest = 499;

@@ -6,22 +6,21 @@ using Microsoft.Extensions.Primitives;
 namespace ActiveActive.Gateway.Requests;
 
 /// <summary>What the headers of the contract say about one call.</summary>
-/// <param name="PreferSite">Site the caller would like; the default value when it said nothing.</param>
-/// <param name="Operation">Id of the intended change; the default value when it said nothing.</param>
-/// <param name="MaxStaleness">Oldest replicated state the caller takes; null when it said nothing.</param>
-/// <param name="AllowDuplicate">Whether a replicated write may be repeated in another site than the first; null when it said
-/// nothing.</param>
+/// <param name="PreferSite">The caller's preferred site; the default value if not given.</param>
+/// <param name="Operation">Id of the intended change; the default value if not given.</param>
+/// <param name="MaxStaleness">Maximum staleness of replicated state; null if not given.</param>
+/// <param name="AllowDuplicate">Whether a replicated write may be retried at a different site than the first; null if not given.</param>
 /// <param name="Aborted">Cancelled when the caller is gone.</param>
 internal sealed record CallHeaders(
     SiteId PreferSite, OperationId Operation, TimeSpan? MaxStaleness, bool? AllowDuplicate, CancellationToken Aborted)
 {
-    /// <summary>Header that says what to do at a site that lacks something the session knows.</summary>
+    /// <summary>Header that says what to do at a site that is behind the session.</summary>
     public const string WhenBehindHeader = "When-Behind";
 
     /// <summary>What to do there.</summary>
     public WhenBehind WhenBehind { get; init; }
 
-    /// <summary>Header that names a site the caller would like.</summary>
+    /// <summary>Header that names the caller's preferred site.</summary>
     public const string PreferSiteHeader = "Prefer-Site";
 
     /// <summary>Header that names the intended change.</summary>
@@ -37,13 +36,13 @@ internal sealed record CallHeaders(
     public const int MaxStalenessMilliseconds = 24 * 60 * 60 * 1000;
 
     /// <summary>Binds a parameter of an endpoint.</summary>
-    /// <exception cref="InvalidRequestException">A header is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A header is invalid.</exception>
     public static ValueTask<CallHeaders?> BindAsync(HttpContext context) =>
         ValueTask.FromResult<CallHeaders?>(
             Read(context.Request.Headers, context.RequestServices.GetRequiredService<KnownSites>(), context.RequestAborted));
 
     /// <summary>Reads the headers.</summary>
-    /// <exception cref="InvalidRequestException">A header is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A header is invalid.</exception>
     public static CallHeaders Read(IHeaderDictionary headers, KnownSites sites, CancellationToken aborted) => new(
         ReadSite(Single(headers, PreferSiteHeader), sites),
         ReadOperation(Single(headers, IdempotencyKeyHeader)),

@@ -6,14 +6,14 @@ using System.Text.Json;
 namespace ActiveActive.Gateway.Requests;
 
 /// <summary>
-/// Reads a request body as one flat JSON object, strictly: whatever is not exactly what the endpoint takes is refused with the field named,
-/// before anything was done.
+/// Strictly reads a request body as one flat JSON object: anything but exactly what the endpoint accepts is rejected, naming the field,
+/// before any work is done.
 /// </summary>
 /// <remarks><see cref="JsonSerializerOptions.Strict"/> also refuses duplicate and unknown members, but only with a message for programmers.
 /// Callers are promised the field, its legal range, and the name they probably meant.</remarks>
 internal static class JsonBody
 {
-    /// <summary>Largest body in bytes, but for those that say otherwise.</summary>
+    /// <summary>Largest body in bytes, unless an endpoint overrides it.</summary>
     public const int MaxBytes = 64 * 1024;
 
     /// <summary>Field named when the body as a whole is at fault.</summary>
@@ -29,7 +29,7 @@ internal static class JsonBody
     /// <param name="request">The request.</param>
     /// <param name="read">Takes the members it knows, checking each; a member it did not take is refused.</param>
     /// <param name="maxBytes">Largest body taken.</param>
-    /// <exception cref="InvalidRequestException">The body is not legal.</exception>
+    /// <exception cref="InvalidRequestException">The body is invalid.</exception>
     public static async Task<T> ReadAsync<T>(HttpRequest request, Func<JsonFields, T> read, int maxBytes = MaxBytes)
     {
         RequireJson(request);
@@ -81,7 +81,7 @@ internal static class JsonBody
         try
         {
             StrictUtf8.Encoding.GetCharCount(bytes);
-            // RFC 8259 lets a reader pass over one that should not be there.
+            // RFC 8259 lets a reader ignore a byte order mark.
             return JsonDocument.Parse(bytes.AsMemory(bytes.AsSpan().StartsWith(ByteOrderMark) ? ByteOrderMark.Length : 0), Options);
         }
         catch (DecoderFallbackException)
@@ -101,10 +101,10 @@ internal sealed class JsonFields
 {
     private readonly Dictionary<string, JsonElement> _members = new(StringComparer.Ordinal);
 
-    /// <summary>Members that were looked for and are not there: one that is left over may be one of them, misspelt.</summary>
+    /// <summary>Members looked for but absent: a leftover member may be a misspelling of one.</summary>
     private List<string>? _absent;
 
-    /// <exception cref="InvalidRequestException">Two members have the same name, or a name is not a legal text.</exception>
+    /// <exception cref="InvalidRequestException">Two members have the same name, or a name is not valid text.</exception>
     public JsonFields(JsonElement value)
     {
         foreach (var member in value.EnumerateObject())
@@ -117,13 +117,13 @@ internal sealed class JsonFields
     /// <summary>Whether a member is there and not taken yet.</summary>
     public bool Has(string name) => _members.ContainsKey(name) || Absent(name);
 
-    /// <summary>Asks whether a member that is not taken yet is one of these, misspelt; empty when none is near.</summary>
+    /// <summary>A hint if an untaken member looks like a misspelling of one of these; empty if none is close.</summary>
     public string Misspelt(params string[] wanted) => _members.Keys.Where(name => Shown(name) == name && name.Length > 2)
         .Select(name => NearestName.Find(name, wanted) is { } meant ? $" Did you mean {meant} instead of '{name}'?" : null)
         .FirstOrDefault(question => question is not null) ?? "";
 
-    /// <summary>Takes a text.</summary>
-    /// <exception cref="InvalidRequestException">It is missing, not a text, or not well-formed Unicode.</exception>
+    /// <summary>Takes a string.</summary>
+    /// <exception cref="InvalidRequestException">It is missing, not a string, or not well-formed Unicode.</exception>
     public string String(string name)
     {
         var value = Take(name, JsonValueKind.String, "a string");
@@ -145,7 +145,7 @@ internal sealed class JsonFields
         return number;
     }
 
-    /// <summary>Takes an integer or a null, which has to be said.</summary>
+    /// <summary>Takes an integer or an explicit null.</summary>
     /// <exception cref="InvalidRequestException">It is missing, something else, or out of range.</exception>
     public long? IntegerOrNull(string name, long least, long most)
     {
@@ -172,10 +172,10 @@ internal sealed class JsonFields
     }
 
     /// <summary>Takes a member of any kind; null when it is missing.</summary>
-    /// <exception cref="InvalidRequestException">A text or a name within it is not well-formed Unicode.</exception>
+    /// <exception cref="InvalidRequestException">A string or name within it is not well-formed Unicode.</exception>
     public JsonElement? Any(string name) => Has(name) && _members.Remove(name, out var value) ? WellFormed(name, value) : null;
 
-    /// <summary>Returns the value when every text and every name within it can be read.</summary>
+    /// <summary>Returns the value if every string and name in it can be read.</summary>
     /// <exception cref="InvalidRequestException">One is not well-formed Unicode.</exception>
     public static JsonElement WellFormed(string field, JsonElement value)
     {
@@ -221,7 +221,7 @@ internal sealed class JsonFields
         return value;
     }
 
-    /// <summary>A JSON text may escape half a surrogate pair, which is no text at all.</summary>
+    /// <summary>A JSON string can escape half a surrogate pair, which is not valid text.</summary>
     private static string Text(string field, Func<string> read)
     {
         try
@@ -236,7 +236,7 @@ internal sealed class JsonFields
         }
     }
 
-    /// <summary>A caller's own name goes back only in a bounded form.</summary>
+    /// <summary>A caller-supplied name is echoed only in bounded form.</summary>
     public static string Shown(string name) => name.Length is > 0 and <= 64 && !name.Any(char.IsControl) ? name : JsonBody.Field;
 }
 

@@ -11,7 +11,7 @@ internal static class RequestLine
     /// Answers <c>HEAD</c> wherever <c>GET</c> is answered, with the same headers. Place it before routing, and after the middleware that
     /// writes the body of a 405.
     /// </summary>
-    /// <remarks>The server itself remembers what was asked for, and sends no body whatever is written.</remarks>
+    /// <remarks>The server remembers the original method, and sends no body whatever is written.</remarks>
     public static IApplicationBuilder UseHeadAsGet(this IApplicationBuilder app) => app.Use(async (context, next) =>
     {
         var (request, response) = (context.Request, context.Response);
@@ -36,7 +36,7 @@ internal static class RequestLine
     public static IApplicationBuilder UseStrictPaths(this IApplicationBuilder app) => app.Use((context, next) =>
     {
         var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
-        // Other forms of a target ('*', absolute) name no key of ours that their decoded path would get wrong.
+        // Other target forms ('*', absolute) contain no key of ours that decoding would corrupt.
         if (target is ['/', ..])
         {
             if (!PathKeys.TryNormalise(target.AsSpan(0, PathLength(target)), out var path))
@@ -55,9 +55,9 @@ internal static class RequestLine
 }
 
 /// <summary>
-/// Keys in paths, byte for byte as the caller meant them. The server decodes a path but for <c>%2F</c>, drops dot segments and lets
-/// malformed escapes through, so that <c>a%2Fb</c> and <c>a%252Fb</c> would be one key and <c>%zz</c> a legal one. Here each segment of the
-/// raw request target is decoded strictly, and matched in a form in which only <c>/</c> and <c>%</c> are escaped.
+/// Keys in paths, byte for byte as the caller meant them. The server decodes a path except for <c>%2F</c>, drops dot segments and lets
+/// malformed escapes through, so <c>a%2Fb</c> and <c>a%252Fb</c> would be one key and <c>%zz</c> a legal one. Here each segment of the raw
+/// request target is decoded strictly, and matched in a form in which only <c>/</c> and <c>%</c> are escaped.
 /// </summary>
 internal static class PathKeys
 {
@@ -70,7 +70,7 @@ internal static class PathKeys
     /// <summary>The path of a key: a relative reference for headers such as <c>Location</c>.</summary>
     public static string Escape(string key) => Uri.EscapeDataString(key);
 
-    /// <summary>Decodes each segment strictly and escapes only what would be taken for a delimiter.</summary>
+    /// <summary>Decodes each segment strictly and escapes only what would look like a delimiter.</summary>
     internal static bool TryNormalise(ReadOnlySpan<char> raw, [NotNullWhen(true)] out string? path)
     {
         path = null;

@@ -10,18 +10,18 @@ namespace ActiveActive.Gateway.Requests;
 
 /// <summary>
 /// The token of the header <c>Session</c>: <c>1.</c>, the session's random id (128 bits, base64url), <c>.p</c> with the newest replicated
-/// writes of the session that carried an <c>Idempotency-Key</c>, each with the site that took it, <c>.m</c> with when it wrote last at each site
-/// (<see cref="SessionMarks"/>), and <c>.s</c> with a signature. Opaque to callers.
+/// writes of the session that carried an <c>Idempotency-Key</c>, each with the site that took it, <c>.m</c> with its last write time at
+/// each site (<see cref="SessionMarks"/>), and <c>.s</c> with a signature. Opaque to callers.
 /// </summary>
 /// <remarks>
-/// <para>All that is remembered is in the token: any gateway, restarted or of the other site, sends a retry to where the first attempt
-/// went, and reads what the session has written.</para>
-/// <para>Parts come in this order, and each may be missing. One without a signature is of an older gateway, which knew no marks. A token
-/// that is malformed or of another version is no error, since a caller cannot repair it: a new one is issued.</para>
+/// <para>The token holds all the state: any gateway, even a restarted one or the other site's, sends a retry where the first attempt went,
+/// and reads the session's writes.</para>
+/// <para>Parts come in this order, and each may be missing. An unsigned token is from an older gateway, without marks. A malformed token,
+/// or one of another version, is not an error, since a caller cannot repair it: a new one is issued.</para>
 /// </remarks>
 internal sealed record SessionToken
 {
-    /// <summary>Most writes remembered; beyond it the oldest is forgotten.</summary>
+    /// <summary>Maximum writes remembered; beyond it the oldest is dropped.</summary>
     public const int MaxPins = 8;
 
     /// <summary>Longest token.</summary>
@@ -38,7 +38,7 @@ internal sealed record SessionToken
     private SessionToken(string head, ImmutableArray<WritePin> pins, SessionMarks marks, SessionKey? key) =>
         (Head, Pins, Marks, Key) = (head, pins, marks, key);
 
-    /// <summary>When the session wrote last at each site.</summary>
+    /// <summary>When the session last wrote at each site.</summary>
     public SessionMarks Marks { get; init; }
 
     private string Head { get; }
@@ -52,7 +52,7 @@ internal sealed record SessionToken
     public static SessionToken Issue(SessionKey? key = null) =>
         new(Version + Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(IdBytes)), [], SessionMarks.None, key);
 
-    /// <summary>The token presented when it is a legal one, a new one otherwise.</summary>
+    /// <summary>The presented token if it is valid, otherwise a new one.</summary>
     public static SessionToken ReadOrIssue(string? presented, SessionKey? key = null) => Read(presented, key) ?? Issue(key);
 
     /// <summary>The site that took a write; the default value when none is remembered.</summary>
@@ -133,11 +133,11 @@ internal sealed record SessionToken
         return pins.ToImmutable();
     }
 
-    /// <summary>Signs tokens: the same in every gateway, because they share the key it is made from.</summary>
-    /// <param name="admin">The admin key. While it is rotated, signatures of both its keys hold.</param>
+    /// <summary>Signs tokens. The same in every gateway, because it is derived from their shared key.</summary>
+    /// <param name="admin">The admin key. During rotation, signatures of both keys are valid.</param>
     internal sealed class SessionKey(OperationsKey admin)
     {
-        /// <summary>Characters of keys that are made; people choose shorter ones.</summary>
+        /// <summary>Length of generated keys; people choose shorter ones.</summary>
         private const int CannotBeGuessed = 43;
 
         private const int Rounds = 600_000;
@@ -164,7 +164,7 @@ internal sealed record SessionToken
             }
         }
 
-        /// <summary>Gateways of earlier versions sign with the plain hash of any key: their sessions go on during an update.</summary>
+        /// <summary>Gateways of earlier versions sign with the plain hash of any key: their sessions survive an update.</summary>
         private static Derived Derive(OperationsKey.Secret[] secrets) => new(secrets,
         [
             .. secrets.Select(secret => MakeKey(secret.Text, Purpose)),
@@ -179,7 +179,7 @@ internal sealed record SessionToken
         /// <summary>The signature of a text.</summary>
         public string Sign(string text) => Sign(text, Keys[0]);
 
-        /// <summary>Whether a signature is that of a text.</summary>
+        /// <summary>Whether a signature matches a text.</summary>
         public bool HasSigned(string text, ReadOnlySpan<char> signature)
         {
             var presented = Encoding.UTF8.GetBytes(signature.ToString());
@@ -193,7 +193,7 @@ internal sealed record SessionToken
     }
 }
 
-/// <summary>A replicated write and the site that took it, or may have: sites deduplicate for themselves, so its retries go there.</summary>
+/// <summary>A replicated write and the site that took it, or may have: sites deduplicate separately, so its retries go there.</summary>
 /// <param name="Write">Digest of the write, see <see cref="DigestOf"/>.</param>
 /// <param name="Site">The site.</param>
 internal readonly record struct WritePin(ulong Write, SiteId Site)
@@ -204,9 +204,7 @@ internal readonly record struct WritePin(ulong Write, SiteId Site)
     /// <summary>Length of its encoding: digest, length of the site's id, id.</summary>
     public int Length => sizeof(ulong) + 1 + Site.Value.Length;
 
-    /// <summary>
-    /// Names a write by what a retry repeats: method, path and key. Two writes are mistaken for one another with probability 2^-64.
-    /// </summary>
+    /// <summary>Identifies a write by what a retry repeats: method, path and key. Two writes collide with probability 2^-64.</summary>
     public static ulong DigestOf(string method, PathString path, OperationId key) =>
         BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{method} {path.Value}\n{key.Value}")));
 

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http.Features.Authentication;
 namespace ActiveActive.Gateway.Routing;
 
 /// <summary>
-/// Routes the grain calls of an endpoint: opens a <see cref="RouteScope"/> from the request's headers and notes what became of it.
+/// Routes the grain calls of an endpoint: opens a <see cref="RouteScope"/> from the request's headers and records the result.
 /// </summary>
 internal static class CallRouting
 {
@@ -22,13 +22,13 @@ internal static class CallRouting
     }
 
     /// <summary>
-    /// Says that repeating the call is harmless because the ids it carries make it idempotent, so that a lost answer may be asked for again
-    /// in the same site without an <c>Idempotency-Key</c>.
+    /// Marks the call as idempotent through the ids it carries, so after a lost response it may be retried in the same site without an
+    /// <c>Idempotency-Key</c>.
     /// </summary>
     public static RouteHandlerBuilder IdempotentById(this RouteHandlerBuilder endpoint) =>
         endpoint.WithMetadata(new IdempotentByIdMetadata());
 
-    /// <summary>Says that the call is for the gateway's own site and no other: what it finds there is nowhere else.</summary>
+    /// <summary>Pins the call to the gateway's own site: what it finds there exists nowhere else.</summary>
     public static RouteHandlerBuilder AtHome(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(new AtHomeMetadata());
 
     private static async ValueTask<object?> Route(EndpointFilterInvocationContext invocation, EndpointFilterDelegate next)
@@ -90,19 +90,19 @@ internal static class CallRouting
 }
 
 /// <summary>
-/// Keeps retries of a replicated write at the site that took it first. Sites deduplicate such writes each for itself, so that the same
-/// <c>Idempotency-Key</c> at two sites would count twice once they have exchanged what they wrote.
+/// Pins retries of a replicated write to the site that first took it. Each site deduplicates such writes separately, so the same
+/// <c>Idempotency-Key</c> at two sites would count twice once they replicate.
 /// </summary>
 /// <remarks>
 /// A pure function of the request: the site is named by the session's token, which remembers the newest keyed writes, or by the caller, who
-/// says <c>Prefer-Site</c> and <c>Allow-Duplicate: false</c> from the first attempt on. Nothing is kept in the gateway.
+/// sends <c>Prefer-Site</c> and <c>Allow-Duplicate: false</c> from the first attempt on. Nothing is kept in the gateway.
 /// </remarks>
 internal static class ReplicatedWrites
 {
-    /// <summary>Says that the endpoint makes one write of replicated state.</summary>
+    /// <summary>Marks the endpoint as making one replicated write.</summary>
     public static RouteHandlerBuilder Replicated(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(new Metadata());
 
-    /// <summary>Digest of the request's write; null when it is none, or carries no key.</summary>
+    /// <summary>Digest of the request's write; null if it is not one, or has no key.</summary>
     public static ulong? WriteOf(HttpContext context, CallHeaders call) =>
         call.Operation.IsNone || context.GetEndpoint()?.Metadata.GetMetadata<Metadata>() is null
             ? null
@@ -131,7 +131,7 @@ internal static class ReplicatedWrites
 internal sealed class KnownSites
 {
     /// <param name="home">The gateway's own site.</param>
-    /// <param name="all">All sites, the own one among them.</param>
+    /// <param name="all">All sites, including the local one.</param>
     public KnownSites(SiteId home, IEnumerable<SiteId> all)
     {
         Home = home;
@@ -144,7 +144,7 @@ internal sealed class KnownSites
     /// <summary>All sites in ordinal order.</summary>
     public IReadOnlyList<SiteId> All { get; }
 
-    /// <summary>Whether the site is one of this installation.</summary>
+    /// <summary>Whether the site belongs to this installation.</summary>
     public bool Contains(SiteId site) => All.Contains(site);
 
     /// <summary>The ids, for error messages.</summary>

@@ -16,7 +16,7 @@ internal static class ContractHeaders
     /// <summary>Header with the session's token.</summary>
     public const string Session = "Session";
 
-    /// <summary>Header with how old an answer may be against what the session knows, in ms.</summary>
+    /// <summary>Header with how stale a response may be relative to the session, in ms.</summary>
     public const string SessionBehind = "Session-Behind";
 
     /// <summary>Sets the headers when the response starts. Place it in front of everything that may answer.</summary>
@@ -38,12 +38,12 @@ internal static class ContractHeaders
             headers[SiteReason] = note.Reason;
             var session = note.Session.ToString();
             headers[Session] = session;
-            // Requests of a page run side by side: a read must not undo what a write beside it noted.
+            // A page's requests run concurrently: a read must not undo what a concurrent write recorded.
             if (cookie.Length > 0 && (presented is null || !(HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))))
                 context.Response.Cookies.Append(
                     cookie, session, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = context.Request.IsHttps });
             if (note.Behind is { } behind) headers[SessionBehind] = behind.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);
-            // Every answer depends on the moment; a cache in between would give one caller another's session.
+            // Every response is time-dependent; an intermediate cache would give one caller another's session.
             if (headers.CacheControl.Count == 0) headers.CacheControl = "no-store";
             return Task.CompletedTask;
         });
@@ -69,7 +69,7 @@ internal sealed class RouteNote(SiteId home, SessionToken session)
     /// <summary>Notes that a write was taken by a site, or may have been.</summary>
     public void Pinned(WritePin pin) => Session = Session.With(pin);
 
-    /// <summary>How old the answer may be against what the session knows; null when it is not.</summary>
+    /// <summary>How stale the response may be relative to the session; null if it is not.</summary>
     public TimeSpan? Behind { get; private set; }
 
     /// <summary>Notes what the session has seen.</summary>

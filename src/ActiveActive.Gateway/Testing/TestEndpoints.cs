@@ -107,7 +107,7 @@ internal static class TestEndpoints
 internal sealed record SetChange(string? Add, string? Remove);
 
 /// <summary>Body of <c>POST /test/replicated/counter/{key}</c>.</summary>
-/// <param name="Delta">What to add; negative takes.</param>
+/// <param name="Delta">What to add; may be negative.</param>
 internal sealed record CounterChange(long Delta);
 
 /// <summary>Body of <c>PUT /test/strong/{key}</c>.</summary>

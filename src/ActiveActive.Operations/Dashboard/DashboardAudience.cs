@@ -35,7 +35,7 @@ public sealed class DashboardAudience : IControllable
     }
 }
 
-/// <summary>Notices who looks at the Orleans dashboard, wherever it is served.</summary>
+/// <summary>Detects visits to the Orleans dashboard, wherever it is served.</summary>
 public static class DashboardVisits
 {
     /// <summary>How long a silo collects after the last notice. The dashboard's pages poll every few seconds.</summary>
@@ -57,8 +57,8 @@ public static class DashboardVisits
         });
     }
 
-    /// <summary>A cluster that cannot be reached says so on the page; the next visit tells it again.</summary>
-    /// <param name="services">Those of the request: nothing is asked of them once the request may be over.</param>
+    /// <summary>If the cluster is unreachable, the page shows it; the next visit notifies again.</summary>
+    /// <param name="services">The request's services; not used once the request may have ended.</param>
     private static async Task TellAsync(IServiceProvider services)
     {
         await DashboardAudience.TellAsync(services.GetRequiredService<IGrainFactory>())

@@ -12,9 +12,9 @@ namespace ActiveActive.Operations;
 public static class OperationsEndpoints
 {
     /// <summary>
-    /// Maps <c>/healthz</c> (the process runs; asks nothing else, so that a supervisor does not restart a process for its neighbour's
-    /// failure), <c>/readyz</c> (every registered health check passes; 503 with the reasons otherwise) and <c>/metrics</c> (Prometheus text
-    /// format). They need no key. Requires <see cref="OperationsTelemetry.AddOperations"/>.
+    /// Maps <c>/healthz</c> (the process runs; checks nothing else, so a supervisor does not restart it for a neighbour's failure),
+    /// <c>/readyz</c> (every registered health check passes; 503 with the reasons otherwise) and <c>/metrics</c> (Prometheus text format).
+    /// They need no key. Requires <see cref="OperationsTelemetry.AddOperations"/>.
     /// </summary>
     /// <param name="endpoints">Where to map them.</param>
     /// <returns>All three, e.g. to bind them to one listener.</returns>

@@ -8,14 +8,14 @@ namespace ActiveActive.Operations;
 /// The secret that guards admin, dashboard and fault endpoints. Every process that is given the same key accepts the same bearer token and
 /// the same browser cookie.
 /// </summary>
-/// <remarks>16 to 256 visible ASCII characters. Safe for concurrent use. Comparisons take the same time whatever is presented,
-/// because digests of equal length are compared and not the texts.</remarks>
+/// <remarks>16 to 256 visible ASCII characters. Safe for concurrent use. Comparisons are constant-time: they compare equal-length digests,
+/// not the strings.</remarks>
 public sealed class OperationsKey
 {
-    /// <summary>Fewest characters of a legal key.</summary>
+    /// <summary>Minimum length of a key.</summary>
     public const int MinLength = 16;
 
-    /// <summary>Most characters of a legal key.</summary>
+    /// <summary>Maximum length of a key.</summary>
     public const int MaxLength = 256;
 
     /// <summary>Name of the cookie a browser gets after it has shown the key once.</summary>
@@ -26,7 +26,7 @@ public sealed class OperationsKey
 
     private readonly Func<Secret[]> _secrets;
 
-    /// <param name="secrets">What is accepted now; the first is presented.</param>
+    /// <param name="secrets">The currently accepted secrets; the first is presented.</param>
     internal OperationsKey(Func<Secret[]> secrets) => _secrets = secrets;
 
     /// <summary>The key itself, for a caller that has to present it. Never logged.</summary>
@@ -39,7 +39,7 @@ public sealed class OperationsKey
     internal Secret[] Accepted => _secrets();
 
     /// <summary>Reads a key.</summary>
-    /// <exception cref="FormatException">The text is not a legal key. The message does not repeat it.</exception>
+    /// <exception cref="FormatException">The text is not a valid key. The message does not repeat it.</exception>
     public static OperationsKey Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -66,7 +66,7 @@ public sealed class OperationsKey
     /// <summary>One key, and what is derived from it.</summary>
     internal sealed class Secret
     {
-        /// <exception cref="FormatException">The text is not a legal key.</exception>
+        /// <exception cref="FormatException">The text is not a valid key.</exception>
         public Secret(string text)
         {
             if (text.Length is < MinLength or > MaxLength || text.Any(c => c is <= ' ' or >= '\x7f'))

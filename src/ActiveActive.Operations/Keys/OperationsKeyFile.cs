@@ -6,9 +6,9 @@ namespace ActiveActive.Operations;
 /// <summary>The file a key is kept in. Several processes may start on the same file at once: all end up with the same key.</summary>
 public static partial class OperationsKeyFile
 {
-    /// <summary>Reads the key; makes one, readable by the file's owner only, when the file does not exist.</summary>
-    /// <param name="path">The file; its folder is made when it does not exist.</param>
-    /// <exception cref="FormatException">The file holds no legal key; the message names the file and the remedy.</exception>
+    /// <summary>Reads the key. If the file is missing, creates one that only its owner can read.</summary>
+    /// <param name="path">The file; its folder is created if missing.</param>
+    /// <exception cref="FormatException">The file holds no valid key; the message names the file and the remedy.</exception>
     /// <exception cref="IOException">The file cannot be read or made.</exception>
     /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
     public static OperationsKey ReadOrCreate(string path)
@@ -26,7 +26,7 @@ public static partial class OperationsKeyFile
         return new OperationsKey(() => secrets);
     }
 
-    /// <summary>A key that is whatever the file holds, also after a rotation.</summary>
+    /// <summary>A key that follows the file's content, across rotations.</summary>
     /// <inheritdoc cref="ReadOrCreate" path="/exception"/>
     internal static OperationsKey Follow(string path)
     {
@@ -43,7 +43,7 @@ public static partial class OperationsKeyFile
         return new OperationsKey(() => file.Current is var secrets && file.Problem is null ? secrets : []);
     }
 
-    /// <summary>As <see cref="Follow"/>; makes the file when it does not exist.</summary>
+    /// <summary>Like <see cref="Follow"/>, but creates the file if it is missing.</summary>
     internal static OperationsKey FollowOrCreate(string path)
     {
         ReadOrCreate(path);
@@ -63,8 +63,8 @@ public static partial class OperationsKeyFile
     }
 
     /// <summary>
-    /// Writes the whole key beside the file and then gives it its name without overwriting: a reader never sees half a key, and of several
-    /// creators one wins.
+    /// Writes the whole key to a sibling file, then links it into place without overwriting: readers never see half a key, and only one
+    /// concurrent creator wins.
     /// </summary>
     private static void TryCreate(string path)
     {

@@ -9,7 +9,7 @@ namespace ActiveActive.Operations;
 
 /// <summary>
 /// Lets a request through when its endpoint is open, or when its sender has the role. Everything else is refused, unknown paths included:
-/// a new endpoint is closed until somebody opens it.
+/// new endpoints are closed by default.
 /// </summary>
 internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAccess access, Refusals refusals)
 {
@@ -29,7 +29,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
         var request = context.Request;
         if (BearerOf(request) is { } bearer) return ByBearerAsync(context, bearer);
         if (!IsRead(request) || request.Query[KeyParameter] is not [{ } parameter]) return WithoutBearerAsync(context);
-        // The cookie of the key that was shown: a key that is being retired must not buy the cookie of its successor.
+        // The cookie of the key presented: a key being retired must not obtain its successor's cookie.
         return access.Keys.Any(known => known.Key.Matches(parameter))
             ? GiveCookie(context, OperationsKey.Parse(parameter).CookieValue) : RefuseWrong(context, "the key in the address is wrong.");
     }
@@ -85,9 +85,9 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     private static bool IsRead(HttpRequest request) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
 
     /// <summary>
-    /// A cookie is shared by all ports of a host, and SameSite does not tell ports apart: the page's origin does. The browser compares it
-    /// with the address it called, which a proxy may have hidden from this process; only where it does not say so, as over plain HTTP, the
-    /// origin is compared here.
+    /// Cookies are shared by all ports of a host, and SameSite ignores ports; the page's origin does not. The browser compares the origin
+    /// with the address it called, which a proxy may hide from this process. Only if the browser reports no result, as over plain HTTP, is
+    /// the origin compared here.
     /// </summary>
     private static bool IsSameOrigin(HttpRequest request) => request.Headers["Sec-Fetch-Site"] is [{ } relation]
         ? relation == "same-origin"
@@ -97,19 +97,19 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
             Uri.TryCreate($"{request.Scheme}://{request.Host}", UriKind.Absolute, out var here) ? here.Authority : null,
             StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>How the cookie of a key is kept, for the answer to a request.</summary>
+    /// <summary>The key cookie's options for the response to a request.</summary>
     public static CookieOptions CookieOptionsFor(HttpRequest request) => new()
     {
         HttpOnly = true,
         SameSite = SameSiteMode.Strict,
         // A proxy that terminates TLS says so. A client that fakes it only locks itself out.
         Secure = request.IsHttps || string.Equals(request.Headers["X-Forwarded-Proto"], "https", StringComparison.OrdinalIgnoreCase),
-        // Without one the browser takes the folder of the address it opened: all that is served here, and nothing else of the proxy's
-        // host. From further down it has to reach up.
+        // Without a path, the browser uses the folder of the address it opened: everything served here, and nothing else on the proxy's
+        // host. A deeper address needs an explicit path.
         Path = request.Path.ToUriComponent().LastIndexOf('/') > 0 ? "/" : null,
     };
 
-    /// <summary>The key leaves the address bar, and with it the history and the Referer header.</summary>
+    /// <summary>Removes the key from the address bar, and so from the history and the Referer header.</summary>
     /// <remarks>A proxy may serve this process below a path prefix that is unknown here, so all paths are relative.</remarks>
     private static Task GiveCookie(HttpContext context, string cookie)
     {
@@ -146,7 +146,7 @@ public static class OperationsKeyExtensions
 {
     /// <summary>
     /// From here on a request needs the key (<c>Authorization: Bearer KEY</c>, or the cookie a browser gets by opening <c>?key=KEY</c>
-    /// once), unless its endpoint was opened by <see cref="AllowWithoutKey"/>. Place it behind routing. On a host with several listeners,
+    /// once), unless its endpoint was opened by <see cref="AllowWithoutKey"/>. Place it after routing. On a host with several listeners,
     /// put it in the branch of the guarded one.
     /// </summary>
     /// <param name="app">The pipeline.</param>

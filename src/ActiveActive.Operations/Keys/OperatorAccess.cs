@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActiveActive.Operations;
 
-/// <summary>Who may do what at one listener. As it stands here, a key opens everything; a gateway adds roles and single sign-on.</summary>
+/// <summary>Who may do what at one listener. In this base class a key opens everything; a gateway adds roles and single sign-on.</summary>
 /// <param name="keys">The keys that are accepted.</param>
 internal class OperatorAccess(IReadOnlyList<OperatorKey> keys)
 {
@@ -11,10 +11,10 @@ internal class OperatorAccess(IReadOnlyList<OperatorKey> keys)
     /// <summary>The role that a request needs.</summary>
     public virtual OperatorRole Needed(HttpContext context) => OperatorRole.Break;
 
-    /// <summary>Who sent a request that has none of the keys; null when nothing proves it.</summary>
+    /// <summary>Identifies a sender who has none of the keys; null if unauthenticated.</summary>
     public virtual Task<OperatorIdentity?> IdentifyAsync(HttpContext context) => Task.FromResult<OperatorIdentity?>(null);
 
-    /// <summary>Sends a browser off to sign in; false where there is no such way.</summary>
+    /// <summary>Redirects a browser to sign in; false if that is unavailable.</summary>
     public virtual Task<bool> TrySignInAsync(HttpContext context) => Task.FromResult(false);
 
     /// <summary>What a person without a key gets in place of a problem document; null where there is no such page.</summary>
@@ -41,14 +41,14 @@ internal enum OperatorRole
 /// <param name="Name">Whose it is; null for the admin key, which is shared.</param>
 internal sealed record OperatorKey(OperationsKey Key, OperatorRole Role = OperatorRole.Break, string? Name = null)
 {
-    /// <summary>The name of whoever has the cookie of the admin key.</summary>
+    /// <summary>The name for holders of the admin key's cookie.</summary>
     public const string SharedInBrowser = "console";
 
     public OperatorIdentity Identity(bool byCookie) =>
         new(Name is not null ? $"key:{Name}" : byCookie ? SharedInBrowser : "bearer", Role, byCookie);
 }
 
-/// <summary>Who sent a request; a feature of each one that was let in.</summary>
+/// <summary>Who sent a request; a feature of every admitted request.</summary>
 /// <param name="Name">As the audit log has it.</param>
 /// <param name="Role">What they may do.</param>
 /// <param name="ByCookie">Whether a browser sends the credential automatically, even from another site's page.</param>

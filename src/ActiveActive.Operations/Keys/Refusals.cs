@@ -25,7 +25,7 @@ internal sealed partial class Refusals(ILogger logger, TimeProvider time)
     private long _minute = time.GetTimestamp();
     private long _lines;
 
-    /// <summary>Whether a wrong cookie was not seen lately.</summary>
+    /// <summary>Whether a wrong cookie has not been seen lately.</summary>
     public bool IsNew(string cookie)
     {
         lock (_lock)
@@ -44,7 +44,7 @@ internal sealed partial class Refusals(ILogger logger, TimeProvider time)
             if (++_lines > LinesPerMinute) return;
         }
 
-        // The endpoint and not the address: that is the caller's text, and may hold a key.
+        // Log the endpoint, not the address, which is caller input and may contain a key.
         LogRefused(context.GetEndpoint()?.DisplayName ?? "a request", context.Connection.RemoteIpAddress, detail);
     }
 

@@ -7,7 +7,7 @@ using Orleans.Serialization;
 
 namespace ActiveActive.Operations;
 
-/// <summary>The one place that decides which error of the contract a failure is. Pure.</summary>
+/// <summary>The one place that maps failures to the contract's errors. Pure.</summary>
 internal static class ProblemMap
 {
     private const int StatusClientClosedRequest = 499;
@@ -32,7 +32,7 @@ internal static class ProblemMap
         [ErrorSlugs.OutcomeUnknown] = (504, "The outcome is not known", CallOutcome.Unknown),
     };
 
-    /// <summary>All kinds of problems with their status, in the order of the status.</summary>
+    /// <summary>All problem kinds with their status, ordered by status.</summary>
     public static IEnumerable<(string Slug, int Status, string Title)> All => Kinds.Select(k => (k.Key, k.Value.Status, k.Value.Title));
 
     /// <summary>A problem of a known kind.</summary>
@@ -54,9 +54,9 @@ internal static class ProblemMap
         };
     }
 
-    /// <summary>The problem a failure is.</summary>
+    /// <summary>The problem for a failure.</summary>
     /// <param name="error">The failure.</param>
-    /// <param name="isRead">True when the request cannot change anything: an unknown outcome is then no doubt about the state.</param>
+    /// <param name="isRead">True if the request cannot change anything: an unknown outcome then leaves no doubt about the state.</param>
     public static Problem From(Exception error, bool isRead) => error switch
     {
         InvalidRequestException invalid => Of(ErrorSlugs.InvalidRequest, invalid.Message, invalid.Field),
@@ -82,7 +82,7 @@ internal static class ProblemMap
         _ when IsUnreadable(error) =>
             "Something stored cannot be read: it is damaged, or newer code wrote it. The logs of the silos name it; 'client verify' "
             + "shows whether the other site has it whole.",
-        // The last one is what a silo answers that does not know the method, or a type among its arguments.
+        // A silo responds with the last one if it does not know the method or an argument's type.
         SerializerException or UnavailableExceptionFallbackException or TypeLoadException =>
             "Gateway and silos do not understand each other: they run different versions. The log of the gateway says what is not known; "
             + "bring them to the same version.",
@@ -127,7 +127,7 @@ internal static class ProblemMap
     private static Problem FromKnown(ActiveActiveException known, bool isRead) => known.Slug switch
     {
         ErrorSlugs.OutcomeUnknown => Unknown(known.Message, isRead),
-        // The message of a bug may hold anything; it belongs into the log.
+        // A bug's message may contain anything; it belongs in the log.
         ErrorSlugs.Internal => Of(ErrorSlugs.Internal, null) with { Outcome = Text(known.Outcome) },
         _ => Of(known.Slug, known.Message) with { Outcome = Text(known.Outcome) },
     };
@@ -169,7 +169,7 @@ internal sealed record Problem
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Field { get; init; }
 
-    /// <summary>What became of the call: <c>not-applied</c>, <c>unknown</c> or <c>applied</c>.</summary>
+    /// <summary>The call's outcome: <c>not-applied</c>, <c>unknown</c> or <c>applied</c>.</summary>
     public required string Outcome { get; init; }
 
     /// <summary>Seconds to wait before trying again; sent as <c>Retry-After</c>.</summary>
@@ -180,7 +180,7 @@ internal sealed record Problem
 /// <summary>Sends problem documents.</summary>
 internal static class ProblemResponses
 {
-    /// <summary>Writes the problem as the answer. Headers set before stay.</summary>
+    /// <summary>Writes the problem as the response, keeping existing headers.</summary>
     public static Task WriteAsync(this Problem problem, HttpContext context)
     {
         var response = context.Response;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Operations;
 
 /// <summary>Collects everything wrong with a configuration, so that one start reports all of it. Not for concurrent use.</summary>
-/// <remarks>Of several problems with one key the first counts: a value that is not even a number is not also out of range.</remarks>
+/// <remarks>Only the first problem per key counts: a value that is not a number is not also reported as out of range.</remarks>
 public sealed class ConfigurationProblems
 {
     private readonly List<ConfigurationProblem> _problems = [];
@@ -24,16 +24,16 @@ public sealed class ConfigurationProblems
     /// <param name="remedy">What is wrong and what to do.</param>
     public void Add(string key, object? value, string remedy) => Add(_problems, new ConfigurationProblem(key, Text(value), remedy));
 
-    /// <summary>Notes a problem with a value that may hold a secret, such as a connection string: it is not repeated.</summary>
-    /// <remarks>Nor is what the remedy quotes from it: a password with a semicolon in it reads like an unknown word behind.</remarks>
+    /// <summary>Records a problem with a value that may contain a secret, such as a connection string; the value is hidden.</summary>
+    /// <remarks>So is anything the remedy quotes from it: the part of a password after a semicolon looks like an unknown keyword.</remarks>
     public void AddSecret(string key, string? value, string remedy) =>
         Add(_problems, new ConfigurationProblem(
             key, string.IsNullOrEmpty(value) ? null : Secrets.NotShown, Secrets.Unquote(remedy, value ?? "")));
 
-    /// <summary>Notes a key that should not be there. Its value is not repeated.</summary>
+    /// <summary>Records a key that should not be there. Its value is not shown.</summary>
     public void AddWrongKey(string key, string remedy) => Add(_problems, new ConfigurationProblem(key, null, remedy) { IsKeyWrong = true });
 
-    /// <summary>Notes what works and is hardly meant. It does not keep the host from starting.</summary>
+    /// <summary>Records a setting that works but is probably unintended. The host still starts.</summary>
     public void Warn(string key, object? value, string remedy) => Add(_warnings, new ConfigurationProblem(key, Text(value), remedy));
 
     /// <summary>Notes a problem unless the condition holds, and returns the condition.</summary>
@@ -73,13 +73,13 @@ public sealed record ConfigurationProblem(string Key, string? Value, string Reme
     public override string ToString() =>
         $"{Key}{(IsKeyWrong ? "" : Value is null ? " is not set" : $" = '{Secrets.Show(Key, Value)}'")}: {ShownRemedy()}".ReplaceLineEndings(" ");
 
-    /// <summary>The words of a failed call often repeat what it was given.</summary>
+    /// <summary>A failed call's message often echoes its input.</summary>
     private string ShownRemedy() =>
         Secrets.Mask(Value is { Length: > 0 } && Value != Secrets.NotShown && Secrets.MayHold(Key, Value)
             ? Remedy.Replace(Value, "…", StringComparison.Ordinal) : Remedy);
 }
 
-/// <summary>Logs the warnings about the settings of an application that runs itself. Our own programs have printed them already.</summary>
+/// <summary>Logs the settings warnings of a self-hosted application. Our own programs have already printed them.</summary>
 internal sealed partial class StartWarnings(Func<IEnumerable<ConfigurationProblem>> warnings, ILogger<StartWarnings> logger)
     : IHostedService
 {

@@ -1,7 +1,7 @@
 namespace ActiveActive.Operations;
 
 /// <summary>Finds mistakes on the command line and in the environment that the configuration system silently ignores. Pure.</summary>
-/// <remarks>It skips words it does not understand, takes the next option for the value of one that has none, and answers <c>-Key=value</c>
+/// <remarks>It skips words it does not understand, uses the next option as the value of one that has none, and rejects <c>-Key=value</c>
 /// with an exception that repeats the value.</remarks>
 internal static class HostArguments
 {
@@ -27,7 +27,7 @@ internal static class HostArguments
             var key = name.StartsWith("--", StringComparison.Ordinal) ? name[2..] : name.StartsWith('/') ? name[1..] : name;
             if (name == argument && key == name || key.StartsWith('-') || key.Length == 0)
             {
-                // A word alone may be a value that lost its key, and a secret.
+                // A bare word may be a value without its key, and a secret.
                 problems.AddWrongKey($"argument {i + 1} of the command line", "is no option; write --Section:Key=value.");
                 continue;
             }
@@ -46,8 +46,8 @@ internal static class HostArguments
     }
 
     /// <summary>
-    /// Finds variables that say different things about one key: on Linux <c>Silo__Name</c> and <c>SILO__NAME</c> are two, and chance
-    /// decides which one counts.
+    /// Finds variables that disagree about one key: on Linux <c>Silo__Name</c> and <c>SILO__NAME</c> are distinct, and which one wins is
+    /// arbitrary.
     /// </summary>
     public static void Check(
         IEnumerable<KeyValuePair<string, string?>> environment, IReadOnlyCollection<string> sections, ConfigurationProblems problems)

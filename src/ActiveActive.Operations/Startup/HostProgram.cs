@@ -12,18 +12,16 @@ using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Operations;
 
-/// <summary>What <c>Main</c> of every host does around its own work: help, readable start-up errors, signals, exit codes.</summary>
+/// <summary>The common part of every host's <c>Main</c>: help, readable start-up errors, signals, exit codes.</summary>
 public static class HostProgram
 {
-    /// <summary>Exit code of a configuration that cannot work. Starting again without changing it is pointless.</summary>
+    /// <summary>Exit code for an invalid configuration. Restarting without changing it is pointless.</summary>
     public const int ConfigurationError = 2;
 
-    /// <summary>
-    /// Exit code of a start that something else prevented, such as a database that does not answer. Starting again may work.
-    /// </summary>
+    /// <summary>Exit code for a start that failed for an outside reason, such as an unresponsive database. A restart may work.</summary>
     public const int StartFailed = 1;
 
-    /// <summary>Runs a host to its end.</summary>
+    /// <summary>Runs a host until it stops.</summary>
     /// <param name="args">The command line.</param>
     /// <param name="help">Name, purpose and keys, for <c>--help</c>.</param>
     /// <param name="run">Builds and runs the host.</param>
@@ -32,11 +30,11 @@ public static class HostProgram
     public static Task<int> RunAsync(string[] args, HostHelp help, Func<string[], Task> run) =>
         RunAsync(args, help, (arguments, _) => run(arguments));
 
-    /// <summary>Runs a host to its end, which comes at the latest when the process is told to end: by SIGTERM, SIGINT or SIGQUIT.</summary>
+    /// <summary>Runs a host until it stops, at the latest on SIGTERM, SIGINT or SIGQUIT.</summary>
     /// <param name="args">The command line.</param>
     /// <param name="help">Name, purpose and keys, for <c>--help</c>.</param>
-    /// <param name="run">Builds and runs the host; its token is cancelled when the process is told to end, also before there is a
-    /// host.</param>
+    /// <param name="run">Builds and runs the host; its token is cancelled when the process is told to stop, even before a host
+    /// exists.</param>
     /// <returns>The exit code: 0 after help, a graceful end, or a start that was interrupted; else <see cref="ConfigurationError"/> or
     /// <see cref="StartFailed"/>.</returns>
     /// <remarks>Any other failure is left to the runtime, with its stack: it is a bug.</remarks>
@@ -61,7 +59,7 @@ public static class HostProgram
         }
         catch (Exception error) when (process.Stopping.IsCancellationRequested && (!process.HasStarted || IsCancellation(error)))
         {
-            // What was under way fails with it, in ways of its own that mean nothing; the line is for who finds them in the log.
+            // Work in progress fails too, with meaningless errors; this line is for anyone who finds them in the log.
             process.Tell(process.HasStarted ? "told to end; not all of it ended in good order within its time."
                 : "told to end before it had started, which it did.");
             return 0;
@@ -96,7 +94,7 @@ public static class HostProgram
     {
         var builder = CreateBuilder(new WebApplicationOptions
         {
-            // Watching files costs an inotify instance per process, of which a machine has few.
+            // Watching files costs an inotify instance per process, and a machine has few.
             Args = ["--hostBuilder:reloadConfigOnChange=false", .. args],
             ContentRootPath = AppContext.BaseDirectory,
         });
@@ -130,7 +128,7 @@ public static class HostProgram
         }
     }
 
-    /// <summary>The logging system answers a level it does not know with an exception, when the first logger is made.</summary>
+    /// <summary>The logging system throws on an unknown level when the first logger is created.</summary>
     private static void RequireLogLevels(IConfiguration logging)
     {
         var problems = new ConfigurationProblems();
@@ -205,17 +203,17 @@ public sealed class ConfigurationException : Exception
 /// The process cannot start because something it needs is not there, e.g. a database that does not answer. <see cref="HostProgram"/> prints
 /// the message as one line and ends with exit code <see cref="HostProgram.StartFailed"/>; starting again later may work.
 /// </summary>
-/// <param name="message">What is missing, the key it was found by, and the remedy.</param>
+/// <param name="message">What is missing, the key that names it, and the remedy.</param>
 /// <param name="inner">The cause.</param>
 public sealed class HostStartException(string message, Exception? inner = null) : Exception(message, inner);
 
-/// <summary>Tells what is wrong with a configuration file that cannot be read. Never repeats its text, which may hold secrets.</summary>
+/// <summary>Explains why a configuration file cannot be read. Never quotes its text, which may contain secrets.</summary>
 internal static class ConfigurationFiles
 {
     /// <summary>The problem; null for a failure of another kind.</summary>
     public static ConfigurationException? Explain(Exception error) => error switch
     {
-        // The message names the file; only what it says about the content comes from within.
+        // The message names the file; only the inner one describes the content.
         InvalidDataException { InnerException: { } cause } => Problem(FileOf(error.Message), Describe(cause)),
         UnauthorizedAccessException or IOException =>
             Problem("a configuration file", $"cannot be read: {error.Message} Let this process read it."),
@@ -229,7 +227,7 @@ internal static class ConfigurationFiles
     {
         FormatException { InnerException: JsonException json } => Describe(json),
         JsonException json => Describe(json),
-        // A key that is there twice, or a file that begins with a list: the message names keys, no values.
+        // A duplicate key, or a file that begins with a list: the message names keys, no values.
         FormatException => $"{cause.Message} Correct it; 'Section': {{ 'Key': 'value' }} is the form, with each key once.",
         _ => "is no JSON; correct it or remove it.",
     };

@@ -5,9 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActiveActive.Operations;
 
-/// <summary>
-/// One run of a host's program: the signals that end it, from its first line to its last, and what it has to say to a person.
-/// </summary>
+/// <summary>One run of a host's program: handles stop signals from its first line to its last, and prints messages for the user.</summary>
 /// <remarks>
 /// A host handles signals only while it exists. Without this handler a signal would kill the process while it reads its configuration or
 /// waits for its database. The runtime calls all handlers, so neither hides a signal from the other.
@@ -37,10 +35,10 @@ internal sealed class HostRun : IDisposable
     /// <summary>The run this code is part of; null outside of one, as in most tests.</summary>
     public static HostRun? Current => Running.Value;
 
-    /// <summary>Cancelled when the process is told to end.</summary>
+    /// <summary>Cancelled when the process is told to stop.</summary>
     public CancellationToken Stopping => _stop.Token;
 
-    /// <summary>Whether the host came up: what fails afterwards fails in work or in ending, not because it was interrupted.</summary>
+    /// <summary>Whether the host started: later failures come from running or stopping, not from an interrupted start.</summary>
     public bool HasStarted { get; private set; }
 
     /// <summary>
@@ -80,7 +78,7 @@ internal sealed class HostRun : IDisposable
         Stop();
     }
 
-    /// <summary>Passes the end on to a host: also to one that was not yet there when the signal came.</summary>
+    /// <summary>Forwards the stop to a host, even one created after the signal arrived.</summary>
     internal sealed class Link(HostRun run, IHostApplicationLifetime lifetime) : IHostedLifecycleService, IDisposable
     {
         private CancellationTokenRegistration _stop;

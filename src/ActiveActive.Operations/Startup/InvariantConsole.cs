@@ -6,13 +6,13 @@ using Microsoft.Extensions.Logging.Console;
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// The console's log lines, written the same whatever the language of the machine: the formatters write dates as the culture of the thread
-/// has them, which in an application that a silo lives in may be the year 1405.
+/// Writes console log lines the same in every locale. The formatters use the thread's culture for dates, which in an application hosting a
+/// silo may give the year 1405.
 /// </summary>
 [ProviderAlias("Console")] // its levels are set under the name that everybody knows
 internal sealed class InvariantConsole(ILoggerProvider console) : ILoggerProvider, ISupportExternalScope
 {
-    /// <summary>Takes the place of the console that was added.</summary>
+    /// <summary>Replaces the registered console logger.</summary>
     public static void Replace(IServiceCollection services)
     {
         var console = services.Single(
@@ -45,7 +45,7 @@ internal sealed class InvariantConsole(ILoggerProvider console) : ILoggerProvide
                 return;
             }
 
-            // A line is complete when the call returns; only its way to the console goes on.
+            // The line is formatted when the call returns; only the output is deferred.
             CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
             try
             {

@@ -11,14 +11,14 @@ namespace ActiveActive.Operations;
 /// any depth, and values of the wrong type.
 /// </summary>
 /// <remarks>Options classes have a public parameterless constructor and settable properties: scalars, nested options classes, and
-/// dictionaries or lists of those. An empty text leaves the default in place, as an unset variable would. <c>[Description]</c> on a
+/// dictionaries or lists of those. An empty string leaves the default in place, as an unset variable would. <c>[Description]</c> on a
 /// property is its line in the host's <c>--help</c>.</remarks>
 public static class OptionsSection
 {
-    /// <summary>Binds <paramref name="section"/>; the defaults of <typeparamref name="T"/> stay where the section says nothing.</summary>
+    /// <summary>Binds <paramref name="section"/>; the defaults of <typeparamref name="T"/> stay for omitted keys.</summary>
     /// <param name="configuration">The root.</param>
     /// <param name="section">Key of the section, e.g. <c>Silo</c>.</param>
-    /// <param name="problems">Receives what is wrong; the result is then only good for further validation.</param>
+    /// <param name="problems">Collects the problems; if any, the result is only good for further validation.</param>
     public static T Bind<T>(IConfiguration configuration, string section, ConfigurationProblems problems) where T : new()
     {
         ArgumentNullException.ThrowIfNull(configuration);
@@ -28,7 +28,7 @@ public static class OptionsSection
     }
 
     /// <summary>
-    /// Binds a section whose name an application may have used before we did. One without any of our keys, or a near miss, is left to it.
+    /// Binds a section whose name the application may already use. One with none of our keys, and no near miss, is left to it.
     /// </summary>
     internal static T BindIfOurs<T>(IConfiguration configuration, string section, ConfigurationProblems problems) where T : new()
     {
@@ -40,10 +40,10 @@ public static class OptionsSection
         return new T();
     }
 
-    /// <summary>Binds a section to options that are there already.</summary>
+    /// <summary>Binds a section to existing options.</summary>
     /// <param name="section">The section; a root has no keys above its own.</param>
-    /// <param name="options">Keeps its values where the section says nothing.</param>
-    /// <param name="problems">Receives what is wrong.</param>
+    /// <param name="options">Keeps its values for omitted keys.</param>
+    /// <param name="problems">Collects the problems.</param>
     public static void Bind(IConfiguration section, object options, ConfigurationProblems problems)
     {
         ArgumentNullException.ThrowIfNull(section);

@@ -10,7 +10,7 @@ internal static class ScalarValue
 {
     private const NumberStyles WholeNumber = NumberStyles.AllowLeadingSign;
 
-    /// <summary>Whether values of this type are texts, and no sections with keys of their own.</summary>
+    /// <summary>Whether this type's values are strings, not sections with their own keys.</summary>
     public static bool IsScalar(Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
@@ -19,7 +19,7 @@ internal static class ScalarValue
                || type == typeof(TimeSpan) || type == typeof(Uri);
     }
 
-    /// <summary>Reads a text that is not empty; null when it is no legal value.</summary>
+    /// <summary>Parses a non-empty string; null if it is invalid.</summary>
     public static object? Read(string text, Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
@@ -37,7 +37,7 @@ internal static class ScalarValue
         return type == typeof(long) ? number : number is >= int.MinValue and <= int.MaxValue ? (int)number : null;
     }
 
-    /// <summary>What is legal, for messages.</summary>
+    /// <summary>The valid forms, for messages.</summary>
     public static string Expected(Type type) => (Nullable.GetUnderlyingType(type) ?? type) switch
     {
         var t when t == typeof(bool) => "'true' or 'false'",
@@ -69,8 +69,8 @@ internal static class ScalarValue
 /// <summary>
 /// Durations as people write them in a configuration: <c>24h</c>, <c>1m30s</c>, <c>500ms</c>, <c>24:00:00</c>, <c>1.12:00:00</c>.
 /// </summary>
-/// <remarks><see cref="TimeSpan.Parse(string)"/> is no match for people: it reads <c>24:00:00</c> as 24 days, because a day has no hour 24,
-/// and <c>5</c> as five days.</remarks>
+/// <remarks><see cref="TimeSpan.Parse(string)"/> surprises people: it reads <c>24:00:00</c> as 24 days, because a day has no hour 24, and
+/// <c>5</c> as five days.</remarks>
 public static class Duration
 {
     /// <summary>The legal forms, for messages.</summary>
@@ -78,9 +78,9 @@ public static class Duration
         "a duration with its units, such as 500ms, 5s, 10m, 24h or 7d, or as hours:minutes:seconds, such as 00:00:01.500";
 
     /// <summary>Reads a duration.</summary>
-    /// <param name="text">The text; blanks around it do not count.</param>
-    /// <param name="duration">What it says.</param>
-    /// <returns>False when it is none, is longer than a <see cref="TimeSpan"/> can be, or could be read in more than one way, as <c>5</c>
-    /// and <c>90:00</c>.</returns>
+    /// <param name="text">The text; surrounding blanks are ignored.</param>
+    /// <param name="duration">The result.</param>
+    /// <returns>False if it is not a duration, overflows a <see cref="TimeSpan"/>, or is ambiguous, like <c>5</c> and
+    /// <c>90:00</c>.</returns>
     public static bool TryParse(string? text, out TimeSpan duration) => DurationText.TryParse(text, out duration);
 }

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace ActiveActive.Operations;
 
 /// <summary>Keeps secrets out of what a person reads: start-up errors, logs, health.</summary>
-/// <remarks>Goes by the name of a key, because a wrong value looks like anything: the password itself where a file with it belongs is the
-/// usual mistake.</remarks>
+/// <remarks>Goes by the key's name, because a wrong value can look like anything: the usual mistake is giving the password itself instead
+/// of its file.</remarks>
 public static partial class Secrets
 {
     /// <summary>What is shown in place of a secret.</summary>
@@ -31,7 +31,7 @@ public static partial class Secrets
     internal static string Unquote(string text, string secret) =>
         Quotation().Replace(text, q => secret.Contains(q.Groups["words"].Value, StringComparison.OrdinalIgnoreCase) ? $"'{Gap}'" : q.Value);
 
-    /// <summary>Whether the value may be a secret. That of a key for a file with a secret in it is one unless it is a full path.</summary>
+    /// <summary>Whether the value may be a secret. For a key that names a secret's file, it is unless it is a full path.</summary>
     internal static bool MayHold(string key, string value)
     {
         var name = key[(key.LastIndexOf(':') + 1)..];

@@ -62,7 +62,7 @@ internal static class SectionBinder
     }
 
     /// <summary>
-    /// An environment may be all capitals, and site ids never are: a name that would be one but for its case is read as one.
+    /// Environment variables may be upper case, and site ids never are: a name that is a site id except for case is read as one.
     /// </summary>
     private static IDictionary ReadDictionary(
         IConfigurationSection section, Type entry, IDictionary? current, ConfigurationProblems problems)
@@ -88,7 +88,7 @@ internal static class SectionBinder
         return current;
     }
 
-    /// <summary>A list or section that is empty in a JSON file comes as an empty text.</summary>
+    /// <summary>An empty list or section in a JSON file arrives as an empty string.</summary>
     private static void RefuseText(IConfigurationSection section, string remedy, ConfigurationProblems problems)
     {
         if (!string.IsNullOrWhiteSpace(section.Value)) problems.AddWrongKey(section.Path, remedy);

@@ -54,7 +54,7 @@ public static class OperationsTelemetry
         return services;
     }
 
-    /// <summary>Whether traces are sent: only then calls carry the ids that join them, which has its price.</summary>
+    /// <summary>Whether traces are sent: only then do calls carry correlation ids, which has a cost.</summary>
     public static bool AreTraced(IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);

@@ -2,8 +2,8 @@ using System.Net;
 
 namespace ActiveActive.Operations;
 
-/// <summary>Plain text only on loopback: every address in a host's settings is held to this when it starts.</summary>
-/// <param name="isEnforced">False for settings without a section <c>Tls</c>, as earlier releases had them: they are only warned.</param>
+/// <summary>Plain text only on loopback: every address in a host's settings is checked against this at start.</summary>
+/// <param name="isEnforced">False for settings with no <c>Tls</c> section, as in earlier releases: these only get warnings.</param>
 /// <param name="allowed">The value of <c>Tls:AllowPlainText</c>.</param>
 /// <param name="problems">Receives refusals and warnings.</param>
 internal sealed class PlainTextRule(bool isEnforced, string allowed, ConfigurationProblems problems)
@@ -17,7 +17,7 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
         IPEndPoint.TryParse(host, out var address) ? IPAddress.IsLoopback(address.Address)
         : host.StartsWith('/') || host.Split(':')[0].Equals("localhost", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Refuses the key of the example file, which everybody knows, at a listener that others can reach.</summary>
+    /// <summary>Rejects the example file's well-known key on a listener that others can reach.</summary>
     /// <exception cref="ConfigurationException">It is that key.</exception>
     public static void RefusePlaceholder(string setting, string file, OperationsKey key, bool isLoopback)
     {
@@ -26,11 +26,11 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
                 setting, file, $"holds the example's key ({Placeholder}…), which everybody knows: draw one with 'openssl rand -hex 32'.");
     }
 
-    /// <summary>Holds a setting to the rule.</summary>
+    /// <summary>Checks a setting against the rule.</summary>
     /// <param name="key">The setting.</param>
     /// <param name="value">Its value; a connection string is not shown.</param>
     /// <param name="hosts">The hosts that it names.</param>
-    /// <param name="isTls">Whether they are spoken to with TLS, and their certificates checked.</param>
+    /// <param name="isTls">Whether connections to them use TLS with certificate validation.</param>
     /// <param name="remedy">How to make it so.</param>
     public void Check(string key, string value, IEnumerable<string> hosts, bool isTls, string remedy)
     {

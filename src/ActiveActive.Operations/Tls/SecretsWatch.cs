@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Operations;
 
-/// <summary>Exports when the certificates in force end, and logs a new key or certificate that was refused.</summary>
+/// <summary>Exports the current certificates' expiry, and logs a new key or certificate that was rejected.</summary>
 internal sealed partial class SecretsWatch(
     IEnumerable<WatchedCertificate> certificates, IMeterFactory meters, ILogger<SecretsWatch> logger) : IHostedService, IDisposable
 {
-    /// <summary>Adds the watch, and one more certificate to it unless that is null.</summary>
+    /// <summary>Adds the watch, and a certificate to it unless null.</summary>
     public static void Add(IServiceCollection services, string use, WatchedFiles<TlsCredentials>? files)
     {
         services.AddHostedService<SecretsWatch>();

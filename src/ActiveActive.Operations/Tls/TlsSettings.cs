@@ -11,8 +11,8 @@ using Microsoft.Extensions.Configuration;
 namespace ActiveActive.Operations;
 
 /// <summary>Section <c>Tls</c>, with its files read.</summary>
-/// <param name="Own">What this process shows to silos, gateways and operators; null when it has no certificate.</param>
-/// <param name="Rule">Where it may do without.</param>
+/// <param name="Own">The certificate this process presents to silos, gateways and operators; null if none.</param>
+/// <param name="Rule">Where plain text is allowed.</param>
 internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextRule Rule)
 {
     /// <summary>What to do about an Orleans connection in plain text.</summary>
@@ -25,7 +25,7 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
     public static IReadOnlyList<OptionHelp> Help => OptionsSection.Describe<TlsSection>("Tls");
 
     /// <param name="configuration">The root.</param>
-    /// <param name="role">What the process is; its certificate has to say so.</param>
+    /// <param name="role">The process's role, which its certificate must state.</param>
     /// <param name="problems">Receives what is wrong, also from <see cref="Rule"/>.</param>
     public static TlsSettings Read(IConfiguration configuration, ServiceRoles role, ConfigurationProblems problems)
     {
@@ -58,7 +58,7 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
         }
     }
 
-    /// <summary>Has a listener speak TLS.</summary>
+    /// <summary>Enables TLS on a listener.</summary>
     /// <param name="listen">The listener.</param>
     /// <param name="credentials">Looked up for each connection.</param>
     /// <param name="clients">Who may show a certificate. Callers without one are let through: the endpoint asks them for a key.</param>
@@ -73,7 +73,7 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
             })),
         });
 
-    /// <summary>Refuses here, with the reason, what every peer would refuse without one.</summary>
+    /// <summary>Rejects here, with a reason, what every peer would reject without giving one.</summary>
     private static void Check(TlsCredentials read, ServiceRoles role)
     {
         var (own, isClient) = (read.Own!.TargetCertificate, role == ServiceRoles.Client);

@@ -4,7 +4,7 @@ using ActiveActive.Silo.InMemory;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Makes the arbiter of section <c>Arbiter</c> a service, <see cref="IArbiter"/>. Without one there is no such service.</summary>
+/// <summary>Registers the arbiter configured in section <c>Arbiter</c>, if any, as <see cref="IArbiter"/>.</summary>
 internal static class ArbiterHosting
 {
     /// <exception cref="ConfigurationException">A file it is configured with cannot be used.</exception>
@@ -12,7 +12,7 @@ internal static class ArbiterHosting
     {
         if (memory is not null) return services.AddSingleton<IArbiter>(memory.World.Arbiter);
         if (options.Kind.Length == 0) return services;
-        // The container ends what it makes: hence by factories.
+        // Use factories: the container disposes only what it creates.
         if (options.Kind == ArbiterOptions.Embedded)
         {
             var key = Read("Arbiter:KeyFile", options.KeyFile, OperationsKeyFile.Follow);

@@ -13,7 +13,7 @@ public sealed class ArbiterOptions
     /// <summary>The small Raft arbiter of <c>src/LocalArbiter</c>.</summary>
     public const string Embedded = "embedded";
 
-    /// <summary>One in this process. Cannot be asked for.</summary>
+    /// <summary>An in-process arbiter. Cannot be configured.</summary>
     internal const string InMemory = "memory";
 
     /// <summary><see cref="Etcd"/>, <see cref="Embedded"/>, or empty: this silo has no arbiter.</summary>
@@ -21,21 +21,20 @@ public sealed class ArbiterOptions
     public string Kind { get; set; } = "";
 
     /// <summary>
-    /// Client addresses of all members, those of other places too: a member that is cut off from the leader is useless, and another may not
-    /// be.
+    /// Client addresses of all members, including remote ones: if a member is cut off from the leader, another may still reach it.
     /// </summary>
     [Description("client addresses of all members, those of other places too")]
     public IList<string> Endpoints { get; init; } = [];
 
-    /// <summary>Of <see cref="Embedded"/>: file with the key of the members.</summary>
+    /// <summary>For <see cref="Embedded"/>: the file with the members' key.</summary>
     [Description("embedded: file with the key that the members ask for")]
     public string KeyFile { get; set; } = "";
 
-    /// <summary>Of <see cref="Etcd"/>: what all keys begin with, so that one cluster can serve several installations.</summary>
+    /// <summary>For <see cref="Etcd"/>: the prefix of all keys, so that one cluster can serve several installations.</summary>
     [Description("etcd: what all keys begin with; the same in both sites")]
     public string KeyPrefix { get; set; } = "active-active/";
 
-    /// <summary>Of <see cref="Etcd"/>: user of its own authentication, together with <see cref="PasswordFile"/>.</summary>
+    /// <summary>For <see cref="Etcd"/>: the user for etcd authentication; set with <see cref="PasswordFile"/>.</summary>
     [Description("etcd: user of its own authentication; together with Arbiter:PasswordFile")]
     public string UserName { get; set; } = "";
 
@@ -43,11 +42,11 @@ public sealed class ArbiterOptions
     [Description("etcd: file with the user's password")]
     public string PasswordFile { get; set; } = "";
 
-    /// <summary>Of <see cref="Etcd"/>: how long it keeps what was overwritten; zero leaves it to etcd.</summary>
+    /// <summary>For <see cref="Etcd"/>: how long old revisions are kept; zero leaves it to etcd.</summary>
     [Description("etcd: how long it keeps what was overwritten, so that it does not fill up; zero: it compacts by itself")]
     public TimeSpan KeepHistory { get; set; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Authority of the members' certificates, a PEM file. Empty: the machine's own authorities.</summary>
+    /// <summary>PEM file with the CA of the members' certificates. Empty: the machine's trust store.</summary>
     [Description("PEM file of the authority of the members' certificates; empty: the machine's own")]
     public string AuthorityFile { get; set; } = "";
 
@@ -60,18 +59,18 @@ public sealed class ArbiterOptions
     public string PrivateKeyFile { get; set; } = "";
 
     /// <summary>
-    /// How long one call may take over all members: 100 ms to 10 s. Every renewal of a lease may take that long, so a longer one needs
-    /// longer leases; a shorter one takes a busy arbiter for a dead one.
+    /// Timeout of one call across all members: 100 ms to 10 s. A lease renewal may take this long, so a higher value needs longer leases; a
+    /// lower one mistakes a busy arbiter for a dead one.
     /// </summary>
     [Description("how long one call may take over all members")]
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long one member may take before the next one is asked; less than <see cref="RequestTimeout"/>.</summary>
+    /// <summary>Timeout per member before the next one is tried; less than <see cref="RequestTimeout"/>.</summary>
     [Description("how long one member may take before the next one is asked")]
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromMilliseconds(400);
 }
 
-/// <summary>Validates section <c>Arbiter</c>. Files are looked for, not read.</summary>
+/// <summary>Validates section <c>Arbiter</c>. Files must exist, but are not read.</summary>
 internal static class ArbiterOptionsValidator
 {
     private const int MaxMembers = 9;

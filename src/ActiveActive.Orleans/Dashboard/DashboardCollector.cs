@@ -7,8 +7,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Silo;
 
 /// <summary>Runs the collector of the Orleans dashboard while the dashboard is being viewed.</summary>
-/// <param name="audience">Who looks.</param>
-/// <param name="collector">Gives what would begin with the silo. It can begin again after its disposal.</param>
+/// <param name="audience">The viewers.</param>
+/// <param name="collector">Returns the collector that would start with the silo. Restartable after disposal.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">For a collector that fails.</param>
 internal sealed partial class DashboardCollector(
@@ -54,7 +54,7 @@ internal sealed partial class DashboardCollector(
         }
         catch (TimeoutException)
         {
-            // Nobody looks any more.
+            // No viewers are left.
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed partial class DashboardCollector(
 /// <summary>Adds the Orleans dashboard.</summary>
 internal static class DashboardHosting
 {
-    /// <summary>The dashboard, whose collector of this silo's figures runs only while somebody looks.</summary>
+    /// <summary>Adds the dashboard. This silo's metrics are collected only while it is viewed.</summary>
     public static void AddWatchedDashboard(this ISiloBuilder silo)
     {
         var others = silo.Services.Count;

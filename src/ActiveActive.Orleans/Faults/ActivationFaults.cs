@@ -9,24 +9,24 @@ namespace ActiveActive.Silo;
 /// Makes the activation of some grains fail or hang, at the point where the application's own <c>OnActivateAsync</c> would. A fault
 /// expires.
 /// </summary>
-/// <remarks>Safe for concurrent use. A later fault replaces an earlier one together with its end.</remarks>
+/// <remarks>Safe for concurrent use. A new fault replaces the previous one and its expiry.</remarks>
 internal sealed partial class ActivationFaults(TimeProvider time, ILogger<ActivationFaults> logger)
     : IConfigureGrainContextProvider, IConfigureGrainContext
 {
     private const string Workers = "StatelessWorkerPlacement";
     private static readonly Standing None = new(ActivationFault.Allow, "", 0, default);
 
-    /// <summary>Grains that are active, by which a fault finds those it concerns.</summary>
+    /// <summary>The active grains, for finding those a fault affects.</summary>
     private readonly ConcurrentDictionary<GrainId, IGrainContext> _active = new();
     private Standing _standing = None;
 
-    /// <summary>What it does now, and to grains with which keys.</summary>
+    /// <summary>The current fault and the keys it affects.</summary>
     public (ActivationFault Fault, string Keys) Current => IsOver(_standing) ? (ActivationFault.Allow, "") : (_standing.Fault, _standing.Keys);
 
     /// <summary>Sets or clears a fault. Affected grains are deactivated, so that they have to activate again.</summary>
-    /// <param name="fault">What becomes of activations from now on.</param>
-    /// <param name="keys">What the keys of the grains end with that it concerns.</param>
-    /// <param name="duration">When it ends by itself.</param>
+    /// <param name="fault">What happens to activations from now on.</param>
+    /// <param name="keys">Key suffix of the affected grains.</param>
+    /// <param name="duration">Time until it expires.</param>
     public void Set(ActivationFault fault, string keys, TimeSpan duration)
     {
         var next = fault == ActivationFault.Allow ? None : new Standing(fault, keys, time.GetTimestamp(), duration);
@@ -61,7 +61,7 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
         if (!IsOver(standing) && Concerns(standing, context.GrainId))
         {
             if (standing.Fault == ActivationFault.Abort) throw new HttpRequestException("no service answers: a fault on command.");
-            // Like an application that does not look at the token it was given.
+            // Like an application that ignores its cancellation token.
             await Task.WhenAny(standing.Ended.Task, Task.Delay(standing.Duration - time.GetElapsedTime(standing.BeganAt), time));
         }
 
@@ -83,10 +83,10 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
     }
 }
 
-/// <summary>What becomes of activations.</summary>
+/// <summary>What happens to activations.</summary>
 internal enum ActivationFault
 {
-    /// <summary>What the grain makes of them.</summary>
+    /// <summary>They run normally.</summary>
     Allow,
 
     /// <summary>They throw.</summary>

@@ -6,10 +6,10 @@ using Microsoft.AspNetCore.Connections;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// A gate all connections between this silo and the other silos pass. Open it costs one volatile read a read or flush. A fault ends by
-/// itself: the timer lives here, so that neither a lost operator nor the partition itself can leave it in place.
+/// A gate on all connections between this silo and other silos. While open, it costs one volatile read per read or flush. Faults expire on
+/// a local timer, so neither a lost operator nor the partition itself can leave one in place.
 /// </summary>
-/// <remarks>Safe for concurrent use. A later fault replaces an earlier one together with its end.</remarks>
+/// <remarks>Safe for concurrent use. A new fault replaces the previous one and its expiry.</remarks>
 public sealed partial class ConnectionGate : IDisposable
 {
     private readonly Lock _lock = new();
@@ -29,7 +29,7 @@ public sealed partial class ConnectionGate : IDisposable
         _logger = logger;
     }
 
-    /// <summary>What the gate does now, and when that ends by itself (null while open).</summary>
+    /// <summary>The current fault and its expiry (null while open).</summary>
     public (ConnectionFault Fault, DateTimeOffset? Until) Current
     {
         get
@@ -38,7 +38,7 @@ public sealed partial class ConnectionGate : IDisposable
         }
     }
 
-    /// <summary>Puts a fault in place, or takes it away.</summary>
+    /// <summary>Sets or clears a fault.</summary>
     /// <param name="fault">What to do from now on.</param>
     /// <param name="duration">When to open again; not used for <see cref="ConnectionFault.Open"/>.</param>
     public void Set(ConnectionFault fault, TimeSpan duration)
@@ -72,7 +72,7 @@ public sealed partial class ConnectionGate : IDisposable
         _live.TryAdd(connection, 0);
         try
         {
-            // Looked at after the connection is listed: a fault set in between finds it in the list.
+            // Check after adding the connection to the list, so that a fault set in between finds it.
             if (_fault == ConnectionFault.Refuse)
             {
                 connection.Abort(Refused());
@@ -107,7 +107,7 @@ public sealed partial class ConnectionGate : IDisposable
 
     private void Expire(int change)
     {
-        // One step: a fault put in place between the look and the change would be taken away with the old one.
+        // Atomic: a fault set between the check and the change would be cleared with the old one.
         lock (_lock)
             if (change == _change) Set(ConnectionFault.Open, TimeSpan.Zero);
     }
@@ -125,7 +125,7 @@ public sealed partial class ConnectionGate : IDisposable
 [JsonConverter(typeof(JsonStringEnumConverter<ConnectionFault>))]
 public enum ConnectionFault
 {
-    /// <summary>Carry.</summary>
+    /// <summary>Work normally.</summary>
     [JsonStringEnumMemberName("open")] Open = 0,
 
     /// <summary>Stay open and carry nothing, in either direction.</summary>
@@ -144,15 +144,15 @@ internal sealed class GatedDuplexPipe(IDuplexPipe inner, ConnectionGate gate, Ca
 }
 
 /// <summary>
-/// One direction's wait at the gate. It ends when the gate opens, when the connection is closed, or when its owner cancels the pending
-/// operation: a stalled connection can always be closed, or the silo could not shut down.
+/// Waits at the gate, in one direction, until the gate opens, the connection closes or the owner cancels the pending operation. A stalled
+/// connection must stay closable, or the silo could not shut down.
 /// </summary>
 internal sealed class GateWait(ConnectionGate gate, CancellationToken closed)
 {
     private volatile TaskCompletionSource? _pending;
     private volatile bool _canceled;
 
-    /// <summary>Ends a wait that is under way, or the next one.</summary>
+    /// <summary>Cancels the current wait, or the next one.</summary>
     public void Cancel()
     {
         _canceled = true;
@@ -182,7 +182,7 @@ internal sealed class GateWait(ConnectionGate gate, CancellationToken closed)
     }
 }
 
-/// <summary>Hands over what arrives only while the gate is open.</summary>
+/// <summary>Delivers incoming data only while the gate is open.</summary>
 internal sealed class GatedPipeReader(PipeReader inner, ConnectionGate gate, CancellationToken closed) : PipeReader
 {
     private readonly GateWait _wait = new(gate, closed);
@@ -198,7 +198,7 @@ internal sealed class GatedPipeReader(PipeReader inner, ConnectionGate gate, Can
     {
         await _wait.PassAsync(cancellationToken);
         var result = await inner.ReadAsync(cancellationToken);
-        // What arrived while the read was pending and the gate was closed meanwhile is held back as well.
+        // If the gate closed while the read was pending, hold back its data too.
         if (!_wait.IsOpen && !result.IsCanceled && !result.IsCompleted) await _wait.PassAsync(cancellationToken);
         return result;
     }

@@ -6,10 +6,10 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Faults on command.</summary>
+/// <summary>Fault injection.</summary>
 internal static class FaultHosting
 {
-    /// <summary>Puts the gate into the silo's connections. Without faults enabled there is none, and nothing to pay.</summary>
+    /// <summary>Adds the gate to the silo's connections. With faults disabled there is no gate and no overhead.</summary>
     public static ISiloBuilder AddFaults(this ISiloBuilder silo, FaultOptions options)
     {
         if (!options.Enabled) return silo;
@@ -24,7 +24,7 @@ internal static class FaultHosting
         return silo;
     }
 
-    /// <summary>Maps <c>/faults/*</c>; nothing without faults enabled.</summary>
+    /// <summary>Maps <c>/faults/*</c> if faults are enabled.</summary>
     public static void MapFaults(this IEndpointRouteBuilder app, FaultOptions options)
     {
         if (!options.Enabled) return;
@@ -64,7 +64,7 @@ public sealed class FaultOptions
 
 /// <summary>Answer of <c>/faults/connections</c>.</summary>
 /// <param name="Mode">What the connections do.</param>
-/// <param name="Until">When that ends by itself, UTC; null while they are open.</param>
+/// <param name="Until">When the fault expires, UTC; null while they are open.</param>
 internal sealed record ConnectionFaultStatus(ConnectionFault Mode, DateTimeOffset? Until)
 {
     public static ConnectionFaultStatus Of(ConnectionGate gate)
@@ -81,7 +81,7 @@ internal sealed record ConnectionFaultRequest
 
     public double DurationSeconds { get; init; } = FaultDuration.DefaultSeconds;
 
-    /// <summary>The fault it asks for; null when there is none of that name.</summary>
+    /// <summary>The requested fault; null if the name is unknown.</summary>
     public ConnectionFault? Fault => Mode switch
     {
         "open" => ConnectionFault.Open,
@@ -90,15 +90,15 @@ internal sealed record ConnectionFaultRequest
         _ => null,
     };
 
-    /// <summary>The problem with it, or null.</summary>
+    /// <summary>The validation error, or null.</summary>
     public IResult? Validate() => Fault is null
         ? FaultDuration.Invalid("mode", "is 'open', 'stall' or 'refuse'.")
         : FaultDuration.Validate(DurationSeconds);
 }
 
 /// <summary>Answer of <c>/faults/activations</c>.</summary>
-/// <param name="Mode">What becomes of activations.</param>
-/// <param name="Keys">What the keys of the grains end with that it concerns.</param>
+/// <param name="Mode">What happens to activations.</param>
+/// <param name="Keys">Key suffix of the affected grains.</param>
 internal sealed record ActivationFaultStatus(string Mode, string Keys)
 {
     public static ActivationFaultStatus Of(ActivationFaults activations)
@@ -113,12 +113,12 @@ internal sealed record ActivationFaultRequest
 {
     public string? Mode { get; init; }
 
-    /// <summary>Never empty: the platform's own grains would be concerned, too.</summary>
+    /// <summary>Never empty: that would affect the platform's own grains too.</summary>
     public string Keys { get; init; } = "";
 
     public double DurationSeconds { get; init; } = FaultDuration.DefaultSeconds;
 
-    /// <summary>The fault it asks for; null when there is none of that name.</summary>
+    /// <summary>The requested fault; null if the name is unknown.</summary>
     public ActivationFault? Fault => Mode switch
     {
         "allow" => ActivationFault.Allow,
@@ -127,7 +127,7 @@ internal sealed record ActivationFaultRequest
         _ => null,
     };
 
-    /// <summary>The problem with it, or null.</summary>
+    /// <summary>The validation error, or null.</summary>
     public IResult? Validate() => Fault is null
         ? FaultDuration.Invalid("mode", "is 'allow', 'abort' or 'hold'.")
         : Keys.Length == 0 ? FaultDuration.Invalid("keys", "is what the keys of the grains end with.") : FaultDuration.Validate(DurationSeconds);
@@ -136,15 +136,15 @@ internal sealed record ActivationFaultRequest
 /// <summary>One fault of the site link, as <c>/faults/site-link</c> lists it.</summary>
 /// <param name="Peer">The other site.</param>
 /// <param name="Cut">Nothing passes.</param>
-/// <param name="DelayMilliseconds">Everything passes so much later.</param>
-/// <param name="SecondsLeft">When it ends by itself.</param>
+/// <param name="DelayMilliseconds">Delay added to all traffic.</param>
+/// <param name="SecondsLeft">Time until it expires.</param>
 internal sealed record SiteLinkFaultStatus(string Peer, bool Cut, double DelayMilliseconds, double SecondsLeft)
 {
     public static IReadOnlyList<SiteLinkFaultStatus> Of(ISiteLinkFaults link) =>
         [.. link.Active.Select(f => new SiteLinkFaultStatus(f.Peer.Value, f.Cut, f.Delay.TotalMilliseconds, f.Duration.TotalSeconds))];
 }
 
-/// <summary>Body of <c>PUT /faults/site-link</c>: a fault on what this silo sends to a site. Neither cut nor delayed: heals it.</summary>
+/// <summary>Body of <c>PUT /faults/site-link</c>: a fault on this silo's traffic to a site. No cut and no delay clears it.</summary>
 internal sealed record SiteLinkFaultRequest
 {
     public string? Peer { get; init; }
@@ -155,7 +155,7 @@ internal sealed record SiteLinkFaultRequest
 
     public double DurationSeconds { get; init; } = FaultDuration.DefaultSeconds;
 
-    /// <summary>The problem with it; or null, and the fault.</summary>
+    /// <summary>The validation error; or null, and the fault.</summary>
     public IResult? Validate(out SiteLinkFault? fault)
     {
         fault = null;
@@ -173,7 +173,7 @@ internal sealed record SiteLinkFaultRequest
 /// <summary>Reads the body of a fault request.</summary>
 internal static class FaultBody
 {
-    /// <summary>Handles a legal body; answers 400 with the field named to any other.</summary>
+    /// <summary>Handles a valid body; otherwise responds 400 and names the field.</summary>
     public static async Task<IResult> HandleAsync<T>(HttpContext http, Func<T, IResult> handle) where T : class
     {
         try
@@ -193,7 +193,7 @@ internal static class FaultBody
     }
 }
 
-/// <summary>Bounds of a fault's duration and the answer to a request beyond them.</summary>
+/// <summary>Limits on a fault's duration, and the response when they are exceeded.</summary>
 internal static class FaultDuration
 {
     public const double DefaultSeconds = 30;

@@ -10,7 +10,7 @@ namespace ActiveActive.Silo;
 internal sealed partial class MissingServices(
     IOptions<GrainTypeOptions> grains, IServiceProviderIsKeyedService services, ILogger<MissingServices> logger)
 {
-    /// <summary>Their grains are there also when the part of the silo that they belong to is switched off.</summary>
+    /// <summary>Their grains are present even when the feature they belong to is disabled.</summary>
     private static readonly Assembly[] Ours = [typeof(ReplicationOptions).Assembly, typeof(EtcdArbiter).Assembly];
 
     /// <summary>Logs each of them.</summary>
@@ -20,10 +20,10 @@ internal sealed partial class MissingServices(
             if (Find(grain) is { } missing) LogMissing(logger, grain.FullName, missing.ToString());
     }
 
-    /// <summary>The first service that a grain class would miss; null when it can be made.</summary>
+    /// <summary>The first service a grain class lacks; null if it can be constructed.</summary>
     public Type? Find(Type grainClass)
     {
-        // Orleans sees to its own, and of several constructors it takes the one that fits.
+        // Orleans handles its own grains, and picks a matching constructor if there are several.
         if (Ours.Contains(grainClass.Assembly) || SiteLocalStates.IsOrleans(grainClass.Assembly)
             || grainClass.GetConstructors() is not [var constructor]) return null;
         return constructor.GetParameters()

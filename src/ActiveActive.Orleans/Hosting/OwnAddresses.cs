@@ -15,7 +15,7 @@ internal static class OwnAddresses
     private const string HttpsPorts = "https_ports";
 
     /// <param name="builder">The application.</param>
-    /// <param name="otherwise">Where it listens when it says nothing; null for nowhere.</param>
+    /// <param name="otherwise">The address to use if none is configured; null for none.</param>
     public static void Keep(WebApplicationBuilder builder, string? otherwise)
     {
         var addresses = Read(builder.Configuration);
@@ -50,7 +50,7 @@ internal static class OwnAddresses
         });
     }
 
-    /// <summary>The addresses, by the rules of the server: ports alone count where no address is given.</summary>
+    /// <summary>The addresses, by the server's rules: bare ports apply only if no address is given.</summary>
     public static IReadOnlyList<BindingAddress> Read(IConfiguration configuration)
     {
         var urls = Split(configuration[Urls]);

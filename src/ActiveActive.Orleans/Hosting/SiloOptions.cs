@@ -9,7 +9,7 @@ public sealed class SiloOptions
     [Description("id of the site, e.g. a")]
     public string Site { get; set; } = "";
 
-    /// <summary>Name of the silo, unique in the installation; when it is not set, made of machine and port. At most 150 characters, the width of its column.</summary>
+    /// <summary>Unique in the installation; by default from machine and port. At most 150 characters, its column's width.</summary>
     [Description("name of this silo, unique in the installation, e.g. a-1; else made of the machine's and Silo:SiloPort")]
     public string Name { get; set; } = "";
 
@@ -17,17 +17,17 @@ public sealed class SiloOptions
     [Description("constant for the life of the data: part of every store key; the same in both sites")]
     public string ServiceId { get; set; } = "shop";
 
-    /// <summary>Orleans cluster of this site; when it is not set, made of <see cref="ServiceId"/> and <see cref="Site"/>.</summary>
+    /// <summary>This site's Orleans cluster; by default derived from <see cref="ServiceId"/> and <see cref="Site"/>.</summary>
     [Description("Orleans cluster of this site; else made of Silo:ServiceId and Silo:Site")]
     public string ClusterId { get; set; } = "";
 
-    /// <summary>IP address under which other silos and gateways reach the silo; it listens there, too.</summary>
+    /// <summary>IP address at which other silos and gateways reach the silo, and on which it listens.</summary>
     [Description("IP address under which other silos and gateways reach this one; it listens there, too")]
     public string Address { get; set; } = "127.0.0.1";
 
     /// <summary>
-    /// IP address the silo listens on when it is reached under one that is not its own, as behind the published ports of a container:
-    /// <c>0.0.0.0</c> is every address. Empty: <see cref="Address"/>.
+    /// IP address to listen on if it differs from the advertised one, as behind a container's published ports: <c>0.0.0.0</c> means all
+    /// addresses. Empty: <see cref="Address"/>.
     /// </summary>
     [Description("IP address to listen on instead, where Silo:Address is that of a host in front: 0.0.0.0 is every address")]
     public string ListenAddress { get; set; } = "";
@@ -44,21 +44,20 @@ public sealed class SiloOptions
     [Description("listener of /healthz, /readyz, /metrics, /dashboard/, /faults/*")]
     public string OperationsUrl { get; set; } = "http://127.0.0.1:8081";
 
-    /// <summary>File with the key of dashboard and faults; made when it does not exist. Empty: both answer 401.</summary>
+    /// <summary>File with the key for dashboard and faults; created if missing. Empty: both respond 401.</summary>
     [Description("file with the key that the dashboard and the fault endpoints ask for; made, readable by its owner "
         + "only, when it does not exist")]
     public string OperationsKeyFile { get; set; } = "";
 
     /// <summary>
-    /// How long a call to a grain may take before its caller gives up: 500 ms to 5 min. Longer than detection and repair of a lost silo, or
-    /// a call that could have been repaired fails; short enough that a stuck store shows.
+    /// Timeout of a grain call: 500 ms to 5 min. Keep it longer than detecting and recovering from a lost silo takes, or recoverable calls
+    /// fail; and short enough to expose a stuck store.
     /// </summary>
     [Description("how long a grain call may take before its caller gives up")]
     public TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Grains whose place in the cluster a silo remembers, so that a call need not ask for it: 100 to 10 million. Orleans sets aside room
-    /// for all of them at the start.
+    /// Number of grain locations a silo caches to save lookups: 100 to 10 million. Orleans reserves memory for all of them at start.
     /// </summary>
     [Description("grains whose place in the cluster a silo remembers; memory is reserved at start")]
     public int RememberedPlaces { get; set; } = 1_000_000;

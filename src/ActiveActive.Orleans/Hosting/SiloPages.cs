@@ -8,12 +8,12 @@ using Orleans.Dashboard;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// What a silo serves beside its application: health, metrics, dashboard and faults where <c>Silo:OperationsUrl</c> listens, and the site link on its own listener.
-/// They have a table of routes of their own, so that nothing the application maps or demands opens or closes them.
+/// The silo's own endpoints: health, metrics, dashboard and faults on <c>Silo:OperationsUrl</c>, and the site link on its own listener.
+/// They have a separate route table, so the application's routes and policies can neither expose nor block them.
 /// </summary>
-/// <param name="settings">Where that is, and whether there are faults.</param>
-/// <param name="key">The key of dashboard and faults; null closes them.</param>
-/// <param name="more">What else its host shows to who has the key.</param>
+/// <param name="settings">The addresses, and whether faults are enabled.</param>
+/// <param name="key">The key for dashboard and faults; null blocks them.</param>
+/// <param name="more">Further pages of the host that require the key.</param>
 internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnumerable<OperatorsPage> more) : IStartupFilter
 {
     private static readonly object Mark = new();
@@ -62,11 +62,11 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
         pages.MapLazily("/dashboard", dashboard => dashboard.MapOrleansDashboard("/dashboard").TellSilos());
         pages.MapFaults(settings.Faults);
         foreach (var page in more) page.Map(pages);
-        // The link has its own listener and its own, stronger proof of who calls; the key is not for peers.
+        // The link has its own listener and stronger authentication; the key is not for peers.
         pages.MapGroup(string.Empty).AllowWithoutKey().MapSiteLink();
     }
 }
 
-/// <summary>Something that a host shows to who has the key.</summary>
+/// <summary>A host's page that requires the key.</summary>
 /// <param name="Map">Maps it.</param>
 internal sealed record OperatorsPage(Action<IEndpointRouteBuilder> Map);

@@ -7,7 +7,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Everything this host is configured by, bound and validated together before anything starts.</summary>
+/// <summary>All settings of this host, bound and validated together before anything starts.</summary>
 /// <param name="Silo">Section <c>Silo</c>.</param>
 /// <param name="Membership">Section <c>Membership</c>.</param>
 /// <param name="Store">Section <c>Store</c>.</param>
@@ -32,7 +32,7 @@ public sealed record SiloSettings(
     /// <summary>The other sites, as section <c>SiteLink</c> names them.</summary>
     public IReadOnlyCollection<SiteId> Peers { get; init; } = [];
 
-    /// <summary>What the site has outside its silos, when that is in this process; null when it is reached as the settings say.</summary>
+    /// <summary>The site's in-process infrastructure; null if it is reached through the settings.</summary>
     internal InMemorySite? Memory { get; init; }
 
     /// <summary>Its certificates.</summary>
@@ -41,14 +41,14 @@ public sealed record SiloSettings(
     /// <summary>Whether the application runs elsewhere, too.</summary>
     internal bool HasOtherSites => Peers.Count > 0 || (Replication.Enabled && Replication.Hubs.Count > 1);
 
-    /// <summary>The stream providers that carry the application's events, that of the own site first.</summary>
+    /// <summary>The stream providers for the application's events, the local site's first.</summary>
     internal IReadOnlyList<string> StreamProviders => Streams.Hub.Length == 0 ? [] :
         [.. Replication.Hubs.Keys.OrderBy(site => site != Site.Value).ThenBy(site => site, StringComparer.Ordinal).Select(StreamsHosting.NameOf)];
 
     /// <summary>Where Orleans' ports listen.</summary>
     internal IPAddress ListenAddress => Silo.ListenAddress.Length == 0 ? Address : IPAddress.Parse(Silo.ListenAddress);
 
-    /// <summary>The address of <see cref="OperationsUrl"/>; of <c>localhost</c> the IPv4 one.</summary>
+    /// <summary>The address of <see cref="OperationsUrl"/>; IPv4 for <c>localhost</c>.</summary>
     public IPAddress OperationsAddress =>
         OperationsUrl.Host == "localhost" ? IPAddress.Loopback : IPAddress.Parse(OperationsUrl.Host.Trim('[', ']'));
 
@@ -94,12 +94,12 @@ public sealed record SiloSettings(
     ]);
 
     /// <summary>Reads the settings.</summary>
-    /// <exception cref="ConfigurationException">They cannot work; every reason is given.</exception>
+    /// <exception cref="ConfigurationException">They are invalid; all problems are listed.</exception>
     public static SiloSettings Read(IConfiguration configuration) => Read(configuration, null);
 
     /// <param name="configuration">The settings.</param>
-    /// <param name="memory">Has what they would otherwise name; null for none.</param>
-    /// <param name="mayHaveMembers">Whether the application may yet say itself where its silos are listed.</param>
+    /// <param name="memory">Replaces the servers they would name; null for none.</param>
+    /// <param name="mayHaveMembers">Whether the application may still configure its own membership provider.</param>
     internal static SiloSettings Read(IConfiguration configuration, InMemorySite? memory, bool mayHaveMembers = false)
     {
         var problems = new ConfigurationProblems();

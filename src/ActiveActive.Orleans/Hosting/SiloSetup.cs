@@ -11,10 +11,10 @@ using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Puts the parts of a silo into an application.</summary>
+/// <summary>Adds a silo's components to an application.</summary>
 internal static class SiloSetup
 {
-    /// <returns>The key of dashboard and faults; null when there is none.</returns>
+    /// <returns>The key for dashboard and faults; null if there is none.</returns>
     public static OperationsKey? AddSilo(this WebApplicationBuilder builder, SiloSettings settings, TimeProvider time)
     {
         var (services, key) = (builder.Services, ReadKey(settings.Silo));
@@ -43,7 +43,7 @@ internal static class SiloSetup
         return key;
     }
 
-    /// <summary>Adds to the silo what its application needs.</summary>
+    /// <summary>Applies the application's silo configuration.</summary>
     public static void Extend(this WebApplicationBuilder builder, Action<ISiloBuilder>? configure)
     {
         if (configure is null) return;
@@ -73,13 +73,12 @@ internal static class SiloSetup
         {
             (link.Site, link.Name, link.ServiceId) = (settings.Silo.Site, settings.Silo.Name, settings.Silo.ServiceId);
             link.FaultsEnabled = settings.Faults.Enabled;
-            // A peer that finds no other silo of this site, because all of them stop, stays until it is sent away. That has to leave time
-            // for the rest.
+            // If all silos of this site stop, a peer finds no other and stays until disconnected. Leave time for the rest of shutdown.
             if (string.IsNullOrWhiteSpace(section[nameof(link.DrainTimeout)])) link.DrainTimeout = settings.Silo.ShutdownTimeout / 5;
         });
     }
 
-    /// <summary>Takes the place of the link that has a listener and certificates.</summary>
+    /// <summary>Replaces the real link, with its listener and certificates.</summary>
     private static void AddLinkInMemory(IServiceCollection services, SiloSettings settings, InMemorySite memory)
     {
         services.AddSingleton(provider => new VolatileLink(
@@ -102,8 +101,7 @@ internal static class SiloSetup
         });
         silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = options.RememberedPlaces);
         silo.Configure<SiloMessagingOptions>(o => o.ResponseTimeout = o.SystemResponseTimeout = options.ResponseTimeout);
-        // Gateways ask after their connections through 32 stateless grains of Orleans, and each would look twice a second whether it has
-        // workers to spare.
+        // Gateways probe their connections through 32 stateless Orleans grains; by default each checks for idle workers twice a second.
         silo.Configure<StatelessWorkerOptions>(o => o.IdleWorkersInspectionPeriod = TimeSpan.FromSeconds(10));
         silo.UseSiteMembership(settings.Membership, settings.Memory);
         silo.AddSiteStore(settings.Store).AddStateClasses(settings.Store);
@@ -122,7 +120,7 @@ internal sealed class SiteIdentity(SiteId site) : ISiteIdentity
     public SiteId Site => site;
 }
 
-/// <summary>Levels at which a silo's log says what a person can use. What the application's own settings say wins.</summary>
+/// <summary>Log levels that keep a silo's log readable. The application's own settings take precedence.</summary>
 internal static class QuietLogs
 {
     private static readonly Dictionary<string, LogLevel> Levels = new()
@@ -137,7 +135,7 @@ internal static class QuietLogs
         ["Polly"] = LogLevel.Warning,
     };
 
-    /// <summary>Adds them in front: of two rules for one category the later one counts.</summary>
+    /// <summary>Inserts them first: of two rules for a category, the later one wins.</summary>
     public static void AddTo(IServiceCollection services) => services.Configure<LoggerFilterOptions>(options =>
     {
         foreach (var (category, level) in Levels) options.Rules.Insert(0, new LoggerFilterRule(null, category, level, null));

@@ -62,14 +62,14 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
     private static partial void LogFaultsEnabled(ILogger logger);
 }
 
-/// <summary>Looks whether a port can be had.</summary>
+/// <summary>Checks whether a port is free.</summary>
 /// <remarks>
 /// On Linux, Orleans' listeners let several processes share a port: a second silo on the same port would start, and the kernel would split
 /// connections between the two. A listener without that option is refused while the port is in use.
 /// </remarks>
 internal static class ListenPort
 {
-    /// <exception cref="ConfigurationException">Somebody listens there, or this machine or process may not.</exception>
+    /// <exception cref="ConfigurationException">The port is in use, or this machine or process cannot bind it.</exception>
     public static void RequireFree(string key, IPAddress address, int port)
     {
         try
@@ -77,7 +77,7 @@ internal static class ListenPort
             using var listener = new TcpListener(address, port) { ExclusiveAddressUse = true };
             var socket = listener.Server; // cannot be asked for once it listens
             listener.Start();
-            // Also for a child process that is just being started, and has a copy of the socket.
+            // Also releases the copy of the socket held by a child process that is just starting.
             if (OperatingSystem.IsLinux()) socket.Shutdown(SocketShutdown.Both);
         }
         catch (SocketException error)

@@ -10,7 +10,7 @@ namespace ActiveActive.Silo;
 /// </summary>
 internal sealed partial class SiteLocalStates(IOptions<GrainTypeOptions> grains, ILogger<SiteLocalStates> logger)
 {
-    /// <summary>Warns of each such state that does not say that it is meant (<see cref="SiteLocalAttribute"/>).</summary>
+    /// <summary>Warns of each such state not marked as intended (<see cref="SiteLocalAttribute"/>).</summary>
     public void Tell()
     {
         foreach (var (grain, state) in grains.Value.Classes.Where(c => !c.IsAbstract).SelectMany(Find)
@@ -31,7 +31,7 @@ internal sealed partial class SiteLocalStates(IOptions<GrainTypeOptions> grains,
                 yield return (name, (facet as IPersistentStateConfiguration)?.StateName ?? parameter.Name ?? "");
         }
 
-        // Grain<TState>, and what is kept as events.
+        // Grain<TState> and event-sourced state.
         for (var type = grainClass.BaseType; type is not null; type = type.BaseType)
         {
             if (!type.IsGenericType || !IsOrleans(type.Assembly)) continue;

@@ -13,7 +13,7 @@ internal static class StartFailure
 {
     private const string Keys = "Silo:OperationsUrl / SiteLink:ListenUrl";
 
-    /// <summary>What to tell the operator; null for a failure that is not understood, which keeps its stack.</summary>
+    /// <summary>The error to show the operator; null for an unrecognised failure, which keeps its stack trace.</summary>
     public static Exception? Explain(Exception error, SiloSettings settings)
     {
         var causes = Causes(error).ToArray();
@@ -29,7 +29,7 @@ internal static class StartFailure
                 [new ConfigurationProblem("configuration", null, InOurWords(refused.Message)) { IsKeyWrong = true }]);
         if (causes.OfType<StrongStateSetupException>().FirstOrDefault() is { } grain)
             return new ConfigurationException([new ConfigurationProblem("grain", null, grain.Message) { IsKeyWrong = true }]);
-        // The store, the database or the arbiter did not do what the start needs of them: another start may find them well.
+        // The store, the database or the arbiter failed during start-up; a restart may succeed.
         var outside = causes.FirstOrDefault(c => c is ActiveActiveException or DbException or RedisException);
         return outside is null ? null : new HostStartException($"the silo cannot start: {outside.Message}", error);
     }
@@ -48,18 +48,18 @@ internal static class StartFailure
 }
 
 /// <summary>
-/// Ends what goes on in a silo that did not come up. Orleans refuses to stop one that never ran; its grain directory would then look for
-/// members as fast as it can, for as long as the process lives.
+/// Cleans up after a silo that failed to start. Orleans refuses to stop a silo that never ran, and its grain directory would poll for
+/// members in a tight loop until the process exits.
 /// </summary>
 internal static class UnfinishedStart
 {
-    /// <summary>The part that would go on, by its name: it is internal to Orleans.</summary>
+    /// <summary>The component that keeps running; by name, as it is internal to Orleans.</summary>
     private const string GrainDirectory = "LocalGrainDirectory";
 
-    /// <summary>A process that ends anyway is not held up for longer.</summary>
+    /// <summary>The longest this may delay a process that is exiting anyway.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Ends it. To be called before the services are disposed.</summary>
+    /// <summary>Stops it. Call before the services are disposed.</summary>
     public static async Task EndAsync(IServiceProvider services)
     {
         try

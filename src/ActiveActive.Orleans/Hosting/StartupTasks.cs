@@ -4,18 +4,18 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Runs the application's start-up tasks when it has started. By themselves they would run before its silo can reach the other site, and a grain that they call may be owned
-/// there; and the two sites would wait for each other.
+/// Defers the application's start-up tasks until it has started. Otherwise they would run before the silo can reach the other site, which
+/// may own a grain they call, and the two sites would wait for each other.
 /// </summary>
 internal sealed class StartupTasks(
     IEnumerable<StartupTasks.Postponed> tasks, IServiceProvider services, ISiteLink link, IGroupOwnership ownership, TimeProvider time) : IHostedLifecycleService
 {
-    /// <summary>How long they wait for the other site, which may be away, and then for every group to have an owner, which takes a lease when one has died.</summary>
+    /// <summary>Wait for the other site, which may be down, then for all groups to be owned (one lease if an owner died).</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Takes those out that were added to a silo.</summary>
+    /// <summary>Removes the tasks that were added to a silo.</summary>
     /// <param name="services">The application's services.</param>
     public static void Postpone(IServiceCollection services)
     {
@@ -40,7 +40,7 @@ internal sealed class StartupTasks(
                 await part.OnStart(cancellationToken);
     }
 
-    /// <summary>Waits for every group of strong state to have an owner, within reason.</summary>
+    /// <summary>Waits, with a timeout, for every strong state group to have an owner.</summary>
     public static async Task UntilOwnedAsync(IGroupOwnership ownership, TimeProvider time, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
@@ -64,6 +64,6 @@ internal sealed class StartupTasks(
         && service.ImplementationFactory?.Method.DeclaringType?.DeclaringType == typeof(SiloBuilderStartupExtensions);
 
     /// <summary>A task.</summary>
-    /// <param name="Create">Makes it.</param>
+    /// <param name="Create">Creates it.</param>
     internal sealed record Postponed(Func<IServiceProvider, object> Create);
 }

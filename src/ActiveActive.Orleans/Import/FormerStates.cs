@@ -10,19 +10,19 @@ using Orleans.Transactions;
 namespace ActiveActive.Silo.Import;
 
 /// <summary>
-/// Reads what grains had before the application moved in, with the storage providers that it had then: they know their own keys and forms.
-/// Each site reads its own, and asks the others for theirs.
+/// Reads grain state from before the migration through the application's former storage providers, which know their own keys and formats.
+/// Each site reads its own and asks the others for theirs.
 /// </summary>
 internal sealed class FormerStates(IServiceProvider services, StateCodec states) : IFormerStates
 {
-    /// <summary>Long enough for a slow database, and shorter than callers wait.</summary>
+    /// <summary>Long enough for a slow database, but below the callers' timeout.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>It needs more of its type than other states have.</summary>
+    /// <summary>It has stricter type constraints than other states.</summary>
     private static readonly MethodInfo ReadCommitted =
         typeof(FormerStates).GetMethod(nameof(ReadCommittedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
-    /// <summary>Made later than this: it is made with its handlers, one of which needs this.</summary>
+    /// <summary>Resolved lazily: the link is built with its handlers, one of which depends on this.</summary>
     private ISiteLink Link => services.GetRequiredService<ISiteLink>();
 
     /// <inheritdoc/>
@@ -45,7 +45,7 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
         }
     }
 
-    /// <summary>What this site's storage has of a grain.</summary>
+    /// <summary>A grain's state in this site's storage.</summary>
     public Task<T?> ReadAsync<T>(IImportedState from, GrainId grain) where T : class =>
         services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grain.Type, out var type)
         && ImportedParameters.WasTransactional(type, from.Name)
@@ -82,7 +82,7 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
     }
 }
 
-/// <summary>Tells another site what this one had of a grain: a state as it is stored, or nothing.</summary>
+/// <summary>Sends another site this site's former state of a grain, as stored, or nothing.</summary>
 internal sealed class FormerStateHandler(FormerStates former, StateCodec states, GrainClassMap classes) : ISiteLinkHandler
 {
     public const string Name = "import.read";

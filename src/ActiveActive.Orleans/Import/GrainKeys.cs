@@ -3,8 +3,8 @@ using System.Globalization;
 namespace ActiveActive.Silo.Import;
 
 /// <summary>
-/// The keys of one class of grains, as its application writes them: <c>42</c> and <c>f81d4fae-7dec-11d0-a765-00a0c91e6bf6</c>, where Orleans has
-/// <c>2A</c> and a number without dashes. A compound key is <c>42+text</c>. Pure.
+/// The keys of one grain class in the application's notation: <c>42</c> and <c>f81d4fae-7dec-11d0-a765-00a0c91e6bf6</c>, where Orleans uses
+/// <c>2A</c> and a GUID without dashes. A compound key is <c>42+text</c>. Pure.
 /// </summary>
 internal sealed class GrainKeys
 {
@@ -19,7 +19,7 @@ internal sealed class GrainKeys
             && (typeof(IGrainWithIntegerKey).IsAssignableFrom(grainClass) || typeof(IGrainWithIntegerCompoundKey).IsAssignableFrom(grainClass));
     }
 
-    /// <summary>Whether a key is any text.</summary>
+    /// <summary>Whether keys are strings.</summary>
     public bool AreText => !_isGuid && !_isInteger;
 
     /// <summary>Whether a key begins with a GUID.</summary>

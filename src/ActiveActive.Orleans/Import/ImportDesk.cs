@@ -9,25 +9,25 @@ using Orleans.Storage;
 
 namespace ActiveActive.Silo.Import;
 
-/// <summary>Takes over what whole classes of grains had before the application moved in, for <c>operator import</c>.</summary>
+/// <summary>Imports the pre-migration state of whole grain classes, for <c>operator import</c>.</summary>
 internal sealed class ImportDesk(
     IOptions<GrainTypeOptions> options, GrainTypeResolver types, IGrainFactory grains, IServiceProvider services, IOptions<ClusterOptions> cluster,
     ISiteIdentity site, IFormerStates former, TimeProvider time)
 {
-    /// <summary>Keys of one request.</summary>
+    /// <summary>Maximum keys per request.</summary>
     private const int Most = 1000;
 
     /// <summary>More would only wait for the other site and for the stores.</summary>
     private const int AtOnce = 32;
 
-    /// <summary>How long strong state may have no owner: as long as a site that was lost keeps it.</summary>
+    /// <summary>How long strong state may be unowned: as long as a lost site holds on to it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly StoredKeys _stored = new(services, cluster.Value.ServiceId);
 
     private IEnumerable<Type> Classes => options.Value.Classes.Where(grain => !grain.IsAbstract && ImportedParameters.Of(grain).Any());
 
-    /// <summary>The states that may have been elsewhere, with the grains that have them.</summary>
+    /// <summary>The importable states and their grains.</summary>
     public ImportableStates List() => new(site.Site, former.Sites,
     [
         .. from grain in Classes
@@ -38,8 +38,8 @@ internal sealed class ImportDesk(
                type, grain.Name, state.From.Name, state.From.ImportFrom!, state.From.ImportState ?? state.From.Name, StorageOf(state.From.ImportFrom) is not null),
     ]);
 
-    /// <summary>The keys of the grains of which this site's storages have something.</summary>
-    /// <exception cref="InvalidRequestException">There are no such grains, or a storage does not tell.</exception>
+    /// <summary>The keys of the grains that have state in this site's storages.</summary>
+    /// <exception cref="InvalidRequestException">There are no such grains, or a storage cannot list them.</exception>
     public async IAsyncEnumerable<StoredKey> ListKeysAsync(string name, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (grain, keys) = (Find(name), new GrainKeys(Find(name)));
@@ -53,7 +53,7 @@ internal sealed class ImportDesk(
         }
     }
 
-    /// <summary>Has grains take over what they had.</summary>
+    /// <summary>Makes grains import their former state.</summary>
     /// <exception cref="InvalidRequestException">There are no such grains; none was touched.</exception>
     public async Task<ImportResult> ImportAsync(string name, IReadOnlyCollection<string> keys, CancellationToken cancellationToken)
     {
@@ -107,7 +107,7 @@ internal sealed class ImportDesk(
 
     private IGrainStorage? StorageOf(string? name) => services.GetKeyedService<IGrainStorage>(name);
 
-    /// <summary>A database has the name of a state in each row, and not the type of the grain.</summary>
+    /// <summary>Database rows record the state name, but not the grain type.</summary>
     private void RequireAlone(Type grain, string storage, string state)
     {
         var place = _stored.PlaceOf(storage);
@@ -131,13 +131,13 @@ internal sealed class ImportDesk(
     }
 }
 
-/// <summary>What a site can take over.</summary>
+/// <summary>What a site can import.</summary>
 /// <param name="Site">The site.</param>
-/// <param name="Sites">All that may have something.</param>
+/// <param name="Sites">All sites that may have state.</param>
 /// <param name="States">The states.</param>
 internal sealed record ImportableStates(SiteId Site, IReadOnlyList<SiteId> Sites, IReadOnlyList<ImportableState> States);
 
-/// <summary>A state that may have been elsewhere.</summary>
+/// <summary>An importable state.</summary>
 /// <param name="Grain">Type of the grains.</param>
 /// <param name="Class">Their class.</param>
 /// <param name="State">Name of the state.</param>
@@ -146,24 +146,24 @@ internal sealed record ImportableStates(SiteId Site, IReadOnlyList<SiteId> Sites
 /// <param name="IsHere">Whether this site has the storage.</param>
 internal sealed record ImportableState(string? Grain, string Class, string State, string Storage, string StoredAs, bool IsHere);
 
-/// <summary>What came of it.</summary>
+/// <summary>The result of an import.</summary>
 /// <param name="Taken">Grains that have a state now.</param>
-/// <param name="Empty">Grains that have none, here or there.</param>
+/// <param name="Empty">Grains with no state, current or former.</param>
 /// <param name="Failed">The others.</param>
 internal sealed record ImportResult(int Taken, int Empty, IReadOnlyList<FailedImport> Failed);
 
-/// <summary>A grain that did not take over its state.</summary>
+/// <summary>A grain whose import failed.</summary>
 /// <param name="Key">Its key.</param>
 /// <param name="Reason">Why.</param>
 internal sealed record FailedImport(string Key, string Reason);
 
-/// <summary>Has a grain take over what it had before, without a call of the application.</summary>
+/// <summary>Makes a grain import its former state without an application call.</summary>
 [Alias("aa.IImportExtension")]
 internal interface IImportExtension : IGrainExtension
 {
-    /// <summary>To be called is all it takes.</summary>
+    /// <summary>The call itself triggers the import.</summary>
     /// <returns>Whether the grain has any state now.</returns>
-    /// <exception cref="ActiveActiveException">What it had could not be taken over; nothing was changed.</exception>
+    /// <exception cref="ActiveActiveException">The former state could not be imported; nothing was changed.</exception>
     [Alias("Import")]
     Task<bool> Import();
 }

@@ -9,7 +9,7 @@ using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Silo.Import;
 
-/// <summary>Has grains begin with what they had before the application moved in.</summary>
+/// <summary>Initializes grains with their pre-migration state.</summary>
 internal static class ImportHosting
 {
     public static ISiloBuilder AddImport(this ISiloBuilder silo)
@@ -24,14 +24,14 @@ internal static class ImportHosting
     }
 }
 
-/// <summary>Finds the constructor parameters whose state was elsewhere before.</summary>
+/// <summary>Finds the constructor parameters whose state is imported.</summary>
 internal static class ImportedParameters
 {
     /// <summary>Each with the type of its state.</summary>
     public static IEnumerable<(IImportedState From, Type Type)> Of(Type grainClass) =>
         Declared(grainClass).Select(state => (state.From, state.As.GetGenericArguments()[0]));
 
-    /// <summary>Whether Orleans' transactions have stored a state, which wrap it in a record of theirs.</summary>
+    /// <summary>Whether a state was stored by Orleans transactions, which wrap it in their own record.</summary>
     public static bool WasTransactional(Type grainClass, string name) =>
         Declared(grainClass).Any(state => state.From.Name == name && state.As.GetGenericTypeDefinition() == typeof(ITransactionalState<>));
 
@@ -64,7 +64,7 @@ internal sealed partial class MissingStorages(IOptions<GrainTypeOptions> grains,
     private static partial void LogMissing(ILogger logger, string grain, string state, string storage);
 }
 
-/// <summary><c>/import</c> on the operations listener, for who has the key.</summary>
+/// <summary><c>/import</c> on the operations listener; requires the key.</summary>
 internal static class ImportPages
 {
     public static void Map(IEndpointRouteBuilder pages)
@@ -85,7 +85,7 @@ internal static class ImportPages
         import.MapGet("", (ImportDesk desk) => desk.List());
         import.MapGet("/{grain}/keys", async (string grain, ImportDesk desk, CancellationToken stop) =>
         {
-            // What goes wrong does so at the first, when it can still be said.
+            // Failures surface at the first key, while they can still be reported.
             var keys = desk.ListKeysAsync(grain, stop).GetAsyncEnumerator(stop);
             return Results.Ok(await keys.MoveNextAsync() ? AllAsync(keys) : AsyncEnumerable.Empty<StoredKey>());
         });
@@ -104,8 +104,8 @@ internal static class ImportPages
 }
 
 /// <summary>
-/// Lets Orleans' JSON be read into the classes of states that are imported. It names its types, and since 10.4 Orleans takes only those it
-/// knows: with [GenerateSerializer], which such a class need not have.
+/// Lets Orleans' JSON be deserialized into imported state classes. The JSON names its types, and since 10.4 Orleans accepts only known
+/// ones: those with [GenerateSerializer], which such a class may lack.
 /// </summary>
 internal sealed class ImportedTypes(IOptions<GrainTypeOptions> grains) : ITypeFilter
 {

@@ -13,14 +13,14 @@ using Orleans.Storage;
 namespace ActiveActive.Silo.Import;
 
 /// <summary>
-/// Finds out which grains a storage has something of. Orleans' providers cannot be asked that, so this knows where each of them keeps its
-/// states, and under which names.
+/// Lists the grains that have state in a storage. Orleans' providers have no API for that, so this class knows where and under which names
+/// each one stores its states.
 /// </summary>
 /// <param name="services">Has the providers' options.</param>
-/// <param name="serviceId">The service whose grains they are.</param>
+/// <param name="serviceId">The grains' service id.</param>
 internal sealed class StoredKeys(IServiceProvider services, string serviceId)
 {
-    /// <summary>Drivers that Orleans loads by these names, and so finds in the application.</summary>
+    /// <summary>Drivers that Orleans loads from the application by these names.</summary>
     private static readonly Dictionary<string, string> Drivers = new(StringComparer.Ordinal)
     {
         ["Microsoft.Data.SqlClient"] = "Microsoft.Data.SqlClient.SqlClientFactory, Microsoft.Data.SqlClient",
@@ -34,9 +34,9 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     /// <param name="name">Name of the storage.</param>
     /// <param name="storage">The storage.</param>
     /// <param name="grain">Type of the grains.</param>
-    /// <param name="keys">What their keys are like.</param>
+    /// <param name="keys">Their key format.</param>
     /// <param name="state">Name of the state, as the storage has it.</param>
-    /// <param name="cancellationToken">Ends it.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="InvalidRequestException">This storage cannot list its keys.</exception>
     public IAsyncEnumerable<StoredKey> ListAsync(
         string name, IGrainStorage storage, GrainType grain, GrainKeys keys, string state, CancellationToken cancellationToken) => storage switch
@@ -97,7 +97,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
                 await rows.IsDBNullAsync(2, cancellationToken) ? null : rows.GetString(2), keys);
     }
 
-    /// <summary>What tells databases apart, under whatever names.</summary>
+    /// <summary>Identifies a database, regardless of the storage name.</summary>
     public object PlaceOf(string name) => Options<AdoNetGrainStorageOptions>(name) is var options && options.DataSource is { } source
         ? source : options.ConnectionString ?? "";
 
@@ -136,7 +136,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
             if (blob.Name.EndsWith(After, StringComparison.Ordinal)) yield return new StoredKey(blob.Name[before.Length..^After.Length]);
     }
 
-    /// <summary>A key with one of the signs that a table does not take has an underscore instead.</summary>
+    /// <summary>Characters that a table does not allow in keys are replaced by underscores.</summary>
     private static async IAsyncEnumerable<StoredKey> ListTableAsync(
         AzureTableStorageOptions options, string before, string state, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -156,7 +156,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     }
 }
 
-/// <summary>Key of a grain that a storage has something of.</summary>
+/// <summary>Key of a grain that has state in a storage.</summary>
 /// <param name="Key">The key, as Orleans writes it.</param>
-/// <param name="IsSure">Whether the storage keeps it as it was.</param>
+/// <param name="IsSure">Whether the storage keeps the key unaltered.</param>
 internal sealed record StoredKey(string Key, bool IsSure = true);

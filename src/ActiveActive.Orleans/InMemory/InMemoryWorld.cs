@@ -13,12 +13,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Silo.InMemory;
 
-/// <summary>Sites whose silos run in this process, with everything that is outside silos in its memory: stores, hubs, lists of silos, arbiter and the network between.</summary>
+/// <summary>Sites whose silos run in this process, with in-memory stores, hubs, membership tables, arbiter and network.</summary>
 internal sealed class InMemoryWorld : IAsyncDisposable
 {
     /// <param name="sites">The sites.</param>
     /// <param name="time">The clock of the network.</param>
-    /// <param name="seed">Decides what a network loses that is to lose something.</param>
+    /// <param name="seed">Seeds the losses of a lossy network.</param>
     /// <param name="hubPartitions">Partitions of each hub.</param>
     public InMemoryWorld(IEnumerable<SiteId> sites, TimeProvider time, int seed = 1, int hubPartitions = ReplicationOptions.DefaultHubPartitions)
     {
@@ -28,7 +28,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
 
     public IReadOnlyDictionary<SiteId, InMemorySite> Sites { get; }
 
-    /// <summary>What is between the sites' silos and the other sites' hubs.</summary>
+    /// <summary>The network between silos and the other sites' hubs.</summary>
     public VolatileNetwork Hubs { get; }
 
     /// <summary>How the sites' silos call each other.</summary>
@@ -36,12 +36,12 @@ internal sealed class InMemoryWorld : IAsyncDisposable
 
     public VolatileArbiter Arbiter { get; } = new();
 
-    /// <summary>What events are signed with.</summary>
+    /// <summary>The keys that sign events.</summary>
     public EnvelopeKeys Keys { get; } = new(RandomNumberGenerator.GetBytes(EnvelopeKeys.MinBytes));
 
-    /// <summary>Creates the groups of strong state, which begin in the first site. Before any silo starts: what the application does at its start may need them.</summary>
-    /// <param name="settings">Of any silo.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>Creates the strong state groups, in the first site. Call before any silo starts: start-up code may need them.</summary>
+    /// <param name="settings">Any silo's.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     public async Task CreateGroupsAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
         var stores = Sites.Values.ToDictionary(site => site.Id, site => new RedisStrongStore(
@@ -68,7 +68,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     }
 }
 
-/// <summary>What one site has outside its silos.</summary>
+/// <summary>One site's infrastructure.</summary>
 internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPartitions)
 {
     public SiteId Id => site;
@@ -81,7 +81,7 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
 
     public VolatileMembership Members { get; } = new();
 
-    /// <summary>The sites there are beside this one.</summary>
+    /// <summary>The other sites.</summary>
     public IReadOnlyCollection<SiteId> Others => [.. world.Sites.Keys.Where(other => other != site)];
 
     /// <summary>Fills in the settings that a silo would otherwise need.</summary>
@@ -95,7 +95,7 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
         store.ConnectionString = Store.ConnectionString;
     }
 
-    /// <summary>Says how the silos of this site reach a site's hub.</summary>
+    /// <summary>Configures how this site's silos reach a site's hub.</summary>
     public void Reach(SiteId hub, EventHubStreamOptions options)
     {
         (options.Hub, options.PartitionCount) = ("replication", hubPartitions);
@@ -114,7 +114,7 @@ internal static class FreePort
     private const int Count = 10_000;
     private static readonly HashSet<int> Given = [];
 
-    /// <summary>Takes one. None is given twice in this process.</summary>
+    /// <summary>Takes a port. None is returned twice in this process.</summary>
     public static int Take()
     {
         while (true)

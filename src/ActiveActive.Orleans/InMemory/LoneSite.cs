@@ -11,18 +11,18 @@ internal sealed partial class LoneSite(
 {
     private static readonly SiteId Id = SiteId.Parse("a");
 
-    /// <summary>Sections that say where a site is, or what it keeps its state in.</summary>
+    /// <summary>Sections that configure a site or its storage.</summary>
     private static readonly string[] Sections = ["Silo:Site", "Silo:ClusterId", "Membership", "Store", "Arbiter", "Replication", "SiteLink", "Streams"];
 
-    /// <summary>Whether nothing is said of a site.</summary>
+    /// <summary>Whether no site setting is given.</summary>
     public static bool IsMeant(IConfiguration configuration) => !Sections.Any(section => configuration.GetSection(section).Exists());
 
-    /// <summary>Makes one.</summary>
-    /// <param name="services">Get what starts and ends it.</param>
+    /// <summary>Creates one.</summary>
+    /// <param name="services">Get its start and stop.</param>
     public static InMemorySite Add(IServiceCollection services)
     {
         var world = new InMemoryWorld([Id], TimeProvider.System);
-        // By a factory: the container ends what it makes.
+        // Use a factory: the container disposes only what it creates.
         services.AddSingleton(_ => world);
         services.AddHostedService<LoneSite>();
         return world.Sites[Id];
@@ -34,7 +34,7 @@ internal sealed partial class LoneSite(
         return world.CreateGroupsAsync(settings, cancellationToken);
     }
 
-    /// <summary>There is nobody else to serve strong state until this silo does.</summary>
+    /// <summary>No other silo can serve strong state until this one does.</summary>
     public Task StartedAsync(CancellationToken cancellationToken) => StartupTasks.UntilOwnedAsync(ownership, time, cancellationToken);
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -3,7 +3,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Silo.InMemory;
 
-/// <summary>The list of a site's silos, in this process' memory. Safe for concurrent use.</summary>
+/// <summary>A site's in-memory membership table. Safe for concurrent use.</summary>
 internal sealed class VolatileMembership : IMembershipTable
 {
     private readonly Lock _gate = new();
@@ -47,7 +47,7 @@ internal sealed class VolatileMembership : IMembershipTable
     {
         lock (_gate)
         {
-            // Copies: who reads changes what it has read.
+            // Return copies: readers mutate the entries.
             var rows = _rows.Where(row => isAsked(row.Key)).Select(row => Tuple.Create(Copy(row.Value.Entry), row.Value.ETag)).ToList();
             return Task.FromResult(new MembershipTableData(rows, new TableVersion(_version, Text(_version))));
         }

@@ -5,10 +5,8 @@ using Npgsql;
 
 namespace ActiveActive.Membership;
 
-/// <summary>
-/// The SQL database in which the silos of a site are listed, as silo and gateway are told of it: this file is compiled into both. Pure.
-/// </summary>
-/// <param name="Invariant">The name Orleans knows the kind of database by.</param>
+/// <summary>The SQL membership database of a site, as configured for silo and gateway: this file is compiled into both. Pure.</summary>
+/// <param name="Invariant">Orleans' name for the kind of database.</param>
 /// <param name="ConnectionString">The connection string, with caps where the configured one had none.</param>
 internal sealed record MembershipDatabase(string Invariant, string ConnectionString)
 {
@@ -21,10 +19,10 @@ internal sealed record MembershipDatabase(string Invariant, string ConnectionStr
     /// <summary>Reads a connection string.</summary>
     /// <param name="invariant">Kind of the database.</param>
     /// <param name="connectionString">As it was configured.</param>
-    /// <param name="program">Who connects: a name for the database's own lists.</param>
-    /// <param name="maxPoolSize">Connections at most, unless the string says otherwise.</param>
-    /// <param name="timeoutSeconds">How long a statement or an attempt to connect may take, unless the string says otherwise.</param>
-    /// <exception cref="ArgumentException">It cannot work; the message says why, without repeating the connection string.</exception>
+    /// <param name="program">The application name reported to the database.</param>
+    /// <param name="maxPoolSize">Maximum connections, unless the string overrides it.</param>
+    /// <param name="timeoutSeconds">Command and connection timeout, unless the string overrides it.</param>
+    /// <exception cref="ArgumentException">It is invalid; the message says why, without repeating the connection string.</exception>
     public static MembershipDatabase Read(string invariant, string connectionString, string program, int maxPoolSize, int timeoutSeconds) =>
         invariant switch
         {

@@ -15,8 +15,8 @@ internal sealed class MembershipDialect
     public const string Sqlite = MembershipDatabase.Sqlite;
 
     /// <summary>
-    /// Connections a silo holds at most, unless the connection string says otherwise. Membership needs one or two at a time; three silos
-    /// and a gateway at Npgsql's default of 100 each would exhaust a server that allows 100 in all.
+    /// Maximum connections per silo, unless the connection string says otherwise. Membership needs one or two at a time; three silos and a
+    /// gateway at Npgsql's default of 100 each would exhaust a server that allows 100 in all.
     /// </summary>
     private const int MaxPoolSize = 10;
 
@@ -45,10 +45,10 @@ internal sealed class MembershipDialect
     /// <summary>Name of its schema scripts, before <c>-{version}.sql</c>.</summary>
     public string Scripts { get; }
 
-    /// <summary>Begins a transaction that only one silo at a time is in.</summary>
+    /// <summary>Begins a transaction that excludes all other silos.</summary>
     public string BeginExclusive { get; }
 
-    /// <summary>Asks whether a table is there: 0 or 1.</summary>
+    /// <summary>Query for whether a table exists: 0 or 1.</summary>
     public Func<string, string> CountTables { get; }
 
     /// <summary>A new, closed connection.</summary>
@@ -60,7 +60,7 @@ internal sealed class MembershipDialect
     public static MembershipDialect Create(string invariant, string connectionString)
     {
         var text = MembershipDatabase.Read(invariant, connectionString, "activeactive-silo", MaxPoolSize, TimeoutSeconds).ConnectionString;
-        // PostgreSQL's lock ends with the transaction; its number has no meaning but to be the same in every silo.
+        // PostgreSQL's lock ends with the transaction; its number is arbitrary but must be the same in every silo.
         return invariant == PostgreSql
             ? new(invariant, text, "postgresql", "BEGIN; SELECT pg_advisory_xact_lock(4711200110);",
                 table => $"SELECT count(to_regclass('{table}'));", () => new NpgsqlConnection(text))

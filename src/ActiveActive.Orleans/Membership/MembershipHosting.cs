@@ -13,14 +13,13 @@ internal static class MembershipHosting
     public static ISiloBuilder UseSiteMembership(this ISiloBuilder silo, MembershipOptions options, InMemorySite? memory)
     {
         silo.Services.AddHealthChecks().AddCheck<MembershipHealthCheck>("membership");
-        // Clients outside this process need a list that they can read.
-        // Without either the application says itself where its silos are listed, with a provider of Orleans.
+        // Out-of-process clients need a table they can read. With neither, the application configures its own Orleans membership provider.
         if (options.ConnectionString.Length > 0) silo.UseDatabase(MembershipDialect.Create(options.Invariant, options.ConnectionString));
         else if (memory is not null) silo.Services.AddSingleton<IMembershipTable>(memory.Members);
         silo.Configure<ClusterMembershipOptions>(o =>
         {
             o.ProbeTimeout = options.ProbeTimeout;
-            // Left alone it is four times ProbeTimeout, and a vote is held back as long as any message came within MaxProbeTimeout x
+            // The default is four times ProbeTimeout, and a vote is withheld if any message arrived within MaxProbeTimeout x
             // NumMissedProbesLimit: a frozen silo would stay a member four times as long as configured.
             o.MaxProbeTimeout = options.ProbeTimeout;
             o.NumMissedProbesLimit = options.MissedProbes;
@@ -28,7 +27,7 @@ internal static class MembershipHosting
             o.TableRefreshTimeout = options.TableRefresh;
             o.IAmAliveTablePublishTimeout = options.Heartbeat;
             o.EnableIndirectProbes = true;
-            // Left alone, Orleans keeps rows for an hour whatever else is asked for, and more than 25 not as long as that.
+            // By default Orleans keeps rows for an hour regardless of other settings, and rows beyond 25 for less.
             var kept = options.DefunctAfter < LeastDefunctAfter ? LeastDefunctAfter : options.DefunctAfter;
             o.DefunctSiloExpiration = o.DefunctSiloMinimumRetention = kept;
             o.DefunctSiloCleanupPeriod = kept;
@@ -36,8 +35,8 @@ internal static class MembershipHosting
         return silo;
     }
 
-    /// <summary>Makes sure that the silos are listed somewhere, once the application has said what it has.</summary>
-    /// <exception cref="Operations.ConfigurationException">They are not.</exception>
+    /// <summary>Checks that a membership provider exists, once the application has configured the silo.</summary>
+    /// <exception cref="Operations.ConfigurationException">There is none.</exception>
     public static void RequireMembership(this IServiceCollection services)
     {
         if (!services.Any(service => service.ServiceType == typeof(IMembershipTable)))

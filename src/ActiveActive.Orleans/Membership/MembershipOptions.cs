@@ -7,9 +7,9 @@ namespace ActiveActive.Silo;
 /// Section <c>Membership</c>: where the silos of the site find each other, and how fast they notice that one is gone.
 /// </summary>
 /// <remarks>
-/// A silo that stopped answering is declared dead after about <see cref="ProbeTimeout"/> × <see cref="MissedProbes"/> plus the time its
-/// voters need. The default of 1 s × 2 evicts a frozen silo in 2 to 4 s and evicted none falsely on two cores under four busy loops; half
-/// of it did begin to miss probes there. Longer is calmer on a crowded machine or a slow network and keeps callers waiting longer.
+/// An unresponsive silo is declared dead after about <see cref="ProbeTimeout"/> × <see cref="MissedProbes"/> plus the time to vote. The
+/// default of 1 s × 2 evicts a frozen silo in 2 to 4 s, and caused no false evictions on two cores under four busy loops; half that value
+/// began to miss probes. Higher values are more stable on a busy machine or slow network, but callers wait longer.
 /// </remarks>
 public sealed class MembershipOptions
 {
@@ -21,7 +21,7 @@ public sealed class MembershipOptions
     [Description("connection string of the site's SQL database")]
     public string ConnectionString { get; set; } = "";
 
-    /// <summary>How long a probed silo has to answer; 100 ms to 1 min. Also the longest time a probe is extended to.</summary>
+    /// <summary>Probe timeout; 100 ms to 1 min. Also the limit to which a probe can be extended.</summary>
     [Description("how long a probed silo has to answer")]
     public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
@@ -29,12 +29,12 @@ public sealed class MembershipOptions
     [Description("missed probes in a row after which a silo is suspected")]
     public int MissedProbes { get; set; } = 2;
 
-    /// <summary>Suspecting silos it takes to declare one dead; 1 to 10. Fewer suffice in a cluster that has not as many others.</summary>
+    /// <summary>Votes needed to declare a silo dead; 1 to 10. Fewer suffice if the cluster has too few other silos.</summary>
     [Description("suspecting silos it takes to declare one dead")]
     public int Votes { get; set; } = 2;
 
     /// <summary>
-    /// How often a silo reads the table; 500 ms to 5 min. Bounds how long a partitioned silo overlooks that it was declared dead.
+    /// How often a silo reads the table; 500 ms to 5 min. Bounds how long a partitioned silo takes to notice that it was declared dead.
     /// </summary>
     [Description("how often a silo reads the membership table")]
     public TimeSpan TableRefresh { get; set; } = TimeSpan.FromSeconds(2);
@@ -46,8 +46,8 @@ public sealed class MembershipOptions
     public TimeSpan Heartbeat { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Age after which rows of silos that are gone are deleted; at least 10 heartbeats. Less than 10 min counts as that: by its row a silo that
-    /// is slow to join learns that it was declared dead meanwhile.
+    /// Age at which rows of departed silos are deleted; at least 10 heartbeats. Values below 10 min count as 10 min: a silo that is slow to
+    /// join needs its row to learn that it was declared dead.
     /// </summary>
     [Description("age after which rows of silos that are gone are deleted")]
     public TimeSpan DefunctAfter { get; set; } = TimeSpan.FromHours(1);

@@ -7,11 +7,11 @@ using Npgsql;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Brings the membership database to the schema this silo knows. Silos may do so at the same time: each runs the whole check inside a
-/// transaction that only one of them is in, so the others find the work done.
+/// Migrates the membership database to this silo's schema. Silos may do so concurrently: each runs the whole check in an exclusive
+/// transaction, so the others find the work done.
 /// </summary>
-/// <remarks>Scripts are numbered and never edited once released; the database records the last one applied. A database of a newer silo is
-/// refused, because nobody knows whether this silo's queries still mean what they say on it.</remarks>
+/// <remarks>Scripts are numbered and never edited once released; the database records the last one applied. A database with a newer schema
+/// is rejected, because this silo's queries may no longer be correct on it.</remarks>
 internal sealed partial class MembershipSchema(MembershipDialect dialect, TimeProvider time, ILogger<MembershipSchema> logger)
 {
     /// <summary>The newest schema version this silo knows.</summary>
@@ -22,7 +22,7 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
 
     /// <summary>Applies what is missing.</summary>
     /// <param name="patience">How long to wait for a database that does not answer yet.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="ConfigurationException">The database is newer than this silo.</exception>
     /// <exception cref="HostStartException">The database did not answer in time, or refused the schema.</exception>
     public async Task ApplyAsync(TimeSpan patience, CancellationToken cancellationToken)
@@ -32,7 +32,7 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
         {
             try
             {
-                // A server that accepts a connection and then says nothing may hold the client library up beyond its token.
+                // If a server accepts a connection and then stays silent, the client library may ignore its token.
                 await ApplyOnceAsync(cancellationToken).WaitAsync(cancellationToken);
                 return;
             }
@@ -59,8 +59,7 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
         await using var connection = dialect.Connect();
         await PrepareFileAsync(connection, cancellationToken);
         await ExecuteAsync(connection, dialect.BeginExclusive, cancellationToken);
-        // Asked for first, and not left to IF NOT EXISTS: a user who may not create tables is refused that even where there is nothing to
-        // create.
+        // Check first instead of using IF NOT EXISTS, which fails for a user who may not create tables even if they already exist.
         if (await ReadNumberAsync(connection, dialect.CountTables("ActiveActiveSchema"), cancellationToken) == 0)
             await ExecuteAsync(
                 connection, "CREATE TABLE ActiveActiveSchema (Component varchar(64) NOT NULL PRIMARY KEY, Version integer NOT NULL);",
@@ -72,7 +71,7 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
                 $"its database has membership schema {found}, this silo knows up to {Version}. Start a silo at least as new "
                 + $"as the one that wrote it.");
 
-        // The application had them before it moved in, from Orleans' own scripts, with queries that go with them.
+        // These tables predate the migration: they come from Orleans' own scripts, with matching queries.
         var areKept = found == 0 && await ReadNumberAsync(connection, dialect.CountTables("OrleansMembershipTable"), cancellationToken) > 0;
         if (areKept) LogKept(dialect.Invariant);
         for (var version = areKept ? 2 : found + 1; version <= Version; version++)
@@ -86,12 +85,12 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
                 $"DELETE FROM ActiveActiveSchema WHERE Component = '{Component}'; INSERT INTO ActiveActiveSchema (Component, Version) "
                 + $"VALUES ('{Component}', {Version});"),
                 cancellationToken);
-        // Leaving without this line closes the connection, which takes everything back.
+        // Leaving before this line closes the connection, which rolls everything back.
         await ExecuteAsync(connection, "COMMIT;", cancellationToken);
     }
 
     /// <summary>
-    /// A SQLite file is made with its folder, and switched (for good) to the log that lets readers and one writer work at the same time.
+    /// Creates the SQLite file and its folder, and permanently enables the write-ahead log, so readers and one writer can run concurrently.
     /// </summary>
     private static async Task PrepareFileAsync(DbConnection connection, CancellationToken cancellationToken)
     {

@@ -6,12 +6,12 @@ using Confluent.Kafka;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Makes of section <c>Replication:Hubs:{site}</c> what clients of the hub need.</summary>
+/// <summary>Builds a hub's client options from section <c>Replication:Hubs:{site}</c>.</summary>
 internal static class HubReach
 {
     /// <param name="section">The section, validated.</param>
     /// <param name="password">Returns the content of its <see cref="HubSection.PasswordFile"/>; null for none.</param>
-    /// <param name="hub">Receives it.</param>
+    /// <param name="hub">The options to fill in.</param>
     public static void Apply(HubSection section, Func<string>? password, EventHubStreamOptions hub)
     {
         hub.Hub = section.Hub;
@@ -55,7 +55,7 @@ internal static class HubReach
     };
 }
 
-/// <summary>The host of a namespace, as people copy it: with or without <c>sb://</c> or <c>https://</c> and a slash behind it.</summary>
+/// <summary>The host of a namespace, as people copy it: with or without <c>sb://</c> or <c>https://</c> and a trailing slash.</summary>
 internal static class HubNamespace
 {
     public static bool TryParse(string text, out string place)

@@ -6,8 +6,8 @@ using Confluent.Kafka;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Section <c>Replication:Hubs:{site}</c>: how to reach a site's hub. A namespace wins over a connection string (both of Azure
-/// Event Hubs), and that over servers (Kafka).</summary>
+/// <summary>Section <c>Replication:Hubs:{site}</c>: how to reach a site's hub. Precedence: namespace, then connection string (both Azure
+/// Event Hubs), then servers (Kafka).</summary>
 public sealed class HubSection
 {
     private const string DefaultHub = "replication";
@@ -17,23 +17,23 @@ public sealed class HubSection
     public string ConnectionString { get; set; } = "";
 
     /// <summary>
-    /// <c>{name}.servicebus.windows.net</c>, for AMQP: the silo logs in as <see cref="Identity"/>, or with the key of a shared access
-    /// policy, whose name is <see cref="UserName"/> and which <see cref="PasswordFile"/> holds.
+    /// <c>{name}.servicebus.windows.net</c>, for AMQP: the silo logs in as <see cref="Identity"/>, or with the shared access policy named
+    /// by <see cref="UserName"/>, whose key is in <see cref="PasswordFile"/>.
     /// </summary>
     public string Namespace { get; set; } = "";
 
-    /// <summary>Whom a silo without a key logs in to <see cref="Namespace"/> as.</summary>
+    /// <summary>The identity used for <see cref="Namespace"/> when there is no key.</summary>
     public HubLogin Identity { get; set; } = HubLogin.ManagedIdentity;
 
-    /// <summary>Client id of a managed identity that was assigned by a user, or of a workload identity.</summary>
+    /// <summary>Client id of a user-assigned managed identity or a workload identity.</summary>
     public string ClientId { get; set; } = "";
 
     /// <summary><c>host:port[,host:port]</c> of a Kafka cluster.</summary>
     public string BootstrapServers { get; set; } = "";
 
     /// <summary>
-    /// Name of the hub or topic; when it is not set, that of the connection string, and else <c>replication</c>. Part of what events are
-    /// signed with: the same wherever it is named.
+    /// Name of the hub or topic; defaults to the one in the connection string, or else <c>replication</c>. It is part of each event's
+    /// signature, so it must be the same everywhere.
     /// </summary>
     public string Hub
     {
@@ -42,20 +42,20 @@ public sealed class HubSection
     }
 
     /// <summary>
-    /// How to speak to the hub; when it is not set, AMQP with a <see cref="Namespace"/> and else Kafka. AMQP is for Azure Event Hubs.
+    /// The hub's protocol; defaults to AMQP with a <see cref="Namespace"/>, otherwise Kafka. AMQP is for Azure Event Hubs.
     /// </summary>
     public HubProtocol? Protocol { get; set; }
 
     /// <summary>With AMQP: connects through port 443.</summary>
     public bool UseWebSockets { get; set; }
 
-    /// <summary>With web sockets: the proxy to go through, <c>http://host:port</c>; empty for that of the machine.</summary>
+    /// <summary>With web sockets: the proxy, <c>http://host:port</c>; empty for the system proxy.</summary>
     public string Proxy { get; set; } = "";
 
     /// <summary>With AMQP: the consumer group this site reads in.</summary>
     public string ConsumerGroup { get; set; } = "$Default";
 
-    /// <summary>How Kafka is shown the password.</summary>
+    /// <summary>The SASL mechanism for Kafka.</summary>
     public SaslMechanism SaslMechanism { get; set; } = SaslMechanism.Plain;
 
     /// <summary>User name for SASL; empty for none.</summary>
@@ -64,26 +64,24 @@ public sealed class HubSection
     /// <summary>File with the password; it may be replaced while the silo runs.</summary>
     public string PasswordFile { get; set; } = "";
 
-    /// <summary>
-    /// How to connect; when it is not set, over TLS with a connection string or an <see cref="AuthorityFile"/>, and else without.
-    /// </summary>
+    /// <summary>How to connect; defaults to TLS with a connection string or an <see cref="AuthorityFile"/>, otherwise to no TLS.</summary>
     public SecurityProtocol? SecurityProtocol { get; set; }
 
-    /// <summary>PEM file with the authorities to trust with TLS; empty for those of the machine.</summary>
+    /// <summary>PEM file with the CAs to trust for TLS; empty for the machine's trust store.</summary>
     public string AuthorityFile { get; set; } = "";
 
-    /// <summary>PEM file with the certificate that the silo shows to Kafka; empty for none.</summary>
+    /// <summary>PEM file with the silo's client certificate for Kafka; empty for none.</summary>
     public string CertificateFile { get; set; } = "";
 
     /// <summary>PEM file with its private key.</summary>
     public string PrivateKeyFile { get; set; } = "";
 
     /// <summary>
-    /// Partitions the hub has: a divisor of 64. Azure Event Hubs has at most 32 in its standard tier and in the emulator.
+    /// The hub's partition count: a divisor of 64. Azure Event Hubs has at most 32 in its standard tier and in the emulator.
     /// </summary>
     public int Partitions { get; set; } = ReplicationOptions.DefaultHubPartitions;
 
-    /// <summary>Whether AMQP is spoken.</summary>
+    /// <summary>Whether AMQP is used.</summary>
     internal bool IsAmqp => (Protocol ?? (Namespace.Length > 0 ? HubProtocol.Amqp : HubProtocol.Kafka)) == HubProtocol.Amqp;
 
     private string? HubOfConnectionString()
@@ -99,7 +97,7 @@ public sealed class HubSection
     }
 }
 
-/// <summary>Who logs in to Azure Event Hubs without a key.</summary>
+/// <summary>The identity for keyless login to Azure Event Hubs.</summary>
 public enum HubLogin
 {
     /// <summary>The managed identity of the machine or service that the silo runs on.</summary>

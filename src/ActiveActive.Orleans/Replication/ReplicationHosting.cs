@@ -20,7 +20,7 @@ internal static class ReplicationHosting
             options.Store.ServiceId = settings.Silo.ServiceId;
             options.Store.Connection.ConnectionString = settings.Store.ConnectionString;
             options.Store.Connection.CallTimeout = settings.Store.CommandTimeout;
-            // Less than this forgets acknowledged writes when its process dies. What loss of power may take is warned of at the start.
+            // Anything weaker loses acknowledged writes if its process dies. Risk from power loss gets a start-up warning.
             options.Store.Connection.Needed = StoreDurability.ProcessDeath;
             options.Store.MaxDirtyGrains = section.MaxDirtyGrains;
             options.Store.MaxParked = section.MaxParked;

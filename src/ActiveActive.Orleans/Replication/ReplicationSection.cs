@@ -8,9 +8,7 @@ namespace ActiveActive.Silo;
 /// <summary>Section <c>Replication</c>: state that both sites write.</summary>
 public sealed class ReplicationSection
 {
-    /// <summary>
-    /// False starts a silo without replicated state: its grains that need it answer no call. For trials of a single site.
-    /// </summary>
+    /// <summary>False starts the silo without replicated state: grains that need it serve no calls. For single-site trials.</summary>
     [Description("false starts a silo without replicated state")]
     public bool Enabled { get; set; } = true;
 
@@ -18,7 +16,7 @@ public sealed class ReplicationSection
     [Description("file with the key that signs replication events, as 'openssl rand -base64 32' makes it; the same in both sites")]
     public string KeyFile { get; set; } = "";
 
-    /// <summary>File with a second key that verifies too, while keys are being changed.</summary>
+    /// <summary>File with a second key, also accepted for verification during key rotation.</summary>
     [Description("file with a second key that verifies too, while keys are being changed")]
     public string SecondKeyFile { get; set; } = "";
 
@@ -26,7 +24,7 @@ public sealed class ReplicationSection
     [Description("largest replicated state of one grain in bytes")]
     public int MaxStateBytes { get; set; } = 512 << 10;
 
-    /// <summary>How far ahead of this site's clock a stamp of the other site may be before its event is quarantined; 1 s to 1 h.</summary>
+    /// <summary>How far the other site's timestamp may be ahead of the local clock before its event is quarantined; 1 s to 1 h.</summary>
     [Description("how far ahead of this clock the other site's stamps may be before an event is quarantined")]
     public TimeSpan MaxClockAhead { get; set; } = TimeSpan.FromMinutes(1);
 
@@ -34,46 +32,43 @@ public sealed class ReplicationSection
     [Description("shortest time between two shipments to a partition of the hub; longer ships more together, and other sites see writes later")]
     public TimeSpan ShipInterval { get; set; }
 
-    /// <summary>Most grains of one of the 64 partitions that may wait for the hub; a first write of one more is shed.</summary>
+    /// <summary>Maximum grains waiting for the hub in each of the 64 partitions; beyond it, another grain's first write is shed.</summary>
     [Description("most grains of one of the 64 partitions that may wait for the hub")]
     public int MaxDirtyGrains { get; set; } = 10_000;
 
-    /// <summary>Most events of one partition that may be parked; beyond it the partition waits.</summary>
+    /// <summary>Maximum parked events per partition; beyond it the partition waits.</summary>
     [Description("most events of one of the 64 partitions that may be parked")]
     public int MaxParked { get; set; } = 1_000;
 
-    /// <summary>Most conflicts of one partition that are listed; a further one takes the place of the oldest.</summary>
+    /// <summary>Maximum conflicts listed per partition; a new one evicts the oldest.</summary>
     [Description("most conflicts of one of the 64 partitions that are listed")]
     public int MaxConflicts { get; set; } = 4_096;
 
-    /// <summary>Most conflicts of one grain that are kept; 1 to 64.</summary>
+    /// <summary>Maximum conflicts kept per grain; 1 to 64.</summary>
     [Description("most conflicts of one grain that are kept")]
     public int ConflictsPerGrain { get; set; } = 16;
 
-    /// <summary>
-    /// Whether writes that a merge combined without losing anything, such as counts of both sites, are recorded as well. They are counted
-    /// either way.
-    /// </summary>
+    /// <summary>Whether to also record writes that merged without loss, such as both sites' counts. They are counted either way.</summary>
     [Description("true records also what merges combined without losing anything")]
     public bool RecordCombined { get; set; }
 
-    /// <summary>How long a grain that was emptied is remembered at least, before all sites forget it; 100 ms to 365 days.</summary>
+    /// <summary>Minimum time an emptied grain's tombstone is kept before all sites delete it; 100 ms to 365 days.</summary>
     [Description("how long an emptied grain is remembered at least; less than a day also shortens how long its operations are")]
     public TimeSpan TombstoneAge { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>How old what a grain remembers of its store may be when a call begins; 100 ms to 1 min.</summary>
+    /// <summary>Maximum age of a grain's cached copy of the store when a call begins; 100 ms to 1 min.</summary>
     [Description("how old what a grain remembers of its store may be when a call begins; older, it is compared first")]
     public TimeSpan MaxMemoryAge { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Most grains in use whose memory a silo compares with the store ahead of their calls; 0 to 1,000,000.</summary>
+    /// <summary>Maximum grains in use whose cached state a silo checks against the store ahead of their calls; 0 to 1,000,000.</summary>
     [Description("most grains in use whose memory a silo compares ahead of their calls, many at once")]
     public int MaxGrainsKeptRecent { get; set; } = 10_000;
 
-    /// <summary>How long a silo that joins others takes to get its part of the grains; 0 to 10 min.</summary>
+    /// <summary>How long a joining silo takes to ramp up to its share of the grains; 0 to 10 min.</summary>
     [Description("how long a silo that joins others takes to get its part of the grains")]
     public TimeSpan SlowStart { get; set; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>How long a write that waits for the other site does so; 10 ms to 1 min.</summary>
+    /// <summary>Timeout for a write that waits for the other site; 10 ms to 1 min.</summary>
     [Description("how long a write that waits for the other site does so")]
     public TimeSpan RemoteAckTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
@@ -81,23 +76,23 @@ public sealed class ReplicationSection
     [Description("how long the silo waits for its store when it starts")]
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How often each partition is compared with the other site without any cause; 1 s to 1 day.</summary>
+    /// <summary>Interval of each partition's routine comparison with the other site; 1 s to 1 day.</summary>
     [Description("how often each partition is compared with the other site without any cause")]
     public TimeSpan ComparePeriod { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>What differs in the same way for this long is no write that is under way; 100 ms to 10 min.</summary>
+    /// <summary>A difference that stays unchanged this long is not a write in flight; 100 ms to 10 min.</summary>
     [Description("what differs between the sites in the same way for this long is no write that is under way")]
     public TimeSpan CompareSettleTime { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Most grains one silo exchanges in a second while it repairs or fills an empty site; 1 to 1,000,000.</summary>
+    /// <summary>Maximum grains a silo exchanges per second while repairing or filling an empty site; 1 to 1,000,000.</summary>
     [Description("most grains one silo exchanges in a second while it repairs what differs, or fills an empty site")]
     public int RepairGrainsPerSecond { get; set; } = 5_000;
 
-    /// <summary>Most bytes it exchanges in a second; 64 KiB to 1 GiB.</summary>
+    /// <summary>Maximum bytes it exchanges per second; 64 KiB to 1 GiB.</summary>
     [Description("most bytes it exchanges in a second")]
     public long RepairBytesPerSecond { get; set; } = 16 << 20;
 
-    /// <summary>How to reach the hub of each site, the own one included, by site id.</summary>
+    /// <summary>How to reach each site's hub, including the local one, by site id.</summary>
     public IDictionary<string, HubSection> Hubs { get; } = new Dictionary<string, HubSection>(StringComparer.Ordinal);
 }
 
@@ -105,9 +100,9 @@ public sealed class ReplicationSection
 internal static class ReplicationSectionValidator
 {
     /// <param name="section">The section.</param>
-    /// <param name="site">The own site.</param>
+    /// <param name="site">The local site.</param>
     /// <param name="peers">The other sites; null when hubs and key are in this process.</param>
-    /// <param name="problems">Gets what is wrong.</param>
+    /// <param name="problems">Collects the problems.</param>
     public static void Validate(ReplicationSection section, SiteId site, IReadOnlyCollection<string>? peers, ConfigurationProblems problems)
     {
         if (!section.Enabled) return;

@@ -6,12 +6,12 @@ namespace ActiveActive.Security;
 /// <summary>Mutual TLS on Orleans' connections, for silo and gateway: this file is compiled into both.</summary>
 internal static class OrleansTls
 {
-    /// <summary>Options for either end of a connection. Each handshake takes the certificates then in force.</summary>
-    /// <param name="credentials">This end's.</param>
-    /// <param name="peers">What the other end has to be.</param>
+    /// <summary>Options for either end of a connection. Each handshake uses the current certificates.</summary>
+    /// <param name="credentials">This end's credentials.</param>
+    /// <param name="peers">The roles accepted for the other end.</param>
     public static TlsOptions With(WatchedFiles<TlsCredentials> credentials, ServiceRoles peers) => new()
     {
-        // Orleans wants one up front. It is replaced below by a context, which brings the intermediates along.
+        // Orleans requires one up front. It is replaced below by a context that includes the intermediates.
         LocalCertificate = credentials.Current.Own!.TargetCertificate,
         RemoteCertificateMode = RemoteCertificateMode.RequireCertificate,
         ClientCertificateMode = RemoteCertificateMode.RequireCertificate,

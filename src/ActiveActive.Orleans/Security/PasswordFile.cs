@@ -10,7 +10,7 @@ internal static class PasswordFile
     /// <param name="key">The setting.</param>
     /// <param name="file">Its value.</param>
     /// <param name="owner">Whose password it is, for the remedy.</param>
-    /// <param name="keepsSpaces">Whether white space around it counts. Its last line breaks never do.</param>
+    /// <param name="keepsSpaces">Whether surrounding white space is significant. Trailing line breaks never are.</param>
     /// <exception cref="ConfigurationException">The file cannot be used.</exception>
     public static Func<string>? Follow(string key, string file, string owner, bool keepsSpaces = false)
     {

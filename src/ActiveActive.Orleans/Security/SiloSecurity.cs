@@ -12,11 +12,11 @@ namespace ActiveActive.Silo;
 /// <summary>A silo's certificates, and the check of every address that it listens on or dials.</summary>
 /// <param name="Own">For Orleans' ports and the operations listener; null for plain text.</param>
 /// <param name="Arbiter">For the arbiter; null when there are none.</param>
-/// <param name="Warnings">What is to be said of the settings at each start.</param>
+/// <param name="Warnings">Warnings about the settings, for every start.</param>
 internal sealed record SiloSecurity(
     WatchedFiles<TlsCredentials>? Own, WatchedFiles<TlsCredentials>? Arbiter, IReadOnlyList<ConfigurationProblem> Warnings)
 {
-    /// <summary>Holds settings that are valid otherwise to the rule on plain text.</summary>
+    /// <summary>Checks otherwise valid settings against the plain-text rule.</summary>
     public static SiloSecurity Read(SiloSettings settings, TlsSettings tls, ConfigurationProblems problems)
     {
         var (silo, rule, arbiter) = (settings.Silo, tls.Rule, settings.Arbiter);
@@ -39,7 +39,7 @@ internal sealed record SiloSecurity(
         return new SiloSecurity(tls.Own, Open(arbiter, problems), problems.Warnings);
     }
 
-    /// <summary>Closes Orleans' ports to all but silos, and the clients' port to all but silos, gateways and applications.</summary>
+    /// <summary>Restricts Orleans' ports to silos; the client port also admits gateways and applications.</summary>
     public void AddTo(IServiceCollection services)
     {
         StartWarnings.Add(services, () => Warnings);

@@ -9,7 +9,7 @@ namespace ActiveActive.Silo;
 /// Classifies a failed storage operation. The Redis provider wraps every failure in one exception, which leaves a caller only "unknown";
 /// but a command that was never sent was not applied, and a read changes nothing.
 /// </summary>
-/// <remarks>With it a site whose store is down says "not applied", and a gateway may serve the call from the other site at once.</remarks>
+/// <remarks>This way a site whose store is down reports "not applied", and a gateway can fail the call over at once.</remarks>
 internal sealed partial class GuardedGrainStorage(
     IGrainStorage inner, IConnectionMultiplexer store, StoreConnections connections, ILogger<GuardedGrainStorage> logger) : IGrainStorage
 {
@@ -24,7 +24,7 @@ internal sealed partial class GuardedGrainStorage(
         }
         catch (Exception error) when (error is not ActiveActiveException)
         {
-            // Without the cause: a caller has no storage provider to load its types from.
+            // No inner exception: the caller has no storage provider to load its types from.
             LogUnreadable(stateName, grainId, error.Message);
             throw new SiteUnavailableException($"the state of {grainId} cannot be read from the site's store.");
         }
@@ -51,7 +51,7 @@ internal sealed partial class GuardedGrainStorage(
         }
     }
 
-    /// <summary>The provider keeps of its cause only type and text, at the end of its own message.</summary>
+    /// <summary>The provider keeps only the cause's type and text, at the end of its own message.</summary>
     private static string? ServerAnswer(string message)
     {
         var at = message.LastIndexOf(ServerError, StringComparison.Ordinal);
@@ -61,7 +61,7 @@ internal sealed partial class GuardedGrainStorage(
     [LoggerMessage(1, LogLevel.Error, "State {State} of {Grain} cannot be read: {Reason}")]
     private partial void LogUnreadable(string state, GrainId grain, string reason);
 
-    /// <summary>Nothing is queued while the store is away, so what is refused here was never sent.</summary>
+    /// <summary>Nothing is queued while the store is down, so a call rejected here was never sent.</summary>
     private void RequireConnection()
     {
         if (!store.IsConnected) throw new SiteUnavailableException("the site's store cannot be reached; nothing was sent to it.");

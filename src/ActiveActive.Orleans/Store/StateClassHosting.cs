@@ -8,12 +8,12 @@ using Orleans.Storage;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Holds the site's store to what state classes are promised (G9).</summary>
+/// <summary>Enforces the state class guarantee (G9) for the site's store.</summary>
 internal static class StateClassHosting
 {
     /// <summary>
-    /// Checks the state classes when the silo starts, keeps references to grains in them, and has refusals reach callers. Follows what adds
-    /// the store.
+    /// Checks state classes at silo start, preserves their grain references, and passes rejections on to callers. Call after adding the
+    /// store.
     /// </summary>
     public static ISiloBuilder AddStateClasses(this ISiloBuilder silo, StoreOptions options)
     {
@@ -35,7 +35,7 @@ internal static class StateClassHosting
     }
 }
 
-/// <summary>Refuses to start a silo with a grain state that the site's store would not keep as it is written (G9).</summary>
+/// <summary>Fails silo start-up if a grain state would not round-trip through the site's store (G9).</summary>
 internal sealed class StateClassCheck(IOptions<GrainTypeOptions> grains, StateCodec states) : IConfigurationValidator
 {
     public void ValidateConfiguration()
@@ -47,7 +47,7 @@ internal sealed class StateClassCheck(IOptions<GrainTypeOptions> grains, StateCo
     /// <summary>What is wrong with the states that a grain class keeps in the site's store.</summary>
     public static IEnumerable<string> Problems(Type grainClass, StateCodec states)
     {
-        // Orleans' own are kept as it knows.
+        // Orleans handles its own states.
         if (grainClass.Assembly.GetName().Name!.StartsWith("Orleans.", StringComparison.Ordinal)) yield break;
         foreach (var parameter in grainClass.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .SelectMany(c => c.GetParameters()))

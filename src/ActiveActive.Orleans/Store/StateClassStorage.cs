@@ -4,14 +4,14 @@ using Orleans.Storage;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Tells callers what was wrong with a state. A storage provider wraps every failure of the serializer in its own, which says neither that
-/// nothing was applied nor what to do.
+/// Tells callers what was wrong with a state. A storage provider wraps every failure of the serializer in its own, which gives neither the
+/// outcome (not applied) nor a remedy.
 /// </summary>
-/// <remarks>It also knows which state object a grain put another one in the place of, so that what the store has beside the members of its
-/// class goes on with the new one.</remarks>
+/// <remarks>It also tracks which state object a grain replaced, so that stored data beyond the class's members carries over to the new
+/// object.</remarks>
 internal sealed class StateClassStorage(IGrainStorage inner) : IGrainStorage
 {
-    /// <summary>The state objects that were read or written last, by the holder that the grain keeps.</summary>
+    /// <summary>The state objects last read or written, keyed by the grain's state holder.</summary>
     private readonly ConditionalWeakTable<object, object> _known = [];
 
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
@@ -61,10 +61,10 @@ internal sealed class StatePass
 
     private StatePass(object? before) => Before = before;
 
-    /// <summary>That of the running call.</summary>
+    /// <summary>The current call's instance.</summary>
     public static StatePass? Current => Of.Value;
 
-    /// <summary>The state object before the one that is written.</summary>
+    /// <summary>The predecessor of the state object being written.</summary>
     public object? Before { get; }
 
     /// <summary>Why the serializer refused.</summary>

@@ -3,9 +3,9 @@ using Orleans.Storage;
 
 namespace ActiveActive.Silo;
 
-/// <summary>The stored form of grain state in the site's store: as <see cref="StateCodec"/> has it, within a size.</summary>
-/// <remarks>Size and depth are capped in both directions. State of a newer format or schema is refused: read in part and written back it
-/// would lose what the newer code kept in it. Safe for concurrent use.</remarks>
+/// <summary>Serializes grain state for the site's store in the format of <see cref="StateCodec"/>, with a size limit.</summary>
+/// <remarks>Size and depth are capped in both directions. State of a newer format or schema is rejected: reading part of it and writing it
+/// back would lose the newer code's data. Safe for concurrent use.</remarks>
 public sealed class StateSerializer : IGrainStorageSerializer
 {
     /// <summary>The only format so far.</summary>
@@ -14,7 +14,7 @@ public sealed class StateSerializer : IGrainStorageSerializer
     /// <summary>Deepest nesting read or written.</summary>
     public const int MaxDepth = StateCodec.MaxDepth;
 
-    /// <summary>Forms of ours are numbered from 1. What Orleans itself writes begins with more than this.</summary>
+    /// <summary>Our formats are numbered from 1. Orleans' own formats start with a higher byte than this.</summary>
     private const byte MostForms = 0x1F;
 
     private readonly int _maxBytes;
@@ -28,7 +28,7 @@ public sealed class StateSerializer : IGrainStorageSerializer
 
     /// <summary>Creates a serializer.</summary>
     /// <param name="maxBytes">Largest stored form in bytes, the header included.</param>
-    /// <param name="states">The form.</param>
+    /// <param name="states">The codec.</param>
     public StateSerializer(int maxBytes, StateCodec states)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxBytes, StateCodec.HeaderBytes);
@@ -36,11 +36,11 @@ public sealed class StateSerializer : IGrainStorageSerializer
         (_maxBytes, _states) = (maxBytes, states);
     }
 
-    /// <summary>Reads what Orleans wrote before the application moved in, in its JSON and in its binary form; null refuses it.</summary>
+    /// <summary>Reads pre-migration state in Orleans' JSON and binary formats; if null, such state is rejected.</summary>
     internal Lazy<(IGrainStorageSerializer Json, IGrainStorageSerializer Binary)>? Former { get; init; }
 
     /// <inheritdoc/>
-    /// <exception cref="StoredStateException">The state is too large, or could not be read again as it is.</exception>
+    /// <exception cref="StoredStateException">The state is too large, or would not round-trip.</exception>
     public BinaryData Serialize<T>(T? input)
     {
         var pass = StatePass.Current;
@@ -96,7 +96,7 @@ public sealed class StateSerializer : IGrainStorageSerializer
     }
 }
 
-/// <summary>Stored bytes cannot be read by this version, or a state cannot be stored within its bounds. The store is as before.</summary>
+/// <summary>Stored bytes cannot be read by this version, or a state cannot be stored within its bounds. The store is unchanged.</summary>
 [GenerateSerializer, Alias("aa.StoredState")]
 public sealed class StoredStateException(string message, Exception? inner = null)
     : ActiveActiveException(ErrorSlugs.Internal, CallOutcome.NotApplied, message, inner);

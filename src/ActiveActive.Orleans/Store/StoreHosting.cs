@@ -26,7 +26,7 @@ internal static class StoreHosting
         var password = PasswordFile.Follow("Store:PasswordFile", options.PasswordFile, "the store", keepsSpaces: true);
         var configuration = Configuration(options, password);
         var connections = new StoreConnections(configuration);
-        // Everything that keeps state in the site's store reaches it in the same way.
+        // All users of the site's store connect the same way.
         silo.Services.PostConfigure<RedisStrongStoreOptions>(strong => strong.CurrentPassword = password);
         silo.Services.PostConfigure<ReplicationOptions>(replicated => replicated.Store.Connection.CurrentPassword = password);
         // The store client's exceptions have to travel between silos.
@@ -53,7 +53,7 @@ internal static class StoreHosting
     {
         var configuration = StoreConnectionString.Parse(options.ConnectionString);
         if (password is not null) configuration.FollowPassword(password);
-        // A store that is away is a reason not to be ready, not a reason to end: the silo connects when it comes.
+        // An unreachable store makes the silo not ready, but does not stop it: it connects when the store is back.
         configuration.AbortOnConnectFail = false;
         configuration.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);
         // Fail fast while disconnected: the command is then known not to be applied. Queued, it could land long after its caller gave up.
@@ -74,15 +74,15 @@ public sealed class StoreOptions
     public string ConnectionString { get; set; } = "";
 
     /// <summary>
-    /// File with the password, when the connection string has none. Its last line break does not count; any other character does.
-    /// It may be replaced while the silo runs.
+    /// File with the password, if the connection string has none. Only the final line break is ignored. It may be replaced while the silo
+    /// runs.
     /// </summary>
     [Description("file with the password, of any characters; instead of one in the connection string")]
     public string PasswordFile { get; set; } = "";
 
     /// <summary>
     /// How long one command may take before its outcome counts as unknown; 100 ms to 1 min, and less than <c>Silo:ResponseTimeout</c>, so
-    /// that a grain can still say so to its caller.
+    /// that a grain can still report that to its caller.
     /// </summary>
     [Description("how long one command may take before its outcome counts as unknown")]
     public TimeSpan CommandTimeout { get; set; } = TimeSpan.FromSeconds(2);
@@ -96,8 +96,8 @@ public sealed class StoreOptions
 }
 
 /// <summary>
-/// The sockets of a client of the store, to end them when the server at their other end takes no writes any more: the address may belong to
-/// another one by now, and the client library keeps what is open.
+/// Tracks a store client's sockets, to close them when their server stops accepting writes: the address may now point to another server,
+/// and the client library keeps open connections.
 /// </summary>
 internal sealed class StoreConnections
 {
@@ -106,7 +106,7 @@ internal sealed class StoreConnections
     public StoreConnections(ConfigurationOptions configuration) =>
         configuration.BeforeSocketConnect = (endpoint, type, socket) => _open[(endpoint, type)] = socket;
 
-    /// <summary>Ends them all; the client library makes new ones at once.</summary>
+    /// <summary>Closes them all; the client library reconnects at once.</summary>
     public void Renew()
     {
         foreach (var connection in _open)

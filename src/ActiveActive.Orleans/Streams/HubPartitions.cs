@@ -7,22 +7,22 @@ namespace ActiveActive.Silo;
 /// events in any others.
 /// </summary>
 /// <param name="site">The hub's site.</param>
-/// <param name="section">What is set.</param>
+/// <param name="section">The configuration.</param>
 /// <param name="ask">Asks the hub; throws when it does not answer.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">Logs when a hub that was down at start turns out to have another count.</param>
 internal sealed partial class HubPartitions(
     string site, StreamsSection section, Func<CancellationToken, Task<int>> ask, TimeProvider time, ILogger logger)
 {
-    /// <summary>No silo waits longer for a hub when it starts.</summary>
+    /// <summary>Longest wait for a hub at silo start.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    /// <summary>Between two questions to a hub that was away, and between two complaints about one that is not as it is set.</summary>
+    /// <summary>Interval between retries of an unreachable hub, and between log entries about a mismatch.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
-    /// <summary>The number that is set, which is the hub's if it can be asked.</summary>
-    /// <param name="stopping">Ends looking for a hub that is away.</param>
-    /// <exception cref="OrleansConfigurationException">The hub has another number.</exception>
+    /// <summary>The configured count, verified against the hub if it is reachable.</summary>
+    /// <param name="stopping">Stops the retries of an unreachable hub.</param>
+    /// <exception cref="OrleansConfigurationException">The hub's count differs.</exception>
     public async Task<int> CountAsync(CancellationToken stopping)
     {
         if (await TryAskAsync(stopping) is not { } found) _ = LookLaterAsync(stopping);
@@ -37,7 +37,7 @@ internal sealed partial class HubPartitions(
             await Task.Delay(Period, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (await TryAskAsync(stopping) is not { } found) continue;
             if (found == section.Partitions) return;
-            // Ending now would take away what works; the next start is refused.
+            // Stopping now would take down what still works; the next start will fail.
             LogOtherNumber(logger, Problem(found).ToString());
         }
     }

@@ -14,8 +14,8 @@ using StackExchange.Redis;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Streams of the application over the hubs of all sites, through <c>Microsoft.Orleans.Streaming.EventHubs</c>: a provider for each site,
-/// <c>events-{site}</c>. What one site writes the grains of every site hear of.
+/// Streams of the application over the hubs of all sites, through <c>Microsoft.Orleans.Streaming.EventHubs</c>: one provider per site,
+/// <c>events-{site}</c>. Grains in every site receive the events of each site.
 /// </summary>
 internal static class StreamsHosting
 {
@@ -43,7 +43,7 @@ internal static class StreamsHosting
     {
         var (name, section) = (NameOf(site), settings.Streams);
         silo.Services.AddOptions<EventHubOptions>(name).Configure(options => Reach(options, section, hub, password));
-        // By default it would begin with what comes next, and miss what waits in the hub.
+        // By default it would start from now and miss the events waiting in the hub.
         silo.Services.AddOptions<EventHubReceiverOptions>(name).Configure(options => options.StartFromNow = false);
         silo.Services.AddKeyedSingleton<IStreamQueueCheckpointerFactory>(name, (services, _) => new StoreCheckpoints(
             services.GetRequiredService<IConnectionMultiplexer>(), $"{{{settings.Silo.ServiceId}:streams}}/{name}/{section.Hub}",
@@ -87,7 +87,7 @@ internal static class StreamsHosting
 }
 
 /// <summary>
-/// Orleans' adapter, but for one thing: it would ask the hub for its partitions, and no silo could start without every site's hub.
+/// Orleans' adapter, except that it does not ask the hub for its partitions: no silo could then start unless every site's hub was up.
 /// </summary>
 internal sealed class ApplicationHub(
     string name, HubPartitions partitions, EventHubOptions hub, EventHubReceiverOptions receiver,
@@ -122,7 +122,7 @@ public sealed class StreamsSection
     [Description("hub for events of the application, in the same Event Hubs namespaces as those of replication; empty for none")]
     public string Hub { get; set; } = "";
 
-    /// <summary>Partitions it has; 1 to 2000.</summary>
+    /// <summary>Its partition count; 1 to 2000.</summary>
     [Description("partitions it has")]
     public int Partitions { get; set; } = 4;
 
@@ -165,8 +165,8 @@ internal static class StreamsSectionValidator
 }
 
 /// <summary>
-/// Keeps in the site's store how far Orleans' provider has read a hub: a hash with a field for each partition. Orleans moves it on when it
-/// drops events from memory and when it stops in order, so that after a crash events are delivered again.
+/// Checkpoints Orleans' read position in a hub to the site's store, as a hash with one field per partition. Orleans advances it when it
+/// evicts events from memory and on graceful shutdown, so events are redelivered after a crash.
 /// </summary>
 /// <param name="store">The store.</param>
 /// <param name="key">Key of the hash.</param>
@@ -190,7 +190,7 @@ internal sealed class StoreCheckpoints(IConnectionMultiplexer store, string key,
             return _offset ?? "";
         }
 
-        /// <summary>A write that fails is made good by the next one; until then more would be delivered again.</summary>
+        /// <summary>The next write makes up for a failed one; until then, more would be redelivered.</summary>
         public void Update(string offset, DateTime utcNow)
         {
             if (_offset == offset) return;

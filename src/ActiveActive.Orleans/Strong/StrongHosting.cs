@@ -25,7 +25,7 @@ internal static class StrongHosting
             options.MaxTransactionStates = section.MaxTransactionStates;
             options.TransactionTimeout = section.TransactionTimeout;
             options.ResultRetention = section.ResultRetention;
-            // Part of what the host gives itself to stop in: connections and the site link want some of it too.
+            // Only part of the host's shutdown timeout: connections and the site link need time too.
             options.HandOverTimeout = settings.Silo.ShutdownTimeout / 2;
         })
         .AddRedisStrongStore(options =>
@@ -46,8 +46,8 @@ internal static class StrongHosting
 }
 
 /// <summary>
-/// Section <c>Strong</c>: state that one site owns at a time. Ownership is recorded at the arbiter of section <c>Arbiter</c>, and both are
-/// there or neither is.
+/// Section <c>Strong</c>: state that one site owns at a time. The arbiter of section <c>Arbiter</c> records ownership; configure both or
+/// neither.
 /// </summary>
 public sealed class StrongSection
 {
@@ -63,7 +63,7 @@ public sealed class StrongSection
     [Description("how long the other site's store may leave a write unanswered before writes go on without it")]
     public TimeSpan PeerSilence { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How much longer the other site waits while the owner's site has live silos that can take over themselves.</summary>
+    /// <summary>Extra time the other site waits while the owner's site has live silos that could take over.</summary>
     [Description("how much longer the other site waits while the owner's site has live silos")]
     public TimeSpan SiteGrace { get; set; } = TimeSpan.FromSeconds(2);
 
@@ -77,19 +77,19 @@ public sealed class StrongSection
     [Description("largest result of an operation with an id in bytes")]
     public int MaxResultBytes { get; set; } = 64 << 10;
 
-    /// <summary>Most results that one state remembers, 100 to 1,000,000; one of more than 1 KiB counts once for each.</summary>
+    /// <summary>Maximum results remembered per state, 100 to 1,000,000; a result over 1 KiB counts once per KiB.</summary>
     [Description("most results that one state remembers, in KiB begun; a further operation with an id is refused")]
     public int MaxResultsPerState { get; set; } = 100_000;
 
-    /// <summary>Most reminders of one group: 1 to 1,000,000. Each takes some 500 bytes of its holder's memory.</summary>
+    /// <summary>Maximum reminders per group: 1 to 1,000,000. Each takes about 500 bytes of its holder's memory.</summary>
     [Description("how many reminders one ownership group may have")]
     public int MaxRemindersPerGroup { get; set; } = 100_000;
 
-    /// <summary>Most states that one transaction commits with: 1 to 1,000.</summary>
+    /// <summary>Maximum states in one transaction's commit: 1 to 1,000.</summary>
     [Description("most states that one transaction commits with")]
     public int MaxTransactionStates { get; set; } = 256;
 
-    /// <summary>How long a transaction may take until it commits, and anybody wait for a lock: 1 s to 10 min.</summary>
+    /// <summary>Timeout for a transaction to commit, and for any lock wait: 1 s to 10 min.</summary>
     [Description("how long a transaction may take, and anybody wait for a lock")]
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
@@ -98,7 +98,7 @@ public sealed class StrongSection
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromHours(24);
 }
 
-/// <summary>Validates section <c>Strong</c>; without an arbiter it means nothing and is not looked at.</summary>
+/// <summary>Validates section <c>Strong</c>, which is ignored without an arbiter.</summary>
 internal static class StrongSectionValidator
 {
     public static void Validate(StrongSection section, ArbiterOptions arbiter, ConfigurationProblems problems)

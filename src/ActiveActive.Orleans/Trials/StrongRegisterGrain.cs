@@ -57,7 +57,7 @@ internal sealed record RegisterState
     public RegisterState Set(long value) => new() { Value = value, Version = Version + 1 };
 
     /// <summary>Adds.</summary>
-    /// <exception cref="ConflictException">The sum has more than 64 bits.</exception>
+    /// <exception cref="ConflictException">The sum overflows 64 bits.</exception>
     public RegisterState Add(long delta) => (Int128)(Value ?? 0) + delta is var sum && sum >= long.MinValue && sum <= long.MaxValue
         ? Set((long)sum) : throw new ConflictException($"the register holds {Value}, and cannot hold {delta} more.");
 
@@ -96,7 +96,7 @@ internal sealed class RegisterTransactionsGrain(IStrongTransactions transactions
 [Alias("test.ITransactionalRegister")]
 internal interface ITransactionalRegister : IGrainWithStringKey
 {
-    /// <returns>What it held before.</returns>
+    /// <returns>Its previous value.</returns>
     [Transaction(TransactionOption.Join), Alias("Take")]
     Task<long?> Take(RegisterStep step);
 }

@@ -7,13 +7,12 @@ using TextSet = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCod
 namespace ActiveActive.Silo.Trials;
 
 /// <summary>
-/// The replicated test state as this very silo answers it, and as the site's store holds it. A gateway asks whichever silo it likes; what
-/// only one of them believes, from an old entry of its grain directory or in an activation that should not be there, shows only to who asks
-/// each.
+/// Exposes the replicated test state as this silo sees it and as the site's store holds it. A gateway may ask any silo, so one silo's
+/// divergent view (from a stale directory entry or a stray activation) shows only if each is asked.
 /// </summary>
 internal static class TrialHosting
 {
-    /// <summary>Adds <c>/test/*</c> for who has the operations key; nothing without faults enabled.</summary>
+    /// <summary>Adds <c>/test/*</c>, which requires the operations key, if faults are enabled.</summary>
     public static IServiceCollection AddTrials(this IServiceCollection services, FaultOptions options) =>
         options.Enabled ? services.AddSingleton<StoredTestState>().AddSingleton(new OperatorsPage(Map)) : services;
 
@@ -39,7 +38,7 @@ internal static class TrialHosting
         }));
     }
 
-    /// <summary>A silo that starts, stops or was evicted cannot answer: that is no failure of it, and no news for its log.</summary>
+    /// <summary>A silo that is starting, stopping or evicted cannot answer; that is not a failure and is not logged.</summary>
     private static async Task<IResult> AnswerAsync<T>(Func<Task<T>> ask)
     {
         try
@@ -56,17 +55,17 @@ internal static class TrialHosting
     }
 }
 
-/// <summary>Reads what the site's store holds, past every grain: over a connection of its own, made when it is first asked.</summary>
+/// <summary>Reads the site's store directly, bypassing grains, over its own lazily opened connection.</summary>
 /// <remarks>Safe for concurrent use.</remarks>
 internal sealed class StoredTestState(IServiceProvider services) : IAsyncDisposable
 {
     private readonly SemaphoreSlim _connecting = new(1, 1);
     private ReplicatedStore? _store;
 
-    /// <summary>Reads the state of a grain; that of an unknown one is empty.</summary>
+    /// <summary>Reads a grain's state; empty for an unknown grain.</summary>
     /// <param name="grain">The grain.</param>
     /// <param name="state">Name of its state.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task<Causal<T>> ReadAsync<T>(
         GrainId grain, string state, CancellationToken cancellationToken) where T : class, IDotStore<T>

@@ -4,10 +4,10 @@ namespace ActiveActive.Traffic;
 
 /// <summary>The state of one call between its attempts. Pure decisions; not for concurrent use.</summary>
 /// <remarks>
-/// A <em>lap</em> tries the candidate sites in order, at once. After a lap it waits, longer each time, and the next lap goes by the
-/// candidates of the moment. Once an attempt may have been applied the call is <em>bound</em>: what it is told in the end is that the
-/// outcome is unknown, whatever later attempts say of themselves. It stays in that attempt's site then, and no other may see it; unless the
-/// state is <em>owned</em>, because every owner knows the operations of those before it.
+/// A <em>lap</em> tries the candidate sites in order, without waiting. Laps are separated by a growing backoff, and each uses the current
+/// candidates. Once an attempt may have been applied, the call is <em>bound</em>: if it fails, its outcome is unknown, whatever later
+/// attempts report. It is then pinned to that attempt's site, unless the state is <em>owned</em>, because every owner knows its
+/// predecessors' operations.
 /// </remarks>
 internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool idempotent, bool owned, uint chance)
 {
@@ -27,25 +27,25 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
         ? _lap[_position]
         : _lap[_position] with { Reason = RouteReason.Failover };
 
-    /// <summary>How often it was sent.</summary>
+    /// <summary>How many times it was sent.</summary>
     public int Attempts { get; private set; }
 
     /// <summary>True once an attempt may have been applied.</summary>
     public bool IsBound { get; private set; }
 
-    /// <summary>How the last attempt ended that was sent; null before.</summary>
+    /// <summary>The failure of the last attempt sent; null before that.</summary>
     public Exception? Last { get; private set; }
 
     /// <summary>What kind of failure that was.</summary>
     public CallFailure LastFailure { get; private set; }
 
-    /// <summary>It is being sent.</summary>
+    /// <summary>An attempt is sent.</summary>
     public void Sent() => Attempts++;
 
     /// <summary>The site was not tried: there is no connection to it yet.</summary>
     public void NotConnected() => _next = RetryTarget.NextSite;
 
-    /// <summary>The site was not tried: too many calls are under way to it.</summary>
+    /// <summary>The site was not tried: it has too many calls in flight.</summary>
     public void Refused()
     {
         _full++;
@@ -69,7 +69,7 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
         if (IsBound && !owned) return CallStep.After(Wait(), replan: false);
         if (_next == RetryTarget.Owner)
         {
-            // The first costs no wait. Sites that go on sending it to and fro do not agree yet.
+            // The first redirect needs no wait. Repeated redirects mean the sites do not agree yet.
             (_position, _full) = (0, 0);
             return CallStep.After(_redirects++ == 0 ? TimeSpan.Zero : Wait(), replan: true);
         }
@@ -80,10 +80,10 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
         return CallStep.After(Wait(), replan: true);
     }
 
-    /// <summary>Begins a new lap with the candidates of the moment.</summary>
+    /// <summary>Begins a new lap with the current candidates.</summary>
     public void Replan(RouteCandidate[] candidates) => _lap = candidates;
 
-    /// <summary>Between half of the doubling wait and all of it, so that calls that failed together do not come back together.</summary>
+    /// <summary>Exponential backoff with jitter (50 to 100%), so calls that failed together do not retry together.</summary>
     private TimeSpan Wait()
     {
         var wait = FirstWait * (1 << Math.Min(_waits, 10));
@@ -132,8 +132,8 @@ internal static class CallVerdict
     }
 
     /// <summary>
-    /// Orleans' own messages name addresses of silos and types of the application, and this one reaches the application's callers. Programs
-    /// have them in the inner exception.
+    /// Orleans' messages contain silo addresses and application types, and this text reaches the application's callers. Code can find them
+    /// in the inner exception.
     /// </summary>
     private static string Tell(Exception? last) => last switch
     {
@@ -154,14 +154,14 @@ internal static class CallVerdict
 }
 
 /// <summary>
-/// What may be done after a failed attempt. Pure: never repeats what may have been applied, unless a repeat does no harm there.
+/// Decides where a failed attempt may be retried. Pure. Never retries what may have been applied, unless a retry there is harmless.
 /// </summary>
 internal static class RetryRule
 {
     /// <summary>Decides.</summary>
     /// <param name="failure">How the attempt failed.</param>
     /// <param name="readOnly">The method changes nothing: it may be repeated anywhere.</param>
-    /// <param name="idempotent">The caller vouches for a repeat in the same site.</param>
+    /// <param name="idempotent">The caller guarantees that a retry in the same site is safe.</param>
     public static RetryTarget After(CallFailure failure, bool readOnly, bool idempotent) => failure switch
     {
         CallFailure.NotApplied or CallFailure.Overloaded => RetryTarget.NextSite,
@@ -184,6 +184,6 @@ internal enum RetryTarget
     /// <summary>To the next site in order; after the last, to the first again.</summary>
     NextSite = 2,
 
-    /// <summary>To the site that owns the state, by what is known now.</summary>
+    /// <summary>To the state's owner, as currently known.</summary>
     Owner = 3,
 }

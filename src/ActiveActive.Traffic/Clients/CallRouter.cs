@@ -8,9 +8,9 @@ using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>Carries one call through: candidates from the snapshot, attempts, and the rule for repeating.</summary>
-/// <remarks>The request made by the routed reference is handed to the chosen client as it is. A client reads it and does not change or keep
-/// it, so that it can be handed to another one after a failure.</remarks>
+/// <summary>Executes one call: picks candidates from the snapshot, makes attempts and applies the retry rule.</summary>
+/// <remarks>The routed reference's request is passed to the chosen client as is. Clients neither change nor retain it, so it can be passed
+/// to another one after a failure.</remarks>
 internal sealed class CallRouter(
     MultiClusterClientOptions options, TrafficState state, IReadOnlyList<ClusterConnection> clusters, TrafficMetrics metrics,
     TimeProvider time)
@@ -67,14 +67,14 @@ internal sealed class CallRouter(
             .ConfigureAwait(false);
     }
 
-    /// <summary>Carries on after a first attempt that failed or could not be made.</summary>
+    /// <summary>Continues after a first attempt that failed or could not be made.</summary>
     private async ValueTask<T?> GoOnAsync<T>(
         GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int group, RouteCandidate[] candidates,
         long started, Attempt attempt, Exception? error, int session)
     {
         var wish = RouteScope.Current?.Wish ?? default;
         var readOnly = (methodOptions & InvokeMethodOptions.ReadOnly) != 0;
-        // A call for the next elements must not be repeated: the answer that was lost had elements in it.
+        // Never retry a call for the next elements: the lost response contained elements.
         var call = new CallProgress(
             candidates, readOnly, wish.Idempotent && reference is not IAsyncEnumerableGrainExtension,
             owned: group != OwnerDirectory.NoGroup, (uint)started);
@@ -122,8 +122,8 @@ internal sealed class CallRouter(
     }
 
     /// <summary>
-    /// Has a site that does not own the state say who does, so that the next call goes there directly. Where the owner is known and cannot
-    /// be reached from here, the other site may be able to: then it sends the call on itself.
+    /// Asks a non-owning site to redirect, so the next call goes straight to the owner. If the owner is known but unreachable from here,
+    /// the other site may still reach it, and forwards the call instead.
     /// </summary>
     /// <remarks>Affects this call only: changes to the request context end with the calling async method.</remarks>
     private void AskForRedirects(GrainReference called, int group, in Attempt attempt)
@@ -226,7 +226,7 @@ internal sealed class CallRouter(
             state.WentElsewhere(from, TrafficMetrics.Word(call.LastFailure), CallWords.Why(call.Last!), time.GetUtcNow());
     }
 
-    /// <summary>What comes next, within the bounds that hold for all calls.</summary>
+    /// <summary>The next step, within the limits shared by all calls.</summary>
     private CallStep Step(ref CallProgress call, long started)
     {
         var step = call.Next(options.MaxAttempts);
@@ -242,8 +242,8 @@ internal sealed class CallRouter(
         RouteCandidate Candidate, ConnectedCluster? Connected, GatewayConnections.Mark Before, bool IsRefused)
     {
         /// <summary>
-        /// The routed reference itself will do: a client reads its grain and interface. Only what keeps it for later needs one of the
-        /// client's own.
+        /// The routed reference suffices: a client only reads its grain and interface. Only code that retains it needs the client's own
+        /// reference.
         /// </summary>
         public GrainReference Target(GrainReference routed, RequestShape shape) => (shape & RequestShape.TakesGrainToken) == 0
             ? routed
@@ -251,15 +251,14 @@ internal sealed class CallRouter(
     }
 }
 
-/// <summary>Knows the shape of every kind of request; each is worked out once.</summary>
+/// <summary>Computes and caches the shape of each request type.</summary>
 internal sealed class RequestShapes
 {
     private readonly ConcurrentDictionary<Type, RequestShape> _shapes = new();
 
     /// <summary>The shape of a request.</summary>
-    /// <exception cref="NotSupportedException">It hands an observer over. An observer is reached through the client that made it, and so by
-    /// one cluster only: the grain would take it and its notifications would go nowhere. One inside another argument is not
-    /// seen.</exception>
+    /// <exception cref="NotSupportedException">It passes an observer, which only one cluster can reach, through the client that created it:
+    /// the grain would accept it, but its notifications would be lost. Observers nested in other arguments are not detected.</exception>
     public RequestShape Of(IInvokable request)
     {
         if (!_shapes.TryGetValue(request.GetType(), out var shape)) shape = Learn(request);
@@ -286,7 +285,7 @@ internal sealed class RequestShapes
         : RequestShape.Plain;
 }
 
-/// <summary>What the parameters of a grain method ask of the router.</summary>
+/// <summary>What a grain method's parameters require of the router.</summary>
 [Flags]
 internal enum RequestShape
 {
@@ -296,15 +295,13 @@ internal enum RequestShape
     /// <summary>It can take an observer.</summary>
     TakesObserver = 1,
 
-    /// <summary>
-    /// It takes a <see cref="GrainCancellationToken"/>, which sends its cancellation to the reference it was handed over with.
-    /// </summary>
+    /// <summary>It takes a <see cref="GrainCancellationToken"/>, which sends its cancellation to the reference it was passed to.</summary>
     TakesGrainToken = 2,
 }
 
 /// <summary>
-/// Remembers which site an <c>IAsyncEnumerable</c> is served by: an enumeration lives in one activation, so its later calls go where the
-/// first one was answered, whatever policy and health say meanwhile.
+/// Remembers which site an <c>IAsyncEnumerable</c> is served by: an enumeration lives in one activation, so later calls go to the site that
+/// answered the first, regardless of policy and health.
 /// </summary>
 /// <remarks>Each enumeration has a reference of its own, made by the runtime; the entry lives as long as that. Safe for concurrent
 /// use.</remarks>

@@ -9,18 +9,18 @@ using Orleans.Runtime;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// The Orleans client of one cluster in a container of its own: two clients in one container silently merge into one. Connects in the
-/// background, for ever: a cluster that is down holds nobody up and is used when it comes.
+/// One cluster's Orleans client, in its own container: two clients in one container silently merge. Connects in the background and retries
+/// forever, so a cluster that is down blocks nobody and is used once it is up.
 /// </summary>
-/// <remarks>Life: <see cref="Start"/> once, then <see cref="DisposeAsync"/>. <see cref="Client"/> is set from the first connection on and
-/// stays; Orleans reconnects by itself from then on.</remarks>
+/// <remarks>Lifecycle: <see cref="Start"/> once, then <see cref="DisposeAsync"/>. <see cref="Client"/> is set on the first connection and
+/// stays set; Orleans handles reconnects.</remarks>
 internal sealed partial class ClusterConnection : IAsyncDisposable
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(300);
 
     private static readonly TimeSpan LoadPeriod = TimeSpan.FromSeconds(5);
 
-    /// <summary>Grains are spread over the gateways, so that numbers in a row ask different ones.</summary>
+    /// <summary>Grains are spread over the gateways, so consecutive numbers probe different ones.</summary>
     private const int Targets = 32;
 
     private readonly ClusterRegistration _registration;
@@ -62,14 +62,14 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     /// <summary>The plain client; null before the first connection.</summary>
     public IClusterClient? Client => _current?.Client;
 
-    /// <summary>Calls under way.</summary>
+    /// <summary>Calls in flight.</summary>
     public InFlightLimit InFlight { get; }
 
     public KeyValuePair<string, object?> Tag { get; }
 
     public void Start() => _running = RunAsync(_stop.Token);
 
-    /// <summary>A call was answered, by whatever answer. The way of every good call.</summary>
+    /// <summary>A call got a response of any kind. Every successful call comes here.</summary>
     public void Answered()
     {
         _silence.Break();
@@ -121,7 +121,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             }
             catch (Exception error) when (!stop.IsCancellationRequested)
             {
-                // The retry filter covers what Orleans foresees; a membership database that is not there yet is more than that.
+                // The retry filter covers only the failures Orleans expects, not a membership database that is not up yet.
                 LogNotConnected(_logger, Site, error.Message);
                 _state.Observe(_index, static machine => machine.ConnectFailed());
                 await StopHostAsync().ConfigureAwait(false);
@@ -157,8 +157,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     }
 
     /// <summary>
-    /// Probes at a fixed rate, whether or not the last probe has come back: a site that falls silent is known within one time-out and the
-    /// periods of the missing failures, and not after as many time-outs.
+    /// Probes at a fixed rate without waiting for the previous probe: a silent site is detected after one timeout plus a period per further
+    /// failure needed, not a timeout per failure.
     /// </summary>
     private async Task ProbeAsync(IClusterClient client, CancellationToken stop)
     {
@@ -199,7 +199,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         {
             LogProbeFailed(_logger, Site, error.Message);
             _state.Observe(_index, machine => machine.ProbeFailed(number));
-            // Not earlier: what was under way when the site fell silent has been given up by now, and is not sent again over another
+            // Not earlier: by now, calls in flight when the site fell silent have timed out, and will not be resent over another
             // connection.
             if (error is TimeoutException && _silence.Until(sentAt) >= _options.AttemptTimeout)
                 _connections.GiveUp(_options.AttemptTimeout, sentAt);
@@ -211,12 +211,12 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         var target = client.GetGrain<IManagementGrain>(number % Targets).AsReference<IAsyncEnumerableGrainExtension>();
         // Not with the connection's token: Orleans would send the cancellation through a client that is being disposed, and throw.
         await target.DisposeAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
-        // Here, and not where the answer is waited for: one that is too late for the probe shows as well that the connections carry.
+        // Here, not where the response is awaited: even a late response proves that the connections work.
         _silence.Break();
     }
 
     /// <summary>
-    /// Asks the cluster's silos in turn whether the site's store takes writes: probes do not touch it. What cannot be known changes nothing.
+    /// Asks the silos in turn whether the site's store accepts writes, which probes do not test. An inconclusive result changes nothing.
     /// </summary>
     private async Task AskStoresAsync(IClusterClient client, CancellationToken stop)
     {
@@ -237,7 +237,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks how busy the site's machines are. What cannot be known changes nothing.</summary>
+    /// <summary>Asks how busy the site's machines are. An inconclusive result changes nothing.</summary>
     private async Task AskLoadsAsync(IClusterClient client, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(LoadPeriod, _time);
@@ -299,8 +299,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
 public sealed record ClusterRegistration(SiteId Site, Action<IClientBuilder> Configure);
 
 /// <summary>
-/// The connections of one Orleans client, so that dead ones can be given up. TCP repeats what was lost after pauses that double, up to two
-/// minutes: a path that was cut and has healed would stay unused for as long again as the cut had lasted.
+/// Tracks one Orleans client's connections, so dead ones can be closed. TCP doubles its retransmission delay up to two minutes, so a healed
+/// path would stay unused for as long again as the cut lasted.
 /// </summary>
 /// <remarks>Safe for concurrent use.</remarks>
 internal sealed class OpenConnections(TimeProvider time)
@@ -321,10 +321,9 @@ internal sealed class OpenConnections(TimeProvider time)
         }
     };
 
-    /// <summary>Closes those that had been open throughout a silence; Orleans opens others.</summary>
+    /// <summary>Closes the connections that were open throughout a silence; Orleans opens new ones.</summary>
     /// <param name="silence">How long it lasted.</param>
-    /// <param name="until">When the last question was sent that was not answered: what has passed since may have been a pause of this
-    /// process.</param>
+    /// <param name="until">When the last unanswered probe was sent; the time since may have been a pause of this process.</param>
     public void GiveUp(TimeSpan silence, long until)
     {
         foreach (var (connection, openedAt) in _open)
@@ -348,18 +347,17 @@ internal sealed record ConnectedCluster(
 /// <remarks>
 /// <para>The runtime reports a connection before it writes to it, and after it has stopped writing. Reports may arrive out of order, so the
 /// change in each is counted and the total in it is ignored.</para>
-/// <para>Why it is needed: the client sends what was under way on a connection that closes <em>again</em>, over another gateway, without
-/// telling. What a failure then says of itself ("no gateways available", "rejected") is said of the last copy only. Safe for concurrent
-/// use.</para>
+/// <para>Needed because the client silently <em>resends</em> a closed connection's in-flight calls over another gateway. A failure ("no
+/// gateways available", "rejected") then describes only the last copy. Safe for concurrent use.</para>
 /// </remarks>
 internal sealed class GatewayConnections
 {
     private const long OneOpened = 1L << 32;
 
-    // Opened in the upper half and closed in the lower one, so that one read sees both of the same moment.
+    // The upper half counts opens and the lower half closes, so one read gets both atomically.
     private long _counts;
 
-    /// <summary>Connections there are now.</summary>
+    /// <summary>The current connection count.</summary>
     public int Connected => Read().Connected;
 
     /// <summary>The runtime reported a change.</summary>
@@ -379,7 +377,7 @@ internal sealed class GatewayConnections
     /// <summary>How many connections have been opened and closed up to a moment.</summary>
     public readonly record struct Mark(int Opened, int Closed)
     {
-        /// <summary>Connections there were.</summary>
+        /// <summary>The connection count then.</summary>
         public int Connected => Opened - Closed;
 
         /// <summary>True when there was no connection at any time from this moment to a later one: nothing can have been sent.</summary>

@@ -2,10 +2,10 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>How busy the machines of a cluster are, as its silos tell by Orleans' own statistics.</summary>
+/// <summary>How busy a cluster's machines are, according to its silos' Orleans statistics.</summary>
 internal static class ClusterLoad
 {
-    /// <summary>Part of their processors that silos use, 0 to 1; null when none says.</summary>
+    /// <summary>The silos' CPU usage, 0 to 1; null if none reports it.</summary>
     public static async Task<double?> AskAsync(IClusterClient client)
     {
         var management = client.GetGrain<IManagementGrain>(0);
@@ -16,7 +16,7 @@ internal static class ClusterLoad
             (silo.Endpoint.Address.ToString(), (double)figures.EnvironmentStatistics.FilteredCpuUsagePercentage, figures.IsOverloaded)));
     }
 
-    /// <summary>Silos of one machine add up; machines count alike. One that sheds has nothing left.</summary>
+    /// <summary>Silos on one machine add up; machines weigh equally. A silo that sheds has no capacity left.</summary>
     public static double? Of(IEnumerable<(string Machine, double Percent, bool IsOverloaded)> silos)
     {
         double[] machines = [.. silos.GroupBy(s => s.Machine)

@@ -3,7 +3,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// An Orleans grain factory whose calls are routed to one of several clusters when they are made, not when the reference is got. Singleton;
+/// An Orleans grain factory that routes each call to one of several clusters at call time, not when the reference is obtained. Singleton;
 /// safe for concurrent use.
 /// </summary>
 /// <remarks>
@@ -11,9 +11,9 @@ namespace ActiveActive.Traffic;
 /// behave as with one cluster, and they may be passed as arguments. A call crosses between sites at most once (T4).</para>
 /// <para>A call moves to another site only while it is known not to have been applied, or when its method is <c>[ReadOnly]</c>. It fails
 /// with <see cref="SiteUnavailableException"/> when it was applied nowhere, with <see cref="OutcomeUnknownException"/> when that is not
-/// known, and with <see cref="OverloadedException"/> when it was shed. What the grain itself throws arrives as it is.</para>
+/// known, and with <see cref="OverloadedException"/> when it was shed. The grain's own exceptions pass through unchanged.</para>
 /// <para>A reference that a grain returns is routed too; one inside a returned object belongs to the site that answered.</para>
-/// <para>Observers belong to one cluster: create and hand them over on <see cref="GetCluster"/>. A routed call that is given one throws
+/// <para>Observers belong to one cluster: create and pass them through <see cref="GetCluster"/>. A routed call that is given one throws
 /// <see cref="NotSupportedException"/>.</para>
 /// </remarks>
 public interface IMultiClusterClient : IGrainFactory
@@ -30,25 +30,25 @@ public interface IMultiClusterClient : IGrainFactory
     /// <summary>Which site a call would go to at this moment, and why.</summary>
     /// <param name="grain">The called grain.</param>
     /// <param name="isWrite">Whether it writes: its method is not <c>[ReadOnly]</c>.</param>
-    /// <param name="wish">What the caller says.</param>
+    /// <param name="wish">The caller's routing preferences.</param>
     RouteExplanation Explain(GrainId grain, bool isWrite, RouteWish wish = default) =>
         RouteExplanation.Of(Traffic, grain, isWrite, wish, isStrong: false, owner: -1);
 
     /// <summary>The client of one cluster, without routing, retries or health.</summary>
     /// <exception cref="InvalidRequestException">There is no such site.</exception>
-    /// <exception cref="SiteUnavailableException">Its cluster has not been connected to since this process started.</exception>
+    /// <exception cref="SiteUnavailableException">This process has never connected to its cluster.</exception>
     IClusterClient GetCluster(SiteId site);
 }
 
 /// <summary>Waiting for clusters.</summary>
 public static class MultiClusterClientReadiness
 {
-    /// <summary>Waits until a site is up. Calls may be made before; they then go elsewhere, or fail as not applied.</summary>
+    /// <summary>Waits until a site is up. Earlier calls are allowed; they go elsewhere, or fail as not applied.</summary>
     /// <param name="client">The client, started with its application.</param>
     /// <param name="site">The site; the default value means any that is not drained.</param>
     /// <param name="timeout">Longest wait.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="SiteUnavailableException">It was not up in time; the message says how each site is.</exception>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="SiteUnavailableException">It was not up in time; the message gives each site's state.</exception>
     public static async Task WaitForSiteAsync(
         this IMultiClusterClient client, SiteId site, TimeSpan timeout, CancellationToken cancellationToken = default)
     {

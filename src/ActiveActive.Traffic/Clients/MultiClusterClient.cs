@@ -53,7 +53,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
 
     public TrafficSnapshot Traffic => _state.Snapshot;
 
-    /// <summary>Callers of this want streams or another service of one cluster's client.</summary>
+    /// <summary>Callers use this for streams or other services of a single cluster's client.</summary>
     IServiceProvider IClusterClient.ServiceProvider =>
         throw new NotSupportedException(
             "streams and other services belong to one cluster's client: take them from GetCluster(site) of IMultiClusterClient.");
@@ -162,9 +162,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         return _references.CreateReference(GrainId.Create(types.Grain, key), types.Interface);
     }
 
-    /// <summary>
-    /// Which grain class serves an interface is known to clusters, not to us: ask one that has been connected to, once per interface.
-    /// </summary>
+    /// <summary>Only clusters know which grain class implements an interface: ask one that has connected, once per interface.</summary>
     private (GrainType, GrainInterfaceType) Resolve(Type interfaceType, IdSpan key, string? prefix)
     {
         ArgumentException? unknown = null;
@@ -201,7 +199,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
     }
 }
 
-/// <summary>Containers for Orleans clients inside a process that is hosted by somebody else.</summary>
+/// <summary>Containers for Orleans clients inside another host's process.</summary>
 internal static class ClientHosts
 {
     /// <summary>An empty container that logs where its owner logs and leaves signals to its owner.</summary>
@@ -222,8 +220,8 @@ internal static class ClientHosts
 }
 
 /// <summary>
-/// What routed references call instead of Orleans' own reference runtime. A generated reference hands over its typed request; the router
-/// hands it on to the reference runtime of the chosen cluster's client.
+/// Replaces Orleans' reference runtime for routed references. A generated reference passes in its typed request, and the router forwards it
+/// to the reference runtime of the chosen cluster's client.
 /// </summary>
 internal sealed class RoutingRuntime(IServiceProvider services) : IGrainReferenceRuntime
 {
@@ -247,7 +245,7 @@ internal sealed class RoutingRuntime(IServiceProvider services) : IGrainReferenc
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
         Router.InvokeAsync<object>(reference, request, options).AsTask().Ignore();
 
-    /// <summary>A reference that a grain returns is one of the answering client: callers get a routed one.</summary>
+    /// <summary>A reference returned by a grain belongs to the answering client: give callers a routed one.</summary>
     private async ValueTask<T?> InvokeForReferenceAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         var answer = await Router.InvokeAsync<T>(reference, request, options).ConfigureAwait(false);

@@ -37,7 +37,7 @@ internal sealed class TrafficMetrics : IDisposable
             "Calls that reached a site and went on to another one, by the site they left and reason.");
     }
 
-    /// <summary>Why a call left a site that it had reached.</summary>
+    /// <summary>Why a call failed over from a site it had reached.</summary>
     public static string Word(CallFailure failure) => failure switch
     {
         CallFailure.NotApplied => "unavailable",
@@ -57,7 +57,7 @@ internal sealed class TrafficMetrics : IDisposable
     public void GivenUp(KeyValuePair<string, object?> site, GivenUp why, bool unknown) =>
         _failures.Add(1, site, _givenUp[(int)why], Outcome(unknown));
 
-    /// <summary>Shows figures of the clusters from now on.</summary>
+    /// <summary>Starts reporting the clusters' metrics.</summary>
     public void Observe(IReadOnlyList<ClusterConnection> clusters, TrafficState state)
     {
         foreach (var site in clusters.Select(c => c.Tag))

@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>Counts the calls under way and refuses those beyond a limit.</summary>
+/// <summary>Counts calls in flight and rejects those over a limit.</summary>
 /// <remarks>
-/// Safe for concurrent use. Each core counts for itself and tells the others every so many calls, so that the limit is kept to about 3 %
-/// and a good call waits for no other core. Small limits are kept exactly.
+/// Safe for concurrent use. Each core counts locally and publishes every few calls, so the limit is accurate to about 3 % and an admitted
+/// call never waits for another core. Small limits are exact.
 /// </remarks>
 internal sealed class InFlightLimit
 {
@@ -22,7 +22,7 @@ internal sealed class InFlightLimit
         _batch = limit / (Precision * Stripe.Count);
     }
 
-    /// <summary>Calls under way; negative never for long.</summary>
+    /// <summary>Calls in flight; may be briefly negative.</summary>
     public long Count
     {
         get
@@ -33,10 +33,10 @@ internal sealed class InFlightLimit
         }
     }
 
-    /// <summary>The share of the places that are taken.</summary>
+    /// <summary>The fraction of slots in use.</summary>
     public double Fill => (double)Count / _limit;
 
-    /// <summary>Takes a place; false when all are taken.</summary>
+    /// <summary>Takes a slot; false if none is free.</summary>
     public bool TryEnter()
     {
         if (_batch > 1)
@@ -51,7 +51,7 @@ internal sealed class InFlightLimit
         return false;
     }
 
-    /// <summary>Gives a place back.</summary>
+    /// <summary>Releases a slot.</summary>
     public void Exit()
     {
         if (_batch > 1) Add(-1);
@@ -69,9 +69,7 @@ internal sealed class InFlightLimit
     }
 }
 
-/// <summary>
-/// A number that one core mostly has to itself: alone in its cache lines, so that cores that count do not wait for each other.
-/// </summary>
+/// <summary>A mostly per-core counter, alone in its cache lines so that cores do not contend.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 128)]
 internal struct Stripe
 {

@@ -2,19 +2,19 @@ using System.Globalization;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>What is known of a site when it is decided about.</summary>
+/// <summary>What is known about a site at decision time.</summary>
 internal readonly record struct FailoverSight
 {
     /// <summary>The first witness: whether any gateway reaches the site's cluster; null when none has found out yet.</summary>
     public required bool? IsReached { get; init; }
 
     /// <summary>
-    /// The second witness: whether any of its silos renews its session at the arbiter; null when the arbiter cannot be asked, or never heard of
-    /// the site.
+    /// The second witness: whether any of its silos renews its session at the arbiter; null when the arbiter cannot be asked, or has never
+    /// seen the site.
     /// </summary>
     public required bool? IsHeard { get; init; }
 
-    /// <summary>How long both have said, at every look, that it is gone.</summary>
+    /// <summary>How long both have continuously reported it gone.</summary>
     public TimeSpan GoneFor { get; init; }
 
     /// <summary>Whether another site is up and takes calls.</summary>
@@ -23,14 +23,14 @@ internal readonly record struct FailoverSight
     /// <summary>What it lacks before it may serve again, as a sentence; null when nothing.</summary>
     public string? Missing { get; init; }
 
-    /// <summary>How long it has lacked nothing at every look.</summary>
+    /// <summary>How long it has continuously lacked nothing.</summary>
     public TimeSpan WholeFor { get; init; }
 
-    /// <summary>How its calls go, for the steps in which they come back.</summary>
+    /// <summary>Its call statistics, for the failback steps.</summary>
     public ShiftSight Calls { get; init; }
 }
 
-/// <summary>Decides whether a site is lost, and when its callers come back. Pure: the caller acts on the result.</summary>
+/// <summary>Decides whether a site is lost, and when to fail back. Pure: the caller acts on the result.</summary>
 /// <remarks>
 /// Two witnesses that reach a site by different paths must agree that it is gone. A partition between the sites silences only the first, a
 /// site that lost its store or the arbiter only the second. If a witness cannot be asked, nothing is decided.
@@ -48,7 +48,7 @@ internal static class FailoverDecision
             _ => WhenReturning(policy, site, seen, now),
         };
 
-    /// <summary>What the next decision about the site waits for, as a sentence; null when there is none to wait for.</summary>
+    /// <summary>What the next decision about the site is waiting for, as a sentence; null if nothing.</summary>
     public static string? Waits(FailoverPolicy policy, SiteFailover site, in FailoverSight seen) => site.Phase switch
     {
         FailoverPhase.LossProposed or FailoverPhase.ReturnProposed => "an operator has to approve it: client failover approve",
@@ -101,7 +101,7 @@ internal static class FailoverDecision
     private static SiteFailover WhenReturning(FailoverPolicy policy, SiteFailover site, in FailoverSight seen, DateTimeOffset now)
     {
         if (Loss(policy, seen) is { } loss) return site.Lose(loss, now, site.IsHeld);
-        // One witness alone takes nothing back either: calls find their way by health meanwhile.
+        // One witness alone reverses nothing either: calls are routed by health meanwhile.
         if (seen.IsReached != true || site.Return is not { } back) return site;
         var next = ShiftDecision.Next(back, seen.Calls, now);
         return next.Phase switch

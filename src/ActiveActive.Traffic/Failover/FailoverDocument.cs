@@ -26,10 +26,10 @@ internal sealed record FailoverDocument
 
     public IReadOnlyList<SiteFailoverDocument> Sites { get; set; } = [];
 
-    /// <summary>The document of a policy; null for one that says nothing.</summary>
+    /// <summary>A policy's document; null for the default policy.</summary>
     public static FailoverDocument? From(FailoverPolicy policy) => policy == FailoverPolicy.Off ? null : Of(policy);
 
-    /// <summary>The document of a policy, also of one that says nothing.</summary>
+    /// <summary>A policy's document, even for the default policy.</summary>
     public static FailoverDocument Of(FailoverPolicy policy) => new()
     {
         Mode = policy.Mode, LostAfterSeconds = policy.LostAfter.TotalSeconds, BackAfterSeconds = policy.BackAfter.TotalSeconds,
@@ -38,7 +38,7 @@ internal sealed record FailoverDocument
         MaxLagSeconds = policy.Limits.Lag.TotalSeconds, Sites = [.. policy.Sites.Select(SiteFailoverDocument.From)],
     };
 
-    /// <exception cref="InvalidRequestException">A value is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A value is invalid.</exception>
     public FailoverPolicy ToPolicy() => new()
     {
         Mode = Mode, LostAfter = ShiftDocument.Seconds(LostAfterSeconds), BackAfter = ShiftDocument.Seconds(BackAfterSeconds),
@@ -77,7 +77,7 @@ internal sealed record SiteFailoverDocument
         Held = site.IsHeld, HandsOver = site.HandsOver, Return = site.Return is null ? null : ShiftDocument.From(site.Return),
     };
 
-    /// <exception cref="InvalidRequestException">A value is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A value is invalid.</exception>
     public SiteFailover ToSite(string field) => new()
     {
         Site = SiteId.TryParse(Site, out var site) ? site : throw new InvalidRequestException(field, "it names something that is no site id."),

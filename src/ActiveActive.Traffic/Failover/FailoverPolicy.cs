@@ -3,10 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>
-/// What is done when a site is lost, and when it is back. Part of the traffic policy, so that whichever gateway lives goes on with it.
-/// Immutable.
-/// </summary>
+/// <summary>Failover and failback settings. Part of the traffic policy, so that any surviving gateway can carry on. Immutable.</summary>
 internal sealed record FailoverPolicy
 {
     /// <summary>Nothing is decided: a site that is down gets no calls, and all of them again as soon as it answers.</summary>
@@ -16,40 +13,40 @@ internal sealed record FailoverPolicy
     public FailoverMode Mode { get; init; }
 
     /// <summary>
-    /// How long gateways and arbiter have to say without a break that a site is gone. Default 10 s; 1 s to 1 h. Meanwhile calls go to the other
-    /// sites already.
+    /// How long gateways and arbiter must continuously report a site as gone. Default 10 s; 1 s to 1 h. Calls already go to the other sites
+    /// meanwhile.
     /// </summary>
     public TimeSpan LostAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long a site has to be whole before its callers come back, after its first loss. Doubles with each further one within a day. Default
+    /// How long a site must be fully recovered before failback, after its first loss. Doubles with each further loss within a day. Default
     /// 1 min; 1 s to 1 day.
     /// </summary>
     public TimeSpan BackAfter { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>What <see cref="BackAfter"/> grows to at most. Default 1 h; 1 s to 1 day.</summary>
+    /// <summary>Upper limit for <see cref="BackAfter"/>. Default 1 h; 1 s to 1 day.</summary>
     public TimeSpan BackAfterAtMost { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Share of its callers that a site has back after each step, in percent; the last one is 100. Default 10, 50, 100.</summary>
+    /// <summary>Percentage of its callers a site has back after each step; the last is 100. Default 10, 50, 100.</summary>
     public ImmutableArray<int> Steps { get; init; } = [10, 50, 100];
 
     /// <summary>Shortest time between two steps. Default 30 s; 1 s to 1 day.</summary>
     public TimeSpan Every { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>What a site has to keep to while its callers come back; beyond that they leave it again.</summary>
+    /// <summary>Limits a site must meet during failback; if it exceeds them, its callers leave again.</summary>
     public ShiftLimits Limits { get; init; } = new();
 
-    /// <summary>The sites that were lost, or seem to be. One that is missing serves its callers.</summary>
+    /// <summary>The sites that were lost, or seem to be. Unlisted sites serve normally.</summary>
     public ImmutableArray<SiteFailover> Sites { get; init; } = [];
 
     /// <summary>The status of a site.</summary>
     public SiteFailover Of(SiteId site) => Sites.FirstOrDefault(s => s.Site == site) ?? new SiteFailover { Site = site };
 
-    /// <summary>The policy with this said of a site.</summary>
+    /// <summary>The policy with this site status.</summary>
     public FailoverPolicy With(SiteFailover site) =>
         this with { Sites = [.. Sites.Where(s => s.Site != site.Site).Append(site).OrderBy(s => s.Site)] };
 
-    /// <summary>How long a site that was lost so often has to be whole before its callers come back.</summary>
+    /// <summary>How long a site must be fully recovered before failback, after this many losses.</summary>
     public TimeSpan BackAfterLosses(int losses)
     {
         var wait = BackAfter;
@@ -57,7 +54,7 @@ internal sealed record FailoverPolicy
         return wait < BackAfterAtMost ? wait : BackAfterAtMost;
     }
 
-    /// <summary>Whether silos may take strong state over from other sites, as this policy has it.</summary>
+    /// <summary>Whether this policy lets silos take over strong state from other sites.</summary>
     internal TakeOverRule TakeOvers(PolicyVersion version) => new(
         Mode is FailoverMode.Off or FailoverMode.Automatic,
         [.. Sites.Where(s => s.Phase is FailoverPhase.Lost or FailoverPhase.ReturnProposed).Select(s => s.Site)], version.Counter, version.Origin);
@@ -83,11 +80,11 @@ internal sealed record FailoverPolicy
     }
 }
 
-/// <summary>Who decides that a site is lost, and that its callers come back.</summary>
+/// <summary>Who decides on failover and failback.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<FailoverMode>))]
 internal enum FailoverMode
 {
-    /// <summary>Nobody: calls follow the health of the sites from moment to moment, and silos take strong state over by themselves.</summary>
+    /// <summary>Nobody: calls follow the sites' current health, and silos take over strong state on their own.</summary>
     [JsonStringEnumMemberName("off")]
     Off = 0,
 
@@ -107,7 +104,7 @@ internal enum FailoverMode
 /// <summary>The status of one site. Immutable.</summary>
 internal sealed record SiteFailover
 {
-    /// <summary>Time after which an earlier loss does not count any more.</summary>
+    /// <summary>Time after which an earlier loss no longer counts.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromDays(1);
 
     /// <summary>The site.</summary>
@@ -119,28 +116,28 @@ internal sealed record SiteFailover
     /// <summary>Since when, UTC.</summary>
     public DateTimeOffset Since { get; init; }
 
-    /// <summary>What was seen when it came to that; null when nothing ever was.</summary>
+    /// <summary>The observation that led to this state; null if there never was one.</summary>
     public string? Why { get; init; }
 
-    /// <summary>How often it was lost, each time within a day of the time before.</summary>
+    /// <summary>Number of losses, each within a day of the previous one.</summary>
     public int Losses { get; init; }
 
-    /// <summary>When it was lost last, UTC.</summary>
+    /// <summary>When it was last lost, UTC.</summary>
     public DateTimeOffset LostAt { get; init; }
 
-    /// <summary>Whether an operator took its callers away: then only an operator gives them back.</summary>
+    /// <summary>Whether an operator failed it over; if so, only an operator fails it back.</summary>
     public bool IsHeld { get; init; }
 
     /// <summary>
-    /// Whether it was up when it lost its callers: then its groups of strong state are handed over to others. A site that was gone had them taken,
-    /// and what it owns when it is back is there for a reason.
+    /// Whether it was up at failover; if so, its strong state groups are handed over. A site that was gone had its groups taken over, so
+    /// any it owns after its return are there for a reason.
     /// </summary>
     public bool HandsOver { get; init; }
 
-    /// <summary>How its callers come back; null when they are not about to.</summary>
+    /// <summary>Its failback; null when none is pending.</summary>
     public TrafficShift? Return { get; init; }
 
-    /// <summary>Part of its callers that it gets, in percent.</summary>
+    /// <summary>Percentage of its callers that it gets.</summary>
     public int Share => Phase switch
     {
         FailoverPhase.Lost or FailoverPhase.ReturnProposed => 0,
@@ -148,10 +145,10 @@ internal sealed record SiteFailover
         _ => 100,
     };
 
-    /// <summary>The site is lost: it gets no callers until it is given them back.</summary>
+    /// <summary>Marks the site lost: it gets no callers until failback.</summary>
     /// <param name="why">What was seen.</param>
     /// <param name="now">Wall time now.</param>
-    /// <param name="isHeld">Whether only an operator gives its callers back.</param>
+    /// <param name="isHeld">Whether only an operator may fail it back.</param>
     /// <param name="handsOver">Whether it is up, and hands its groups over.</param>
     public SiteFailover Lose(string why, DateTimeOffset now, bool isHeld = false, bool handsOver = false) => this with
     {
@@ -165,7 +162,7 @@ internal sealed record SiteFailover
         Return = null,
     };
 
-    /// <summary>Its callers come back in steps.</summary>
+    /// <summary>Starts a stepwise failback.</summary>
     public SiteFailover GiveBack(FailoverPolicy policy, string why, DateTimeOffset now) => this with
     {
         Phase = FailoverPhase.Returning,
@@ -183,7 +180,7 @@ internal sealed record SiteFailover
 [JsonConverter(typeof(JsonStringEnumConverter<FailoverPhase>))]
 internal enum FailoverPhase
 {
-    /// <summary>It gets its callers, as far as it is up.</summary>
+    /// <summary>It gets its callers while it is up.</summary>
     [JsonStringEnumMemberName("serving")]
     Serving = 0,
 
@@ -191,11 +188,11 @@ internal enum FailoverPhase
     [JsonStringEnumMemberName("loss-proposed")]
     LossProposed = 1,
 
-    /// <summary>It gets no callers, also when it answers again.</summary>
+    /// <summary>It gets no callers, even if it responds again.</summary>
     [JsonStringEnumMemberName("lost")]
     Lost = 2,
 
-    /// <summary>It is whole again, and an operator is asked.</summary>
+    /// <summary>It has recovered, and an operator is asked.</summary>
     [JsonStringEnumMemberName("return-proposed")]
     ReturnProposed = 3,
 

@@ -6,13 +6,12 @@ namespace ActiveActive.Traffic;
 
 /// <summary>Classifies a failed attempt by its exception and by what the client's connections did meanwhile. Pure.</summary>
 /// <remarks>
-/// <para><em>Not applied</em> is said only on evidence. There was no connection to the cluster during the attempt: then nothing was sent,
-/// whatever the exception. Or a silo, or the client, refused to deliver the message, and no connection closed meanwhile: a client sends
-/// again what was under way on a connection that closes, so that the refusal may be of the second copy while the first is being
-/// executed.</para>
-/// <para>A grain may throw the runtime's exceptions too, its own calls having failed after half of its work. Those have a stack trace from
-/// the other side, which a refusal by the runtime, being made and not thrown, has not.</para>
-/// <para>A silo that was lost and a time-out are never more than unknown. After the sources of Orleans 10.4: <c>CallbackData</c>,
+/// <para><em>Not applied</em> requires evidence. Either there was no connection to the cluster during the attempt, so nothing was sent,
+/// whatever the exception. Or a silo or the client rejected the message and no connection closed meanwhile: the client resends a closed
+/// connection's in-flight calls, so the rejection could be of the second copy while the first is executing.</para>
+/// <para>A grain can also throw the runtime's exceptions, if its own calls fail halfway through its work. These have a remote stack trace;
+/// a runtime rejection has none, because it is created but not thrown.</para>
+/// <para>A lost silo and a timeout are always unknown. Based on the sources of Orleans 10.4: <c>CallbackData</c>,
 /// <c>ClientMessageCenter</c>, <c>ClientOutboundConnection</c>, <c>MessageCenter</c>, <c>GatewayInboundConnection</c>.</para>
 /// </remarks>
 internal static class CallFailures
@@ -28,12 +27,12 @@ internal static class CallFailures
         var mayBeCopy = !before.NoneUntil(after) && !before.NoneClosedUntil(after);
         switch (exception)
         {
-            // The application says what it knows of its own outcome, and knows it of the copy it refused: a connection that closed
-            // meanwhile may have made the client send another one before it.
+            // The application reports the outcome only of the copy it rejected: if a connection closed meanwhile, the client may have sent
+            // another copy before that one.
             case SiteUnavailableException or OwnerUnreachableException or ArbiterUnreachableException or NotOwnerException:
                 if (mayBeCopy) return CallFailure.UnknownToGrain;
                 return exception is NotOwnerException ? CallFailure.Redirected : CallFailure.NotApplied;
-            // "Not now" is an answer, but only about this attempt: an earlier one may still be under way.
+            // "Not now" is an answer, but only about this attempt: an earlier one may still be in flight.
             case ActiveActiveException { Slug: ErrorSlugs.Overloaded or ErrorSlugs.TransactionAborted } when isBound || mayBeCopy:
                 return CallFailure.UnknownToGrain;
             case ActiveActiveException:
@@ -51,7 +50,7 @@ internal static class CallFailures
 
     private static CallFailure Kind(Exception exception) => exception switch
     {
-        // First: a lost silo is a kind of rejection to the type system, and more than a rejection to us.
+        // Must come first: a lost silo's exception is a subtype of rejection, but means more than a rejection to us.
         TimeoutException or SiloUnavailableException => CallFailure.Unknown,
         GatewayTooBusyException or LimitExceededException => CallFailure.Overloaded,
         OrleansMessageRejectionException or ConnectionFailedException => CallFailure.NotApplied,
@@ -59,8 +58,8 @@ internal static class CallFailures
     };
 
     /// <summary>
-    /// True when the exception was thrown in another process and came with an answer. Its trace then begins with text that is not of this
-    /// process's frames. An exception of the runtime's own making was thrown here first. In doubt true: that claims less.
+    /// True if the exception was thrown in another process and arrived in a response: its trace then starts with text that is not from this
+    /// process's frames. The runtime's own exceptions are first thrown here. True when in doubt, as that claims less.
     /// </summary>
     private static bool WasThrownElsewhere(Exception exception)
     {
@@ -73,19 +72,19 @@ internal static class CallFailures
 /// <summary>What kind of failure ended an attempt.</summary>
 internal enum CallFailure
 {
-    /// <summary>The grain answered with an exception: an answer like any other.</summary>
+    /// <summary>The grain threw an exception: a response like any other.</summary>
     Application = 0,
 
     /// <summary>The call never reached a grain.</summary>
     NotApplied = 1,
 
-    /// <summary>The call never reached a grain, because the site has too much to do.</summary>
+    /// <summary>The call never reached a grain, because the site is overloaded.</summary>
     Overloaded = 2,
 
     /// <summary>It may or may not have taken effect.</summary>
     Unknown = 3,
 
-    /// <summary>It may or may not have taken effect, and the grain itself said so: no sign that the way to it is broken.</summary>
+    /// <summary>The grain itself reported an unknown outcome, so this is no sign of a broken path to it.</summary>
     UnknownToGrain = 4,
 
     /// <summary>The call never reached the state: another site owns it, and the answer says which.</summary>
@@ -95,31 +94,29 @@ internal enum CallFailure
 /// <summary>Why a call got no further attempt.</summary>
 internal enum GivenUp
 {
-    /// <summary>It may have been applied, and a repeat might apply it again.</summary>
+    /// <summary>It may have been applied, and a retry might apply it twice.</summary>
     NotRepeatable = 0,
 
     /// <summary>Every site is at its limit.</summary>
     Shed = 1,
 
-    /// <summary>It has been tried often enough.</summary>
+    /// <summary>It has used all its attempts.</summary>
     Attempts = 2,
 
-    /// <summary>No whole attempt fits into the time that is left.</summary>
+    /// <summary>Too little time is left for a full attempt.</summary>
     Deadline = 3,
 
-    /// <summary>Retries of all calls together have used their share up.</summary>
+    /// <summary>The retry budget shared by all calls is spent.</summary>
     Budget = 4,
 
-    /// <summary>Its caller gave it up.</summary>
+    /// <summary>Its caller cancelled it.</summary>
     Cancelled = 5,
 }
 
-/// <summary>
-/// Why a call to a cluster failed, for operators. Orleans' own messages name addresses of messages and types of programs.
-/// </summary>
+/// <summary>Why a call to a cluster failed, for operators. Orleans' own messages contain message addresses and program types.</summary>
 internal static class CallWords
 {
-    /// <summary>What follows a colon.</summary>
+    /// <summary>Text to follow a colon.</summary>
     public static string Why(Exception error) => error switch
     {
         ActiveActiveException => error.Message,

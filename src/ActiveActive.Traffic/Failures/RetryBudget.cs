@@ -1,10 +1,10 @@
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// Bounds retries to a share of the calls of the last ten seconds, so that they cannot multiply a load that is failing already (T5), while
-/// the loss of a silo, which fails a third of a site's calls for a few seconds, is ridden out at any rate. Time is an input.
+/// Limits retries to a share of the last ten seconds' calls, so they cannot amplify a load that is already failing (T5), yet at any call
+/// rate ride out the loss of a silo, which fails a third of a site's calls for a few seconds. Time is an input.
 /// </summary>
-/// <remarks>Safe for concurrent use; counts are exact but for the moment a second begins. After Finagle's retry budget: a share, a floor
+/// <remarks>Safe for concurrent use; counts are exact except at the start of a second. Modelled on Finagle's retry budget: a ratio, a floor
 /// for quiet times, a window.</remarks>
 internal sealed class RetryBudget(double ratio, int reserve)
 {

@@ -1,12 +1,12 @@
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// How long a cluster has answered nothing although it was asked again and again. What is measured goes from question to question: neither
-/// time in which nobody asked nor a pause of this process, in which answers were not read, is held against the cluster.
+/// How long a cluster has been silent despite repeated probes. Measured from probe to probe, so neither time without probes nor a pause of
+/// this process, during which responses were not read, counts against the cluster.
 /// </summary>
-/// <param name="period">Time between two questions.</param>
+/// <param name="period">Time between probes.</param>
 /// <param name="time">The clock.</param>
-/// <remarks>One caller asks at a time; everything else is safe for concurrent use.</remarks>
+/// <remarks>Only one caller probes at a time; all else is safe for concurrent use.</remarks>
 internal sealed class Silence(TimeSpan period, TimeProvider time)
 {
     private readonly long _period = (long)(period.TotalSeconds * time.TimestampFrequency);
@@ -14,8 +14,8 @@ internal sealed class Silence(TimeSpan period, TimeProvider time)
     private long _since;
     private volatile bool _broken = true;
 
-    /// <summary>A question is about to be sent.</summary>
-    /// <returns>The moment, to be handed to <see cref="Until"/>.</returns>
+    /// <summary>A probe is about to be sent.</summary>
+    /// <returns>The timestamp to pass to <see cref="Until"/>.</returns>
     public long Ask()
     {
         var now = time.GetTimestamp();
@@ -26,15 +26,14 @@ internal sealed class Silence(TimeSpan period, TimeProvider time)
     }
 
     /// <summary>
-    /// Something was answered, however late. The way of every good call: all cores read the same flag, and one of them writes it once for
-    /// each question.
+    /// A response arrived, however late. Every successful call comes here: all cores read the same flag, and one writes it once per probe.
     /// </summary>
     public void Break()
     {
         if (!_broken) _broken = true;
     }
 
-    /// <summary>How long it had lasted when a question was sent; nothing when there has been an answer since.</summary>
+    /// <summary>The length of the silence when a probe was sent; zero if there has been a response since.</summary>
     public TimeSpan Until(long asked) =>
         _broken || asked <= Volatile.Read(ref _since) ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _since), asked);
 }

@@ -1,13 +1,11 @@
 namespace ActiveActive.Traffic;
 
-/// <summary>
-/// Health of one site from what is observed of it. Counts, and nothing else: no clock, no I/O. Not for concurrent use.
-/// </summary>
+/// <summary>Derives one site's health from observations. Only counts: no clock, no I/O. Not for concurrent use.</summary>
 /// <remarks>
 /// <para>Hysteresis: it takes several failures in a row to go down and several probes in a row to come up, so that a site at the edge does
 /// not flap with every observation.</para>
-/// <para>Calls hasten the verdict and never speak it: a call that is not answered may be one slow grain's, and a grain that hangs must not
-/// take its site down. With calls failing it takes one failed probe instead of all of them.</para>
+/// <para>Failed calls speed up the verdict but never decide it: an unanswered call may be due to one slow grain, and a hung grain must not
+/// take its site down. While calls fail, a single failed probe is enough.</para>
 /// </remarks>
 internal sealed class SiteHealthMachine(SiteHealthOptions options)
 {
@@ -18,7 +16,7 @@ internal sealed class SiteHealthMachine(SiteHealthOptions options)
     /// <summary>The verdict so far.</summary>
     public SiteHealth Health { get; private set; } = SiteHealth.Unknown;
 
-    /// <summary>True when an answered call would have something to forget. May be read at any time.</summary>
+    /// <summary>True if a successful call would reset any failures. May be read at any time.</summary>
     public bool HasFailures => Volatile.Read(ref _failures) > 0;
 
     /// <summary>A probe was answered.</summary>
@@ -32,13 +30,13 @@ internal sealed class SiteHealthMachine(SiteHealthOptions options)
         return (_successes >= options.SuccessesToUp || Health == SiteHealth.Unknown) && Become(SiteHealth.Up);
     }
 
-    /// <summary>A probe failed or was not answered in time. One that was sent before an answered one says nothing new.</summary>
+    /// <summary>A probe failed or timed out. Ignored if it was sent before one that was answered.</summary>
     public bool ProbeFailed(long number) => number > _lastAnswered && Failed(options.FailuresToDown);
 
     /// <summary>The cluster could not be connected to.</summary>
     public bool ConnectFailed() => Failed(options.FailuresToDown);
 
-    /// <summary>A call was answered, by whatever answer.</summary>
+    /// <summary>A call got a response of any kind.</summary>
     public bool CallAnswered()
     {
         if (Health != SiteHealth.Down) _failures = 0;
@@ -79,13 +77,13 @@ public sealed class SiteHealthOptions
     /// <summary>Longest wait for a probe's answer. Default 1 s; 50 ms to 60 s.</summary>
     public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Failures in a row, of probes and calls together, that take a site down. Default 4; 1 to 1,000.</summary>
-    /// <remarks>Probes go round the cluster's silos: one frozen silo of three must not take its site down, so 1 or 2 is too few.</remarks>
+    /// <summary>Consecutive failures, of probes and calls together, that mark a site down. Default 4; 1 to 1,000.</summary>
+    /// <remarks>Probes rotate over the silos: one frozen silo of three must not take its site down, so 1 or 2 is too few.</remarks>
     public int FailuresToDown { get; set; } = 4;
 
     /// <summary>
-    /// Successful probes in a row that bring a site up again. Default 2; 1 to 1,000. Calls do not count: a down site gets none but in
-    /// panic.
+    /// Consecutive successful probes that mark a site up again. Default 2; 1 to 1,000. Calls do not count: a down site gets none except in
+    /// panic mode.
     /// </summary>
     public int SuccessesToUp { get; set; } = 2;
 }

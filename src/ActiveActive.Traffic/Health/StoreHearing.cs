@@ -1,22 +1,20 @@
 namespace ActiveActive.Traffic;
 
-/// <summary>
-/// Whether a site's store takes writes, from what the site's silos say of it in turn. Pure: no clock, no I/O. Not for concurrent use.
-/// </summary>
-/// <remarks>Two that follow each other have to say the same: of several silos one alone may have lost its way to the store. Silos judge with
-/// hysteresis themselves.</remarks>
+/// <summary>Whether a site's store accepts writes, as its silos report in turn. Pure: no clock, no I/O. Not for concurrent use.</summary>
+/// <remarks>Two consecutive reports must agree: a single silo may have lost its own connection to the store. Silos apply their own
+/// hysteresis.</remarks>
 internal sealed class StoreHearing
 {
     private const int InARow = 2;
 
     private int _others;
 
-    /// <summary>What is wrong with it; null while it takes writes, and before anybody said anything.</summary>
+    /// <summary>What is wrong with it; null while it accepts writes, and before any report.</summary>
     public UnwellStore? Trouble { get; private set; }
 
-    /// <summary>A silo says how the store is.</summary>
+    /// <summary>Records a silo's report.</summary>
     /// <param name="trouble">What is wrong with it; null when it takes writes.</param>
-    /// <returns>Whether it counts as another one now.</returns>
+    /// <returns>Whether the verdict changed.</returns>
     public bool Told(UnwellStore? trouble)
     {
         if (trouble?.What == Trouble?.What)
@@ -32,11 +30,11 @@ internal sealed class StoreHearing
 }
 
 /// <summary>What is wrong with a site's store.</summary>
-/// <param name="What">The end of a sentence that begins with the store.</param>
+/// <param name="What">Completes a sentence whose subject is the store.</param>
 /// <param name="Remedy">What to do.</param>
 /// <param name="Since">Since when.</param>
 internal sealed record UnwellStore(string What, string Remedy, DateTimeOffset Since)
 {
-    /// <summary>Whether it takes writes again, and has only failed too often to be relied on yet.</summary>
+    /// <summary>Whether it accepts writes again, but has failed too often to be trusted yet.</summary>
     public bool IsReturning { get; init; }
 }

@@ -14,8 +14,8 @@ public sealed class MultiClusterClientOptions
     public IReadOnlyList<ClusterRegistration> Clusters => _clusters;
 
     /// <summary>
-    /// Whether calls follow the traffic policy that operators set for all gateways: its rules, drains and shifts. Default false: they
-    /// follow what this program sets at <see cref="ITrafficControl"/>. Needs silos with strong state, whose arbiter keeps the policy.
+    /// Whether calls follow the traffic policy that operators set for all gateways: rules, drains and shifts. Default false: they follow
+    /// what this program sets through <see cref="ITrafficControl"/>. Requires silos with strong state, whose arbiter stores the policy.
     /// </summary>
     public bool FollowPolicy { get; set; }
 
@@ -23,45 +23,44 @@ public sealed class MultiClusterClientOptions
     public SiteHealthOptions Health { get; } = new();
 
     /// <summary>
-    /// How long one attempt of a call may take before its outcome counts as unknown. Default 3 s; 100 ms to 5 min. A method's own
-    /// <c>[ResponseTimeout]</c> goes before.
+    /// Timeout of one attempt, after which its outcome is unknown. Default 3 s; 100 ms to 5 min. A method's own <c>[ResponseTimeout]</c>
+    /// takes precedence.
     /// </summary>
-    /// <remarks>Shorter recovers reads from a frozen silo sooner; it must exceed what grains honestly take, or slow answers become unknown
-    /// outcomes. Orleans looks for overdue answers once a second, so an attempt may take a second more.</remarks>
+    /// <remarks>A lower value recovers reads from a frozen silo sooner, but it must exceed normal grain latency, or slow responses become
+    /// unknown outcomes. Orleans checks for timeouts once a second, so an attempt may take a second longer.</remarks>
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// How long a call may take altogether; its last attempt is cut short at this. Default 10 s; at least <see cref="AttemptTimeout"/>, at
-    /// most 10 min.
+    /// Overall timeout of a call; it cuts the last attempt short. Default 10 s; at least <see cref="AttemptTimeout"/>, at most 10 min.
     /// </summary>
-    /// <remarks>Must exceed the time a cluster needs to evict a frozen silo (about 3 s at 1 s × 2) by an attempt, or idempotent calls give
-    /// up just before they would succeed.</remarks>
+    /// <remarks>Must be one attempt longer than a cluster takes to evict a frozen silo (about 3 s at 1 s × 2), or idempotent calls give up
+    /// just before they would succeed.</remarks>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Most attempts of one call, including those that found no site to send to. Default 10; 1 to 100.</summary>
-    /// <remarks>With the waits between them (25 ms, doubling up to 800 ms, after every site was tried) ten attempts at one site take about
-    /// 3 s: longer than a cluster needs to move the grains of a killed silo.</remarks>
+    /// <summary>Maximum attempts per call, including those that found no site to send to. Default 10; 1 to 100.</summary>
+    /// <remarks>With backoff (25 ms, doubling up to 800 ms, after every site was tried) ten attempts at one site take about 3 s: longer
+    /// than a cluster needs to move the grains of a killed silo.</remarks>
     public int MaxAttempts { get; set; } = 10;
 
-    /// <summary>Retries of all calls together, as a share of the calls of the last ten seconds. Default 0.2; 0 to 10.</summary>
+    /// <summary>Retry budget for all calls, as a fraction of the calls in the last ten seconds. Default 0.2; 0 to 10.</summary>
     public double RetryRatio { get; set; } = 0.2;
 
-    /// <summary>Retries that may be made in ten seconds beyond the share, for times of few calls. Default 500; 0 to 1,000,000.</summary>
+    /// <summary>Extra retries allowed per ten seconds beyond the ratio, for quiet periods. Default 500; 0 to 1,000,000.</summary>
     public int RetryReserve { get; set; } = 500;
 
     /// <summary>
-    /// Most calls under way to one site, kept to about 3 %; one more goes to the next site, and is shed with
-    /// <see cref="OverloadedException"/> when there is none. Default 5,000; 1 to 1,000,000.
+    /// Maximum calls in flight to one site, accurate to about 3 %. Further calls go to the next site, or are shed with
+    /// <see cref="OverloadedException"/> if there is none. Default 5,000; 1 to 1,000,000.
     /// </summary>
     public int MaxInFlightPerSite { get; set; } = 5000;
 
     /// <summary>
-    /// How busy a site's machines may be before others take a part of its calls, as a part of their processors. Default 0.9; 0.1 to 1,
-    /// which is never.
+    /// CPU utilization of a site's machines above which some of its calls spill over to other sites. Default 0.9; 0.1 to 1, where 1 means
+    /// never.
     /// </summary>
     public double BusyLimit { get; set; } = 0.9;
 
-    /// <summary>What a caller that was shed is told to wait. Default 1 s; 0 to 1 h.</summary>
+    /// <summary>How long a shed caller is asked to wait. Default 1 s; 0 to 1 h.</summary>
     public TimeSpan RetryAfter { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How often a client asks membership for gateways. Default 2 s; 500 ms to 5 min.</summary>
@@ -69,7 +68,7 @@ public sealed class MultiClusterClientOptions
     public TimeSpan GatewayRefreshPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Adds a cluster.</summary>
-    /// <param name="site">The site it serves; each once.</param>
+    /// <param name="site">The site it serves; must be unique.</param>
     /// <param name="configure">Configures its Orleans client: clustering, cluster and service id.</param>
     public MultiClusterClientOptions AddCluster(SiteId site, Action<IClientBuilder> configure)
     {

@@ -10,7 +10,7 @@ internal sealed class AgreedContent(IMultiClusterClient clusters, string name, T
 
     private volatile AgreedDocument _known = new(0, null);
 
-    /// <summary>Why the arbiter cannot be asked; null when it answered last.</summary>
+    /// <summary>Why the arbiter is unreachable; null if its last request succeeded.</summary>
     public string? Trouble { get; private set; } = "not asked yet";
 
     /// <summary>Reads it; null when no site can answer. Content that is already known is not sent again.</summary>
@@ -23,8 +23,8 @@ internal sealed class AgreedContent(IMultiClusterClient clusters, string name, T
 
     /// <summary>Replaces it.</summary>
     /// <param name="expected">The revision that was read.</param>
-    /// <param name="content">The new content, unlike any before: by it a change is known that was made and not answered.</param>
-    /// <param name="stop">Gives up.</param>
+    /// <param name="content">The new content. Must be unique: it identifies a write whose response was lost.</param>
+    /// <param name="stop">Cancels it.</param>
     /// <returns>The new revision; 0 when another writer won, or may have; null when no site can answer.</returns>
     public async Task<long?> ReplaceAsync(long expected, byte[] content, CancellationToken stop)
     {
@@ -36,14 +36,14 @@ internal sealed class AgreedContent(IMultiClusterClient clusters, string name, T
         }
         catch (OutcomeUnknownException)
         {
-            // It is read whether it was made.
+            // The read below shows if it was.
         }
 
-        // Or an attempt that was given up has come through.
+        // Or an abandoned attempt went through.
         return await ReadAsync(stop) is { Content: { } there } found && there.AsSpan().SequenceEqual(content) ? found.Revision : 0;
     }
 
-    /// <summary>Asks the own site, and the others when it does not answer.</summary>
+    /// <summary>Asks the local site, then the others if it does not answer.</summary>
     private async Task<(bool IsAnswered, T? Answer)> AskAsync<T>(Func<IAgreedDocumentGrain, Task<T>> ask, CancellationToken stop)
     {
         string? trouble = null;

@@ -3,15 +3,15 @@ using System.Text.Json;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// The traffic policy at the arbiter, where of two changes made at once one comes first. Reached through the silos of whichever site
-/// answers. Safe for concurrent use.
+/// The traffic policy at the arbiter, which serializes concurrent changes. Reached through the silos of whichever site answers. Safe for
+/// concurrent use.
 /// </summary>
 internal sealed class AgreedPolicy(IMultiClusterClient clusters, TimeProvider time)
 {
     private readonly AgreedContent _document = new(clusters, "traffic-policy", time);
     private volatile Agreement _known = new(0, null);
 
-    /// <summary>Why the arbiter cannot be asked; null when it answered last.</summary>
+    /// <summary>Why the arbiter is unreachable; null if its last request succeeded.</summary>
     public string? Trouble => _document.Trouble;
 
     /// <summary>The agreed policy; null when no site can answer.</summary>
@@ -23,10 +23,10 @@ internal sealed class AgreedPolicy(IMultiClusterClient clusters, TimeProvider ti
         return _known = new Agreement(answer.Revision, answer.Content is { } content ? Parse(content) : null);
     }
 
-    /// <summary>Replaces what is agreed on.</summary>
+    /// <summary>Replaces the agreed policy.</summary>
     /// <param name="expected">The revision that was read.</param>
     /// <param name="policy">The new policy, whose version is new.</param>
-    /// <param name="stop">Gives up.</param>
+    /// <param name="stop">Cancels it.</param>
     /// <returns>False when another writer won, or may have; null when no site can answer.</returns>
     public async Task<bool?> ReplaceAsync(long expected, PolicyDocument policy, CancellationToken stop)
     {
@@ -55,7 +55,7 @@ internal sealed class AgreedPolicy(IMultiClusterClient clusters, TimeProvider ti
 /// <param name="Policy">The policy; null when there is none that this gateway understands.</param>
 internal sealed record Agreement(long Revision, PolicyDocument? Policy)
 {
-    /// <summary>Does nothing unless the policy is one that only a newer gateway can read: it must not be replaced by less.</summary>
+    /// <summary>Throws if only a newer gateway can read the policy: it must not be replaced by a lesser one.</summary>
     /// <exception cref="ConflictException">It is.</exception>
     public void RequireUnderstood()
     {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>Keeps to the policy that the sites agree on (<see cref="MultiClusterClientOptions.FollowPolicy"/>).</summary>
+/// <summary>Follows the policy the sites agree on (<see cref="MultiClusterClientOptions.FollowPolicy"/>).</summary>
 internal sealed partial class AgreedPolicyFollower(
     AgreedPolicy agreed, TrafficState state, IOptions<MultiClusterClientOptions> options, TimeProvider time,
     ILogger<AgreedPolicyFollower> logger) : BackgroundService

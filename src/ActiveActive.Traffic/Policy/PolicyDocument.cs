@@ -5,18 +5,18 @@ using System.Text.Json.Serialization;
 namespace ActiveActive.Traffic;
 
 /// <summary>A traffic policy as it is stored, sent and shown.</summary>
-/// <remarks>Settable, because the serializer then leaves the default where a document says nothing; init-only members it would set to
+/// <remarks>Properties are settable so that the serializer keeps the defaults of missing members; it would set init-only ones to
 /// null.</remarks>
 internal sealed record PolicyDocument
 {
-    /// <summary>Largest counter taken from outside, so that the next version always exists and every reader of JSON can hold it.</summary>
+    /// <summary>Largest counter accepted from outside, so that a next version always exists and any JSON reader can represent it.</summary>
     private const long MaxCounter = 1L << 52;
     private const int MaxOriginLength = 150;
 
     /// <summary>Largest document in bytes.</summary>
     public const int MaxBytes = 1 << 20;
 
-    /// <summary>Orders policies: the higher counter wins, and of equal counters the ordinally greater origin.</summary>
+    /// <summary>Orders policies: the higher counter wins, then the ordinally greater origin.</summary>
     public required PolicyVersion Version { get; set; }
 
     /// <summary>Share of each site; empty: every call goes to its caller's own site.</summary>
@@ -25,7 +25,7 @@ internal sealed record PolicyDocument
     /// <summary>Sites that get no new calls while another can take them.</summary>
     public IReadOnlyList<string> Drained { get; set; } = [];
 
-    /// <summary>Rules, the first decides that a call matches; null for none.</summary>
+    /// <summary>The rules; the first match wins. Null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<RuleDocument>? Rules { get; set; }
 
@@ -33,7 +33,7 @@ internal sealed record PolicyDocument
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ShiftDocument? Shift { get; set; }
 
-    /// <summary>What is done when a site is lost; null when nothing is.</summary>
+    /// <summary>Failover settings; null when failover is off.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FailoverDocument? Failover { get; set; }
 
@@ -48,18 +48,18 @@ internal sealed record PolicyDocument
         Failover = FailoverDocument.From(policy.Failover),
     };
 
-    /// <summary>Whether two policies say the same, whatever their versions are.</summary>
+    /// <summary>Whether two policies are equal apart from their versions.</summary>
     public static bool AreAlike(TrafficPolicy one, TrafficPolicy other) =>
         JsonSerializer.SerializeToUtf8Bytes(From(one with { Version = PolicyVersion.Initial }), PolicyJson.Default.PolicyDocument).AsSpan().SequenceEqual(
             JsonSerializer.SerializeToUtf8Bytes(From(other with { Version = PolicyVersion.Initial }), PolicyJson.Default.PolicyDocument));
 
     /// <summary>Reads rules.</summary>
-    /// <exception cref="InvalidRequestException">One has a value that is not legal.</exception>
+    /// <exception cref="InvalidRequestException">One has an invalid value.</exception>
     public static ImmutableArray<TrafficRule> ReadRules(IReadOnlyList<RuleDocument> rules) => [.. rules.Select((rule, i) =>
         rule is null ? throw new InvalidRequestException($"rules[{i}]", "a rule is an object.") : rule.ToRule($"rules[{i}]"))];
 
-    /// <summary>Does nothing when the policy is one that the arbiter takes.</summary>
-    /// <exception cref="InvalidRequestException">It is larger.</exception>
+    /// <summary>Throws if the policy is too large for the arbiter.</summary>
+    /// <exception cref="InvalidRequestException">It is.</exception>
     public static void RequireFits(TrafficPolicy policy)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(From(policy), PolicyJson.Default.PolicyDocument).Length;

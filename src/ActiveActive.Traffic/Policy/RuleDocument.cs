@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 namespace ActiveActive.Traffic;
 
 /// <summary>A rule of a traffic policy as it is written, stored and shown.</summary>
-/// <remarks>A member that is not known is refused: a rule of which only a part is understood would be another one.</remarks>
+/// <remarks>Unknown members are rejected: a partly understood rule would be a different rule.</remarks>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record RuleDocument
 {
@@ -39,7 +39,7 @@ internal sealed record RuleDocument
         Forbid = rule.ForbidsWrites ? Writes : null,
     };
 
-    /// <exception cref="InvalidRequestException">A value is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A value is invalid.</exception>
     public TrafficRule ToRule(string field)
     {
         if (Forbid is not null && !string.Equals(Forbid, Writes, StringComparison.OrdinalIgnoreCase))
@@ -78,7 +78,7 @@ internal sealed record MatchDocument
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Grain { get; set; }
 
-    /// <summary>One key; the same as from it to just behind it.</summary>
+    /// <summary>One key; short for a range holding only it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Key { get; set; }
 
@@ -127,7 +127,7 @@ internal sealed record MatchDocument
         return document == new MatchDocument() ? null : document;
     }
 
-    /// <exception cref="InvalidRequestException">A value is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A value is invalid.</exception>
     public RuleMatch ToMatch(string field)
     {
         if (Key is not null && (KeyFrom ?? KeyTo) is not null)
@@ -160,10 +160,10 @@ internal sealed record MatchDocument
         return read.ToImmutable();
     }
 
-    /// <summary>The first key behind this one.</summary>
+    /// <summary>The first key after this one.</summary>
     private static string Behind(string key) => key + "\0";
 
-    /// <summary>A single address is the network of it alone.</summary>
+    /// <summary>A single address is a one-address network.</summary>
     private static IPNetwork ReadNetwork(string field, string text)
     {
         if (IPNetwork.TryParse(text, out var network)) return network;

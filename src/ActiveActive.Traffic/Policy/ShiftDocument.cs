@@ -43,7 +43,7 @@ internal sealed record ShiftDocument
         MaxLagSeconds = shift.Limits.Lag.TotalSeconds, Step = shift.Step, Since = shift.Since, Phase = shift.Phase, Why = shift.Why,
     };
 
-    /// <exception cref="InvalidRequestException">A value is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A value is invalid.</exception>
     public TrafficShift ToShift() => new()
     {
         Id = Id,
@@ -68,7 +68,7 @@ internal sealed record ShiftDocument
 
     public static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(Math.Clamp(Finite(seconds), 0, 1e6));
 
-    /// <summary>The serializer reads "NaN" and "Infinity", and cannot write them: such a policy could be neither kept nor shown.</summary>
+    /// <summary>The serializer reads "NaN" and "Infinity" but cannot write them: such a policy could be neither stored nor shown.</summary>
     private static double Finite(double number) =>
         double.IsFinite(number) ? number : throw new InvalidRequestException("policy", "a time or a limit is no finite number.");
 }

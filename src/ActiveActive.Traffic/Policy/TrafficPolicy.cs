@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>What operators want of the traffic. Immutable; a change is a new policy with a higher version.</summary>
+/// <summary>How operators want traffic routed. Immutable; a change is a new policy with a higher version.</summary>
 public sealed record TrafficPolicy
 {
-    /// <summary>Heaviest weight of a site.</summary>
+    /// <summary>Maximum weight of a site.</summary>
     public const int MaxWeight = 1000;
 
-    /// <summary>Most rules.</summary>
+    /// <summary>Maximum rules.</summary>
     public const int MaxRules = 2000;
 
     /// <summary>The default policy: every caller's own site, nothing drained.</summary>
@@ -18,21 +18,21 @@ public sealed record TrafficPolicy
     public PolicyVersion Version { get; init; } = PolicyVersion.Initial;
 
     /// <summary>
-    /// Share of each site, 0 to <see cref="MaxWeight"/>; empty: every call goes to its caller's own site. A site that is missing in a
-    /// non-empty table has none.
+    /// Share of each site, 0 to <see cref="MaxWeight"/>; empty: every call goes to its caller's own site. A site missing from a non-empty
+    /// table has no share.
     /// </summary>
     public ImmutableSortedDictionary<SiteId, int> Weights { get; init; } = ImmutableSortedDictionary<SiteId, int>.Empty;
 
     /// <summary>Sites that get no new calls while another can take them.</summary>
     public ImmutableSortedSet<SiteId> Drained { get; init; } = [];
 
-    /// <summary>Rules for some of the calls, in their order: the first decides that a call matches.</summary>
+    /// <summary>Rules for specific calls, in order: the first match wins.</summary>
     public ImmutableArray<TrafficRule> Rules { get; init; } = [];
 
     /// <summary>The last planned move of traffic; null when there was none.</summary>
     public TrafficShift? Shift { get; init; }
 
-    /// <summary>What is done when a site is lost, and which one is.</summary>
+    /// <summary>Failover settings, and which sites are lost.</summary>
     internal FailoverPolicy Failover { get; init; } = FailoverPolicy.Off;
 
     /// <summary>
@@ -40,7 +40,7 @@ public sealed record TrafficPolicy
     /// </summary>
     public string? Problem(IReadOnlyCollection<SiteId> sites) => FindProblem(sites)?.Text;
 
-    /// <summary>The first thing that is wrong with the policy for these sites; null when nothing is.</summary>
+    /// <summary>The policy's first problem for these sites; null if there is none.</summary>
     public PolicyProblem? FindProblem(IReadOnlyCollection<SiteId> sites)
     {
         ArgumentNullException.ThrowIfNull(sites);
@@ -58,8 +58,8 @@ public sealed record TrafficPolicy
         return Shift?.Problem(sites) ?? Failover.Problem(sites, Drained);
     }
 
-    /// <summary>Does nothing when the policy suits the sites.</summary>
-    /// <exception cref="InvalidRequestException">It does not; the field is the path of the value.</exception>
+    /// <summary>Throws if the policy is invalid for the sites.</summary>
+    /// <exception cref="InvalidRequestException">It is; the field is the path of the value.</exception>
     public void Require(IReadOnlyCollection<SiteId> sites)
     {
         if (FindProblem(sites) is { } problem)
@@ -89,14 +89,14 @@ public sealed record TrafficPolicy
 }
 
 /// <summary>
-/// Orders policies totally, so that everybody who has seen the same ones ends with the same one: the higher counter wins, and of equal
-/// counters the ordinally greater origin.
+/// A total order on policies, so that all who have seen the same policies converge on the same one: the higher counter wins, then the
+/// ordinally greater origin.
 /// </summary>
 /// <param name="Counter">One more than the counter of the policy that was changed.</param>
 /// <param name="Origin">Name of the gateway that changed it.</param>
 public readonly record struct PolicyVersion(long Counter, string Origin) : IComparable<PolicyVersion>
 {
-    /// <summary>Of the policy nobody has changed.</summary>
+    /// <summary>The initial policy's version.</summary>
     public static PolicyVersion Initial { get; } = new(0, string.Empty);
 
     /// <inheritdoc/>
@@ -106,13 +106,13 @@ public readonly record struct PolicyVersion(long Counter, string Origin) : IComp
         return byCounter != 0 ? byCounter : string.CompareOrdinal(Origin, other.Origin);
     }
 
-    /// <summary>The version of a change made to the policy of this version.</summary>
+    /// <summary>The version that follows this one after a change.</summary>
     public PolicyVersion Next(string origin) => new(Counter + 1, origin);
 }
 
 /// <summary>One site in a snapshot.</summary>
 /// <param name="Site">Its id.</param>
-/// <param name="Health">What probes and calls say of it.</param>
+/// <param name="Health">Its health, from probes and calls.</param>
 /// <param name="Drained">Whether operators drained it.</param>
 /// <param name="Weight">Its share; null when no weights are set.</param>
 public sealed record SiteTraffic(SiteId Site, SiteHealth Health, bool Drained, int? Weight)
@@ -120,10 +120,10 @@ public sealed record SiteTraffic(SiteId Site, SiteHealth Health, bool Drained, i
     /// <summary>How busy its machines are, 0 to 1; null when that is not known.</summary>
     public double? Busy { get; init; }
 
-    /// <summary>Part of the calls meant for it that others take because it is too busy, in thousandths.</summary>
+    /// <summary>Share of its calls that spills over to other sites because it is too busy, in thousandths.</summary>
     public int Overflow { get; init; }
 
-    /// <summary>Part of its callers that it gets, in percent: 0 after it was lost, and more in steps when it is back.</summary>
+    /// <summary>Percentage of its callers that it gets: 0 once lost, rising in steps during failback.</summary>
     public int Share { get; init; } = 100;
 
     /// <summary>Why its store takes no writes; null when it does.</summary>
@@ -132,6 +132,6 @@ public sealed record SiteTraffic(SiteId Site, SiteHealth Health, bool Drained, i
     /// <summary>Whether it gets new calls at all.</summary>
     internal bool IsUsable => !Drained && Share > 0 && Health != SiteHealth.Down && Store is null;
 
-    /// <summary>How little it can do for a caller, whatever operators decided: 0 for one that serves.</summary>
+    /// <summary>How unfit it is to serve, regardless of operator decisions: 0 if it serves.</summary>
     internal int Unfitness => Health == SiteHealth.Down ? 3 : Store is null ? 0 : Store.IsReturning ? 1 : 2;
 }

@@ -6,7 +6,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// The picture of policy, health and load by which a call is routed, whole (T1). Immutable; swapped behind one reference.
+/// A consistent view of policy, health and load, used to route a call (T1). Immutable; swapped through a single reference.
 /// </summary>
 public sealed class TrafficSnapshot
 {
@@ -36,10 +36,10 @@ public sealed class TrafficSnapshot
     /// <summary>Grows by one with every snapshot of this process.</summary>
     public long Number { get; }
 
-    /// <summary>The policy in force.</summary>
+    /// <summary>The current policy.</summary>
     public TrafficPolicy Policy { get; }
 
-    /// <summary>How busy a site may be before others take a part of its calls, 0 to 1.</summary>
+    /// <summary>The load above which some of a site's calls spill over, 0 to 1.</summary>
     public double BusyLimit { get; }
 
     /// <summary>All sites, in ordinal order.</summary>
@@ -49,12 +49,10 @@ public sealed class TrafficSnapshot
 
     internal RuleBook Rules { get; }
 
-    /// <summary>
-    /// The sites that a call would try at this moment, in order; none when a rule forbids it. Does not know owners of state.
-    /// </summary>
+    /// <summary>The sites that a call would try at this moment, in order; none when a rule forbids it. Ignores state ownership.</summary>
     /// <param name="grain">The called grain.</param>
     /// <param name="isWrite">Whether it writes.</param>
-    /// <param name="wish">What the caller says.</param>
+    /// <param name="wish">The caller's preferences.</param>
     public IReadOnlyList<SiteId> OrderFor(GrainId grain, bool isWrite, RouteWish wish = default) =>
         [.. Choose(IndexOf(wish.Pin), -1, grain, isWrite, wish, out _).Select(c => Sites[c.Index].Site)];
 
@@ -63,9 +61,9 @@ public sealed class TrafficSnapshot
     /// <param name="owner">Index of the site that owns the grain's state, or -1.</param>
     /// <param name="grain">The called grain.</param>
     /// <param name="isWrite">Whether it writes.</param>
-    /// <param name="wish">What the caller says.</param>
+    /// <param name="wish">The caller's preferences.</param>
     /// <param name="by">The rule that the call matches, if there is one.</param>
-    /// <param name="session">Index of the site that has what the caller's session knows, or -1.</param>
+    /// <param name="session">Index of the site that has the session's writes, or -1.</param>
     internal RouteCandidate[] Choose(
         int pin, int owner, GrainId grain, bool isWrite, in RouteWish wish, out CompiledRule? by, int session = -1)
     {
@@ -151,7 +149,7 @@ internal sealed partial class TrafficState : ITrafficControl
             var index = _sites.IndexOf(site);
             if (index < 0) return null;
             var trouble = _troubles[index] is { } known && !known.IsOver(now) ? known : null;
-            // Calls keep away from it: none would be left to tell why.
+            // Calls avoid the site, so none would be left to report why.
             return _stores[index].Trouble is { } store
                 ? new SiteTrouble("store", $"its store {store.What}", store.Since, now, trouble?.Calls ?? 0) { Remedy = store.Remedy }
                 : trouble;
@@ -159,7 +157,7 @@ internal sealed partial class TrafficState : ITrafficControl
     }
 
     /// <summary>
-    /// A call that had reached a site goes to another one. Told once for each time it begins: there may be thousands a second.
+    /// Records a call that failed over from a site it had reached. Logged once per period: there may be thousands a second.
     /// </summary>
     public void WentElsewhere(int site, string reason, string detail, DateTimeOffset now)
     {
@@ -168,7 +166,7 @@ internal sealed partial class TrafficState : ITrafficControl
         if (trouble.Calls == 1) LogTrouble(_logger, _sites[site], reason, detail);
     }
 
-    /// <summary>A call was answered. The way of every good call: nothing is locked unless there is something to forget.</summary>
+    /// <summary>A call was answered. Every successful call comes here: it takes no lock unless there are failures to reset.</summary>
     public void CallAnswered(int site)
     {
         if (_machines[site].HasFailures) Observe(site, static machine => machine.CallAnswered());
@@ -189,7 +187,7 @@ internal sealed partial class TrafficState : ITrafficControl
         }
     }
 
-    /// <summary>A silo of a site says whether the site's store takes writes.</summary>
+    /// <summary>Records a silo's report on whether its site's store accepts writes.</summary>
     /// <param name="site">Index of the site.</param>
     /// <param name="trouble">What is wrong with it; null when it does.</param>
     public void StoreTold(int site, UnwellStore? trouble)
@@ -203,7 +201,7 @@ internal sealed partial class TrafficState : ITrafficControl
         }
     }
 
-    /// <summary>A site says how busy it is, 0 to 1, or does not.</summary>
+    /// <summary>Records a site's load, 0 to 1, or its absence.</summary>
     public void Loaded(int site, double? busy)
     {
         lock (_gate)
@@ -230,7 +228,7 @@ internal sealed partial class TrafficState : ITrafficControl
     {
         Span<SiteHealth> health = stackalloc SiteHealth[_machines.Length];
         for (var i = 0; i < health.Length; i++) health[i] = _machines[i].Health;
-        // Health changes often, and a thousand rules take a while to make ready.
+        // Health changes often, and a thousand rules take a while to compile.
         return new TrafficSnapshot(number, policy, _sites, _home, health, policy == _snapshot?.Policy ? _snapshot.Rules : null, _loads,
             _stores);
     }

@@ -6,14 +6,13 @@ using Orleans.Runtime;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// Which site owns the strong state of which group, as calls found out: from redirects, and from who answered. A view that is behind costs
-/// the next call one redirect, and nothing has to be asked for or kept up to date.
+/// Caches which site owns each strong state group, learned from redirects and responses. A stale entry costs the next call one redirect, so
+/// nothing needs to be queried or refreshed.
 /// </summary>
-/// <remarks>Which grains have strong state, and how many groups there are, the clusters say in their manifests. Safe for concurrent
-/// use.</remarks>
+/// <remarks>The cluster manifests say which grains have strong state and how many groups there are. Safe for concurrent use.</remarks>
 internal sealed class OwnerDirectory
 {
-    /// <summary>What <see cref="GroupOf"/> says of a grain without strong state.</summary>
+    /// <summary>What <see cref="GroupOf"/> returns for a grain without strong state.</summary>
     public const int NoGroup = -1;
 
     private readonly ConcurrentDictionary<GrainType, int> _groups = new();
@@ -31,7 +30,7 @@ internal sealed class OwnerDirectory
     /// <summary>Index of the site that owns a group, as far as is known; otherwise -1.</summary>
     public int SiteOf(int group) => group != NoGroup && _owners.TryGetValue(group, out var owner) ? owner.Site : -1;
 
-    /// <summary>Believes a redirect, unless a later one is known.</summary>
+    /// <summary>Accepts a redirect, unless a newer one is known.</summary>
     public void Redirected(int group, int site, long epoch) =>
         _owners.AddOrUpdate(
             group, static (_, now) => now, static (_, known, now) => now.Epoch >= known.Epoch ? now : known, new Owner(site, epoch));
@@ -43,7 +42,7 @@ internal sealed class OwnerDirectory
         _owners[group] = new Owner(site, known.Epoch);
     }
 
-    /// <summary>A type that no manifest has is looked for again with the next call.</summary>
+    /// <summary>A type found in no manifest is looked up again on the next call.</summary>
     private int Learn(GrainType type, ClusterConnection[] clusters)
     {
         foreach (var cluster in clusters)

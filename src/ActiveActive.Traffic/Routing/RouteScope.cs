@@ -1,11 +1,10 @@
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// Carries a wish to the calls made within it, and brings back where the last of them went. Flows with the asynchronous call; scopes nest,
-/// the innermost counts. Dispose it where it was begun.
+/// Applies routing preferences to the calls made within it, and reports where the last one went. Flows with the async context; scopes nest,
+/// and the innermost wins. Dispose it where it was begun.
 /// </summary>
-/// <remarks>Calls made concurrently within one scope are all routed by its wish; <see cref="Site"/> is then that of whichever finished
-/// last.</remarks>
+/// <remarks>Concurrent calls in one scope all use its preferences; <see cref="Site"/> then reflects whichever finished last.</remarks>
 public sealed class RouteScope : IDisposable
 {
     private static readonly AsyncLocal<RouteScope?> Ambient = new();
@@ -18,7 +17,7 @@ public sealed class RouteScope : IDisposable
         _outer = outer;
     }
 
-    /// <summary>The wish of the scope.</summary>
+    /// <summary>The scope's preferences.</summary>
     public RouteWish Wish { get; }
 
     /// <summary>Site that executed the last call, or that was tried last; the default value before the first.</summary>
@@ -27,7 +26,7 @@ public sealed class RouteScope : IDisposable
     /// <summary>Why it was that site.</summary>
     public RouteReason Reason { get; private set; }
 
-    /// <summary>How often the last call was sent; 0 when it could not be sent at all.</summary>
+    /// <summary>How many times the last call was sent; 0 when it could not be sent at all.</summary>
     public int Attempts { get; private set; }
 
     internal static RouteScope? Current => Ambient.Value;
@@ -53,7 +52,7 @@ public sealed class RouteScope : IDisposable
     }
 }
 
-/// <summary>What a caller says about its next calls. The default value wishes nothing.</summary>
+/// <summary>A caller's routing preferences for its next calls. The default value has none.</summary>
 public readonly record struct RouteWish
 {
     /// <summary>Go there while it is healthy and not drained; elsewhere otherwise.</summary>
@@ -63,27 +62,27 @@ public readonly record struct RouteWish
     public SiteId Pin { get; init; }
 
     /// <summary>
-    /// A repeat within one site does no harm, e.g. because the call carries an operation id: a call whose outcome is unknown may be sent
-    /// again to the <em>same</em> site. Another site would not know the operation.
+    /// A retry within one site is harmless, e.g. because the call carries an operation id: a call with an unknown outcome may be resent to
+    /// the <em>same</em> site. Another site would not know the operation.
     /// </summary>
     public bool Idempotent { get; init; }
 
     /// <summary>
-    /// A read of replicated state shows everything that any site acknowledged longer ago than this, or fails. Strong state is never stale.
-    /// Null: whatever the site has.
+    /// A read of replicated state includes every write that any site acknowledged longer ago than this, or it fails. Strong state is never
+    /// stale. Null: no bound.
     /// </summary>
-    /// <remarks>It is about the sites that this client has: add all of them.</remarks>
+    /// <remarks>Covers only this client's sites, so add all of them.</remarks>
     public TimeSpan? MaxStaleness { get; init; }
 
-    /// <summary>From when <see cref="MaxStaleness"/> counts back, for calls that answer one request together; 0: from each call.</summary>
+    /// <summary>The reference time of <see cref="MaxStaleness"/>, for calls that serve one request; 0: each call's own.</summary>
     internal long AskedAt { get; init; }
 
     /// <summary>
-    /// The call does not depend on how recent its site is: it removes what was observed there, for instance. It is routed as if there were
-    /// no session, but the session still records it.
+    /// The call does not depend on how fresh its site is, e.g. because it removes what was observed there. It is routed as if there were no
+    /// session, but the session still records it.
     /// </summary>
     internal bool NeedsNothing { get; init; }
 
-    /// <summary>Who calls, for the rules of the policy; null: only rules that ask nothing of the caller hold.</summary>
+    /// <summary>The caller, for policy rules; if null, only rules without caller conditions apply.</summary>
     public ICaller? Caller { get; init; }
 }

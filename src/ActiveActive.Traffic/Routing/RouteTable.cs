@@ -3,16 +3,16 @@ using Orleans.Runtime;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// The routing decisions of one snapshot, worked out when the snapshot is made: for every site a call could be meant for, the sites to try
-/// in order. Looking one up allocates nothing and takes no lock. Immutable.
+/// The routing decisions of one snapshot, precomputed: for each intended site, the sites to try in order. A lookup allocates nothing and
+/// takes no lock. Immutable.
 /// </summary>
-/// <remarks>Order: pinned; owner of strong state, drained or not, since no other can serve it; what the session knows; by rule; preferred;
-/// by weight, or home where no weights are set. A site that is drained, lost or down, or whose store takes no writes, gives way to the others, the healthy first and then the
-/// heavier. When none is left the intended site is tried all the same (panic): probes may be wrong, and a call that fails costs no more
-/// than one refused.</remarks>
+/// <remarks>Order: pinned; owner of strong state, even if drained, since no other site can serve it; session; rule; preferred; weight, or
+/// home if no weights are set. A site that is drained, lost or down, or whose store rejects writes, yields to the others, ordered by health
+/// and then weight. If none is left, the intended site is tried anyway (panic mode): probes may be wrong, and a failed call costs no more
+/// than a rejected one.</remarks>
 internal sealed class RouteTable
 {
-    /// <summary>Into how many parts keys are divided when sites share them.</summary>
+    /// <summary>Number of slots that keys are hashed into when sites share them.</summary>
     public const int ShareSlots = 1000;
 
     private readonly RouteCandidate[][] _byPreferred;
@@ -37,7 +37,7 @@ internal sealed class RouteTable
         _byRuleOnly = [.. sites.Select((_, i) => new[] { new RouteCandidate(i, RouteReason.Policy) })];
         _bySession = [.. sites.Select((_, i) => Order(sites, i, RouteReason.Session))];
         _bySpill = [.. sites.Select((_, i) => OrderBySpill(sites, i))];
-        // Nothing spills over from a site that does not serve, or to none.
+        // No spill-over from a site that is not serving, or with no target.
         _overflow = [.. sites.Select(
             (s, i) => !s.IsUsable || _bySpill[i].Length < 2 ? 0 : Math.Max(s.Overflow, ShareSlots - (s.Share * ShareSlots / 100)))];
         _slots = sites.All(s => s.Weight is null) ? null : Slots([.. sites.Select(s => s.Weight ?? 0)]);
@@ -45,11 +45,11 @@ internal sealed class RouteTable
             (_, i) => Order(sites, i, _slots is not null ? RouteReason.Policy : i == home ? RouteReason.Home : RouteReason.Failover))];
     }
 
-    /// <summary>The sites to try, in order; at least one. Not to be changed.</summary>
+    /// <summary>The sites to try, in order; at least one. Do not modify.</summary>
     /// <param name="pin">Index of the pinned site, or -1.</param>
     /// <param name="preferred">Index of the preferred site, or -1.</param>
     /// <param name="owner">Index of the site that owns the grain's state, or -1.</param>
-    /// <param name="grain">Whom the call is for: with weights, one grain keeps going to one site while the weights stay.</param>
+    /// <param name="grain">The called grain: with weights, a grain sticks to one site as long as the weights are unchanged.</param>
     public RouteCandidate[] Candidates(int pin, int preferred, int owner, GrainId grain)
     {
         if (pin >= 0) return _byPinned[pin];
@@ -66,18 +66,18 @@ internal sealed class RouteTable
         return rule.Rule.Only ? _byRuleOnly[site] : Spill(site, grain.GetUniformHashCode()) ?? _byRule[site];
     }
 
-    /// <summary>The sites to try for a call whose session knows something that only one site is known to have.</summary>
+    /// <summary>The sites to try for a call whose session has writes that only one site is known to have.</summary>
     public RouteCandidate[] BySession(int site) => _bySession[site];
 
-    /// <summary>The part of all keys that a grain's key is in: the same one in every process, for ever.</summary>
+    /// <summary>The slot of a grain's key: the same in every process, forever.</summary>
     public static uint SlotOf(GrainId grain) => grain.GetUniformHashCode() % ShareSlots;
 
-    /// <summary>The sites to try for a hash of the space that the weights share out; the home site where no weights are set.</summary>
+    /// <summary>The sites to try for a hash, by weight; the home site if no weights are set.</summary>
     public RouteCandidate[] Share(uint hash) => _byIntended[_slots is null ? _home : _slots[hash % ShareSlots]];
 
     /// <summary>
-    /// The sites to try when the intended one is too busy for this key, or has not got it back yet after a loss; null otherwise. It uses
-    /// other digits of the hash than the weights do, or all keys of one site would go or stay together.
+    /// The sites to try when the intended one is too busy for this key, or has not regained it after a loss; otherwise null. Uses different
+    /// hash digits than the weights, or all of a site's keys would move or stay together.
     /// </summary>
     private RouteCandidate[]? Spill(int site, uint hash) =>
         _overflow[site] > 0 && hash / ShareSlots % ShareSlots < _overflow[site] ? _bySpill[site] : null;
@@ -104,7 +104,7 @@ internal sealed class RouteTable
         var usable = Enumerable.Range(0, sites.Count).Where(i => sites[i].IsUsable).ToArray();
         if (usable.Length == 0)
         {
-            // Panic. A drained site that works is better than none.
+            // Panic mode. A drained site that works is better than none.
             usable = [.. Enumerable.Range(0, sites.Count).OrderBy(i => sites[i].Unfitness).ThenBy(i => i != intended)
                 .ThenBy(i => i)];
             return [.. usable.Select(i => new RouteCandidate(i, i == intended ? reason : RouteReason.Failover))];
@@ -135,8 +135,7 @@ internal sealed class RouteTable
 }
 
 /// <summary>
-/// Why a call went to the site it went to. The texts of <see cref="RouteReasons.Text"/> appear in responses and metrics and are never
-/// renamed.
+/// Why a call went to its site. The texts of <see cref="RouteReasons.Text"/> appear in responses and metrics and are never renamed.
 /// </summary>
 public enum RouteReason
 {
@@ -152,10 +151,10 @@ public enum RouteReason
     /// <summary>The site owns the state.</summary>
     Owner = 3,
 
-    /// <summary>The site that should have had it is down, or known not to have taken it.</summary>
+    /// <summary>The intended site is down, or is known not to have taken the call.</summary>
     Failover = 4,
 
-    /// <summary>The site that should have had it is drained.</summary>
+    /// <summary>The intended site is drained.</summary>
     Drain = 5,
 
     /// <summary>The session was there before.</summary>
@@ -167,7 +166,7 @@ public enum RouteReason
     /// <summary>The caller allowed no other site.</summary>
     Pinned = 8,
 
-    /// <summary>The site that should have had it is too busy.</summary>
+    /// <summary>The intended site is too busy.</summary>
     Load = 9,
 }
 

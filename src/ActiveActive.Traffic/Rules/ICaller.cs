@@ -3,13 +3,13 @@ using System.Net;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>What rules ask of who makes a call. Safe for concurrent use; asked for every call, so it is quick.</summary>
+/// <summary>The caller attributes that rules match on. Safe for concurrent use; read on every call, so it must be fast.</summary>
 public interface ICaller
 {
     /// <summary>Path of the request the call is made for; null when there is none.</summary>
     string? Route { get; }
 
-    /// <summary>On whose behalf; null when nobody said.</summary>
+    /// <summary>The tenant; null if none was given.</summary>
     string? Tenant { get; }
 
     /// <summary>Where the caller is; null when that is not known.</summary>

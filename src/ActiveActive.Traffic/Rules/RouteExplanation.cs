@@ -2,10 +2,10 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Traffic;
 
-/// <summary>Which site a call would go to at this moment, and why to no other. Found by the very decision that routes calls.</summary>
+/// <summary>Which site a call would go to right now, and why not the others. Computed by the same logic that routes calls.</summary>
 public sealed record RouteExplanation
 {
-    /// <summary>Most rules that <see cref="PassedOver"/> names.</summary>
+    /// <summary>Maximum rules in <see cref="PassedOver"/>.</summary>
     public const int MaxPassedOver = 50;
 
     /// <summary>The site; the default value when the call is refused.</summary>
@@ -23,13 +23,13 @@ public sealed record RouteExplanation
     /// <summary>Why not the other sites: a sentence for each.</summary>
     public IReadOnlyDictionary<SiteId, string> Others { get; init; } = new Dictionary<SiteId, string>();
 
-    /// <summary>The rules in front that do not match, each with the first condition that the call does not meet.</summary>
+    /// <summary>The earlier rules that do not match, each with the first condition that the call fails.</summary>
     public IReadOnlyList<PassedOverRule> PassedOver { get; init; } = [];
 
-    /// <param name="snapshot">The picture of the moment.</param>
+    /// <param name="snapshot">The current snapshot.</param>
     /// <param name="grain">The called grain.</param>
     /// <param name="isWrite">Whether it writes.</param>
-    /// <param name="wish">What the caller says.</param>
+    /// <param name="wish">The caller's preferences.</param>
     /// <param name="isStrong">Whether the grain has strong state.</param>
     /// <param name="owner">Index of the site that owns it; -1 when that is not known.</param>
     internal static RouteExplanation Of(
@@ -77,5 +77,5 @@ public sealed record RouteExplanation
 
 /// <summary>A rule that a call does not match.</summary>
 /// <param name="Rule">Its name.</param>
-/// <param name="Condition">The first condition that is not met, as it is called in the policy.</param>
+/// <param name="Condition">The first unmet condition, by its name in the policy.</param>
 public sealed record PassedOverRule(string Rule, string Condition);

@@ -55,9 +55,7 @@ internal sealed class RuleIndex : IEnumerable<CompiledRule>
         return first == int.MaxValue ? -1 : first;
     }
 
-    /// <summary>
-    /// Some rules in their order, with the keys they are about side by side: there may be a thousand key ranges of one grain.
-    /// </summary>
+    /// <summary>An ordered list of rules, with their key ranges stored side by side: one grain type may have a thousand ranges.</summary>
     private sealed class RuleList
     {
         private readonly (ulong Least, ulong Most)[] _keys;
@@ -71,7 +69,7 @@ internal sealed class RuleIndex : IEnumerable<CompiledRule>
             _keys = [.. _rules.Select(r => r.KeyHeads)];
         }
 
-        /// <summary>The first that matches, if it comes before another one.</summary>
+        /// <summary>The first match, if it precedes a given rule.</summary>
         public int First(in RuledCall call, int before)
         {
             for (var i = 0; i < _keys.Length && _numbers[i] < before; i++)
@@ -82,18 +80,18 @@ internal sealed class RuleIndex : IEnumerable<CompiledRule>
 }
 
 /// <summary>
-/// The rules of a policy as calls meet them. The share of a shift comes before rules that only say where calls go, and after those that
-/// forbid something: a site, or writes. Immutable.
+/// A policy's rules as applied to calls. A shift's share takes precedence over rules that only route calls, but not over rules that forbid
+/// a site or writes. Immutable.
 /// </summary>
 internal sealed class RuleBook(ImmutableArray<TrafficRule> rules, IReadOnlyList<SiteId> sites)
 {
     private readonly RuleIndex _shifts = RuleIndex.Of([.. rules.Where(r => r.IsOfAShift)], sites);
     private readonly RuleIndex _others = RuleIndex.Of([.. rules.Where(r => !r.IsOfAShift)], sites);
 
-    /// <summary>All of them, in the order in which they are looked at.</summary>
+    /// <summary>All of them, in evaluation order.</summary>
     public IEnumerable<CompiledRule> All => _shifts.Concat(_others);
 
-    /// <summary>The rule that decides about a call; null when none does.</summary>
+    /// <summary>The rule that decides a call; null if none does.</summary>
     public CompiledRule? Find(GrainId grain, bool isWrite, ICaller? caller)
     {
         var other = _others.Count > 0 && _others.Find(grain, isWrite, caller) is >= 0 and var number ? _others[number] : null;
@@ -109,7 +107,7 @@ internal readonly record struct RuledCall
     {
         (Grain, IsWrite, Caller) = (grain, isWrite, caller);
         KeyHead = HeadOf(grain.Key.AsSpan());
-        // Other digits than those by which shares and overflow go: a tenth of the keys is to be a tenth of each site's.
+        // Different digits than shares and overflow use: a tenth of the keys must be a tenth of each site's keys.
         Percent = (int)(grain.GetUniformHashCode() / 1_000_000 % 100);
     }
 
@@ -119,10 +117,10 @@ internal readonly record struct RuledCall
 
     public ICaller? Caller { get; }
 
-    /// <summary>The hundredth of the keys that this one is in.</summary>
+    /// <summary>The key's percentile bucket.</summary>
     public int Percent { get; }
 
-    /// <summary>The first eight bytes of the key, which order keys but for those that begin alike.</summary>
+    /// <summary>The key's first eight bytes, which order keys unless they share this prefix.</summary>
     public ulong KeyHead { get; }
 
     public static ulong HeadOf(ReadOnlySpan<byte> key)
@@ -134,7 +132,7 @@ internal readonly record struct RuledCall
     }
 }
 
-/// <summary>One rule, ready to be held against calls. Immutable.</summary>
+/// <summary>One rule, compiled for matching. Immutable.</summary>
 internal sealed class CompiledRule
 {
     private readonly RuleMatch _match;
@@ -162,19 +160,19 @@ internal sealed class CompiledRule
 
     public TrafficRule Rule { get; }
 
-    /// <summary>The grain type it is about; null for any.</summary>
+    /// <summary>The grain type it matches; null for any.</summary>
     public GrainType? Grain { get; }
 
-    /// <summary>Index of the site it sends calls to; -1 when it shares them out or forbids them.</summary>
+    /// <summary>Index of the site it sends calls to; -1 if it splits or forbids them.</summary>
     public int Site { get; }
 
-    /// <summary>Which site each slot of the hash space goes to; null when it does not share out.</summary>
+    /// <summary>The site for each hash slot; null if the rule does not split calls.</summary>
     public int[]? Slots { get; }
 
-    /// <summary>Between which first bytes the keys are that it is about.</summary>
+    /// <summary>The range of the first bytes of the keys it matches.</summary>
     public (ulong Least, ulong Most) KeyHeads { get; }
 
-    /// <summary>A condition on the caller that calls can be looked up by; null when it has none.</summary>
+    /// <summary>A caller condition to index the rule by; null if it has none.</summary>
     public (string Name, string Value, Func<ICaller, string?> Read)? Anchor
     {
         get

@@ -4,7 +4,7 @@ using System.Net;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// The calls a rule is about: those that meet every condition that is set. Texts but for keys are compared without regard to case.
+/// The calls a rule applies to: those that meet every condition that is set. Strings other than keys are compared case-insensitively.
 /// Immutable.
 /// </summary>
 public sealed record RuleMatch
@@ -12,27 +12,27 @@ public sealed record RuleMatch
     /// <summary>Longest text of a condition.</summary>
     public const int MaxTextLength = 200;
 
-    /// <summary>Most headers, claims or networks of one rule.</summary>
+    /// <summary>Maximum headers, claims or networks per rule.</summary>
     public const int MaxItems = 64;
 
     /// <summary>
-    /// Path of the request, with everything below it; <c>*</c> stands for any one part: <c>/shop/carts/*/items</c>. Null: any.
+    /// Path of the request, including everything below it; <c>*</c> matches any one segment: <c>/shop/carts/*/items</c>. Null: any.
     /// </summary>
     public string? Route { get; init; }
 
     /// <summary>Type of the called grain, e.g. <c>shop.cart</c>. Null: any.</summary>
     public string? Grain { get; init; }
 
-    /// <summary>Least key of the called grain, ordinally; null: none.</summary>
+    /// <summary>Inclusive ordinal lower bound of the grain key; null: none.</summary>
     public string? KeyFrom { get; init; }
 
-    /// <summary>First key behind those that are meant; null: none.</summary>
+    /// <summary>Exclusive upper bound of the key; null: none.</summary>
     public string? KeyTo { get; init; }
 
-    /// <summary>First hundredth of the keys, by their hash: the same keys are always in the same one.</summary>
+    /// <summary>First percentile of the keys, by hash: a key always falls in the same one.</summary>
     public int PercentFrom { get; init; }
 
-    /// <summary>First hundredth behind those that are meant; 100 for all.</summary>
+    /// <summary>Exclusive upper bound of the percentiles; 100 for all.</summary>
     public int PercentTo { get; init; } = 100;
 
     /// <summary>The caller's tenant; null: any.</summary>

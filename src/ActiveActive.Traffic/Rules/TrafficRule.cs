@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// One rule of a <see cref="TrafficPolicy"/>: which calls it is about, and what becomes of them. Of all rules the first one decides that a
-/// call matches. Exactly one of <see cref="Site"/>, <see cref="Shares"/> and <see cref="ForbidsWrites"/> is set. Immutable.
+/// One rule of a <see cref="TrafficPolicy"/>: which calls it matches and what happens to them. The first matching rule wins. Exactly one of
+/// <see cref="Site"/>, <see cref="Shares"/> and <see cref="ForbidsWrites"/> is set. Immutable.
 /// </summary>
-/// <remarks>Strong state is served by its owner, whatever rules say of sites; a rule that forbids writes holds for it, too.</remarks>
+/// <remarks>Strong state is served by its owner, whichever site a rule names; a rule that forbids writes still applies to it.</remarks>
 public sealed record TrafficRule
 {
     /// <summary>Longest name.</summary>
@@ -15,22 +15,22 @@ public sealed record TrafficRule
     /// <summary>Names it in explanations and messages; unique in its policy.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The calls it is about; by default all.</summary>
+    /// <summary>The calls it matches; by default all.</summary>
     public RuleMatch Match { get; init; } = new();
 
     /// <summary>The site that serves them; while it is drained or down, another one does.</summary>
     public SiteId Site { get; init; }
 
-    /// <summary>Whether no other site than <see cref="Site"/> may serve them, also when it is away.</summary>
+    /// <summary>Whether only <see cref="Site"/> may serve them, even when it is unavailable.</summary>
     public bool Only { get; init; }
 
-    /// <summary>Share of each site, 0 to <see cref="TrafficPolicy.MaxWeight"/>. The same key always falls to the same one.</summary>
+    /// <summary>Share of each site, 0 to <see cref="TrafficPolicy.MaxWeight"/>. A key always maps to the same site.</summary>
     public ImmutableSortedDictionary<SiteId, int> Shares { get; init; } = ImmutableSortedDictionary<SiteId, int>.Empty;
 
-    /// <summary>Whether writes are refused; reads are then left to the rules behind it.</summary>
+    /// <summary>Whether writes are rejected; reads then fall through to later rules.</summary>
     public bool ForbidsWrites { get; init; }
 
-    /// <summary>Whether a shift made it, and not an operator.</summary>
+    /// <summary>Whether a shift created it, not an operator.</summary>
     public bool IsOfAShift => Name.StartsWith(TrafficShift.RulePrefix, StringComparison.Ordinal);
 
     /// <summary>What is wrong with it for these sites; null when nothing is.</summary>

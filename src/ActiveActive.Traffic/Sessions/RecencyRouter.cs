@@ -68,7 +68,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         }
     }
 
-    /// <summary>The site that the session has to be sent to; -1 when it may go where it would anyway.</summary>
+    /// <summary>The site the session must be sent to; -1 if normal routing will do.</summary>
     private async ValueTask<int> ChooseAsync(SessionScope session, GrainReference reference, bool isWrite, RouteWish wish)
     {
         var snapshot = state.Snapshot;
@@ -149,8 +149,8 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
 }
 
 /// <summary>
-/// Up to when everything that a site has acknowledged is known to be at the others, in ms of Unix time. Asks only while a session needs to
-/// know. Safe for concurrent use.
+/// For each site, the time up to which all its acknowledged writes are known to be at the others, in Unix ms. Polls only while a session
+/// needs it. Safe for concurrent use.
 /// </summary>
 internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, TimeProvider time)
 {
@@ -172,7 +172,7 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
         return known;
     }
 
-    /// <summary>Asks a site until its writes of a time are at the others, or the wait is over.</summary>
+    /// <summary>Polls a site until its writes up to a time have reached the others, or the wait ends.</summary>
     public async Task WaitAsync(int site, long at, TimeSpan wait)
     {
         // No site can confirm it before the clock margin has passed.
@@ -185,12 +185,12 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
         }
     }
 
-    /// <summary>Whether a site's writes of a time are at the others.</summary>
+    /// <summary>Whether a site's writes up to a time have reached the others.</summary>
     public static bool Has(long[] known, int site, long at) => known[site] - (long)SessionScope.ClockMargin.TotalMilliseconds >= at;
 
     /// <summary>
-    /// For each site, how long before a moment it had all that the others had acknowledged; <see cref="TimeSpan.MaxValue"/> where one of
-    /// them has never said so.
+    /// Each site's staleness at a moment, relative to the others' acknowledged writes; <see cref="TimeSpan.MaxValue"/> if one of them has
+    /// never reported.
     /// </summary>
     public TimeSpan[] Ages(long moment)
     {
@@ -214,10 +214,10 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
             return _recent.Max(r => r?.Answered) is { } answered ? time.GetElapsedTime(answered) : TimeSpan.MaxValue;
     }
 
-    /// <summary>Asks until a site is known to have all that the others acknowledged up to a bound, or the wait is over.</summary>
+    /// <summary>Polls until a site is known to be within a staleness bound, or the wait ends.</summary>
     /// <param name="site">The site.</param>
     /// <param name="moment">The moment from which the bound counts back.</param>
-    /// <param name="bound">How much it may lack.</param>
+    /// <param name="bound">The staleness allowed.</param>
     /// <param name="wait">How long to wait while another site has it.</param>
     /// <param name="longest">How long to wait while none is known to.</param>
     public async Task WaitAsync(int site, long moment, TimeSpan bound, TimeSpan wait, TimeSpan longest)

@@ -5,13 +5,13 @@ using System.Text;
 namespace ActiveActive.Traffic;
 
 /// <summary>
-/// Calls made within it read what earlier calls of the same session have written, at whichever site they end up (T3). Flows with the
-/// asynchronous call; dispose it where it was begun. Calls may be made concurrently.
+/// Gives the calls within it read-your-writes: they see the session's earlier writes, whichever site serves them (T3). Flows with the async
+/// context; dispose it where it was begun. Calls may be made concurrently.
 /// </summary>
-/// <remarks>It is about replicated state. Strong state needs no session.</remarks>
+/// <remarks>Applies to replicated state. Strong state needs no session.</remarks>
 public sealed class SessionScope : IDisposable
 {
-    /// <summary>How much the clocks of callers and silos may differ.</summary>
+    /// <summary>Allowed clock skew between callers and silos.</summary>
     public static readonly TimeSpan ClockMargin = TimeSpan.FromMilliseconds(200);
 
     private static readonly AsyncLocal<SessionScope?> Ambient = new();
@@ -24,13 +24,13 @@ public sealed class SessionScope : IDisposable
     private SessionScope(SessionMarks marks, WhenBehind whenBehind, TimeSpan wait, SessionScope? outer) =>
         (_marks, WhenBehind, Wait, _outer) = (marks, whenBehind, wait, outer);
 
-    /// <summary>What a call does whose site may not have everything the session knows.</summary>
+    /// <summary>What a call does when its site may be behind the session.</summary>
     public WhenBehind WhenBehind { get; }
 
-    /// <summary>How long it waits at most, before it goes on.</summary>
+    /// <summary>The longest it waits before moving on.</summary>
     public TimeSpan Wait { get; }
 
-    /// <summary>Where the session has written, with the calls of this scope: begin the next one with it.</summary>
+    /// <summary>Where the session has written, including this scope's calls. Pass it to the next scope.</summary>
     public SessionMarks Marks
     {
         get
@@ -39,7 +39,7 @@ public sealed class SessionScope : IDisposable
         }
     }
 
-    /// <summary>How old an answer of this scope may be against what the session knows; null when none is.</summary>
+    /// <summary>How stale a response in this scope may be relative to the session; null if none is stale.</summary>
     public TimeSpan? Behind => Interlocked.Read(ref _behind) is >= 0 and var behind ? TimeSpan.FromMilliseconds(behind) : null;
 
     internal static SessionScope? Current => Ambient.Value;
@@ -58,7 +58,7 @@ public sealed class SessionScope : IDisposable
     /// <summary>A call was answered, or may have been applied.</summary>
     /// <param name="writtenAt">The site it wrote at; the default value for a read.</param>
     /// <param name="at">When.</param>
-    /// <param name="behind">How old what it saw may be; null when it is not.</param>
+    /// <param name="behind">How stale its result may be; null if it is not.</param>
     internal void Called(SiteId writtenAt, DateTimeOffset at, TimeSpan? behind)
     {
         lock (_gate)
@@ -69,25 +69,25 @@ public sealed class SessionScope : IDisposable
     }
 }
 
-/// <summary>What a call does whose site may not have everything that its session knows.</summary>
+/// <summary>What a call does when its site may be behind its session.</summary>
 public enum WhenBehind
 {
-    /// <summary>It waits for a moment, and then goes to the site that has it.</summary>
+    /// <summary>It waits briefly, then goes to the site that has the writes.</summary>
     WaitAndForward = 0,
 
-    /// <summary>It goes to the site that has it at once.</summary>
+    /// <summary>It goes straight to the site with the writes.</summary>
     Forward = 1,
 
     /// <summary>It is answered anyway, and <see cref="SessionScope.Behind"/> says how old the answer may be.</summary>
     Answer = 2,
 }
 
-/// <summary>When a session wrote last at each site: until the others have that, they may not answer it. Immutable.</summary>
-/// <remarks>Times are of the caller's clock. Callers and silos whose clocks differ by more than <see cref="SessionScope.ClockMargin"/> may
-/// miss what was written less than that long ago.</remarks>
+/// <summary>When a session last wrote at each site. Other sites may not serve it until they have those writes. Immutable.</summary>
+/// <remarks>Times come from the caller's clock. If caller and silo clocks differ by more than <see cref="SessionScope.ClockMargin"/>, a
+/// read may miss writes more recent than that.</remarks>
 public sealed class SessionMarks
 {
-    /// <summary>Most sites remembered.</summary>
+    /// <summary>Maximum sites tracked.</summary>
     public const int MaxSites = 8;
 
     private readonly ImmutableArray<SiteMark> _writes;
@@ -110,7 +110,7 @@ public sealed class SessionMarks
         .. _writes.Where(w => w.Site != site).Take(MaxSites - 1),
     ]);
 
-    /// <summary>The encoding: for each site the length of its id, the id, and the time in ms of Unix time.</summary>
+    /// <summary>The encoding: for each site the length of its id, the id, and the time in Unix ms.</summary>
     public byte[] ToBytes()
     {
         using var written = new MemoryStream();
@@ -125,7 +125,7 @@ public sealed class SessionMarks
         return written.ToArray();
     }
 
-    /// <summary>Reads the encoding; null when these bytes are none.</summary>
+    /// <summary>Decodes it; null if the bytes are invalid.</summary>
     public static SessionMarks? TryRead(ReadOnlySpan<byte> bytes)
     {
         var writes = ImmutableArray.CreateBuilder<SiteMark>();
@@ -142,5 +142,5 @@ public sealed class SessionMarks
     }
 }
 
-/// <summary>When a session wrote last at a site, in ms of Unix time.</summary>
+/// <summary>When a session last wrote at a site, in Unix ms.</summary>
 internal readonly record struct SiteMark(SiteId Site, long Time);

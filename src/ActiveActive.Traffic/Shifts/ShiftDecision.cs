@@ -5,23 +5,23 @@ namespace ActiveActive.Traffic;
 /// <summary>What is known of the site that a shift moves traffic to.</summary>
 /// <param name="IsUp">Whether gateways reach it.</param>
 /// <param name="CallsPerSecond">Calls it got lately, from all gateways together.</param>
-/// <param name="FailuresPerSecond">Part of them that it failed.</param>
+/// <param name="FailuresPerSecond">Those of them that it failed.</param>
 /// <param name="Latency">Their mean duration.</param>
 /// <param name="Lag">How far the sites are behind each other; null when that is not known.</param>
-/// <param name="AreGroupsMoved">Whether the groups of strong state are where this step wants them.</param>
+/// <param name="AreGroupsMoved">Whether the strong state groups are where this step needs them.</param>
 public readonly record struct ShiftSight(
     bool IsUp, double CallsPerSecond, double FailuresPerSecond, TimeSpan Latency, TimeSpan? Lag, bool AreGroupsMoved);
 
 /// <summary>Decides a shift's next step. Pure: the caller acts on the result.</summary>
 public static class ShiftDecision
 {
-    /// <summary>Fewest failures that count: one among three calls is no third of them.</summary>
+    /// <summary>Minimum failure rate that counts: one failure in three calls is just noise.</summary>
     private const double LeastFailuresPerSecond = 0.6;
 
-    /// <summary>Fewest calls whose duration says something.</summary>
+    /// <summary>Minimum call rate for meaningful latency.</summary>
     private const double LeastCallsPerSecond = 2;
 
-    /// <summary>How long a step may take that waits for something, as a multiple of its time.</summary>
+    /// <summary>How long a blocked step may wait, as a multiple of the step interval.</summary>
     private const int Patience = 10;
 
     private static readonly TimeSpan LeastPatience = TimeSpan.FromMinutes(1);
@@ -47,10 +47,8 @@ public static class ShiftDecision
             : shift with { Phase = ShiftPhase.Done, Since = now };
     }
 
-    /// <summary>
-    /// What speaks against beginning: the site would have to do more than it can. Null when nothing does, or when loads are not known.
-    /// </summary>
-    /// <param name="share">Largest share of the traffic that it will get more, 0 to 1.</param>
+    /// <summary>Why the shift should not start: it would overload the site. Null if it would not, or if loads are unknown.</summary>
+    /// <param name="share">Largest extra share of the traffic it will get, 0 to 1.</param>
     /// <param name="busy">How busy the site is, 0 to 1.</param>
     /// <param name="others">How busy the others are.</param>
     /// <param name="limit">How busy it may be.</param>
@@ -63,7 +61,7 @@ public static class ShiftDecision
             $"the site is {now:P0} busy and would be {coming:P0}, above {limit:P0}: move less, or say --force.");
     }
 
-    /// <summary>What makes it go back at once.</summary>
+    /// <summary>Why it must roll back at once.</summary>
     private static string? Trouble(TrafficShift shift, in ShiftSight seen)
     {
         if (!seen.IsUp) return $"site {shift.To} is down";
@@ -85,7 +83,7 @@ public static class ShiftDecision
     private static string? Obstacle(TrafficShift shift, in ShiftSight seen) =>
         Behind(seen.Lag, shift.Limits) ?? (seen.AreGroupsMoved ? null : "groups of strong state did not move");
 
-    /// <summary>What speaks against more traffic while the sites are so far behind each other; null when nothing does.</summary>
+    /// <summary>Why this lag between the sites rules out more traffic; null if it does not.</summary>
     internal static string? Behind(TimeSpan? lag, ShiftLimits limits) => lag is not { } behind
         ? "how far the sites are behind each other is not known"
         : behind <= limits.Lag ? null : string.Create(

@@ -7,41 +7,40 @@ namespace ActiveActive.Traffic;
 /// A planned move of traffic to a site, in steps. Part of the policy, so that it continues when the gateway that began it is gone.
 /// Immutable.
 /// </summary>
-/// <remarks>Its share is a rule in front of all others, called <see cref="RuleName"/>; what the rule does not take goes as
-/// before.</remarks>
+/// <remarks>Its share is a rule ahead of all others, named <see cref="RuleName"/>; calls it does not match are routed as before.</remarks>
 public sealed record TrafficShift
 {
-    /// <summary>Most steps.</summary>
+    /// <summary>Maximum steps.</summary>
     public const int MaxSteps = 100;
 
-    /// <summary>What the names of rules begin with that belong to shifts.</summary>
+    /// <summary>Name prefix of the rules that belong to shifts.</summary>
     public const string RulePrefix = "shift-to-";
 
-    /// <summary>Names it.</summary>
+    /// <summary>Its id.</summary>
     public required string Id { get; init; }
 
     /// <summary>Where the traffic goes.</summary>
     public required SiteId To { get; init; }
 
-    /// <summary>Which calls are moved; by default all. Its hundredths are set by the steps.</summary>
+    /// <summary>Which calls are moved; by default all. The steps set its percent range.</summary>
     public RuleMatch Match { get; init; } = new();
 
-    /// <summary>Share of these calls after each step, in percent. A step may take back what one before it gave.</summary>
+    /// <summary>Share of these calls after each step, in percent. A step may be lower than an earlier one.</summary>
     public required ImmutableArray<int> Steps { get; init; }
 
     /// <summary>Shortest time between two steps.</summary>
     public required TimeSpan Every { get; init; }
 
-    /// <summary>Share before it began, to which it goes back.</summary>
+    /// <summary>Share before it began; a rollback restores it.</summary>
     public int Before { get; init; }
 
     /// <summary>Whether the same share of the groups of strong state is handed over with each step.</summary>
     public bool MovesGroups { get; init; }
 
-    /// <summary>What the site has to keep to.</summary>
+    /// <summary>The limits the site must meet.</summary>
     public ShiftLimits Limits { get; init; } = new();
 
-    /// <summary>The step it is at, from 0; -1 before the first, which waits for the site as all others do.</summary>
+    /// <summary>The current step, from 0; -1 before the first, which waits for the site like any other step.</summary>
     public int Step { get; init; } = -1;
 
     /// <summary>Since when, UTC.</summary>
@@ -50,7 +49,7 @@ public sealed record TrafficShift
     /// <summary>Its state.</summary>
     public ShiftPhase Phase { get; init; }
 
-    /// <summary>Why it went back or was stopped; null otherwise.</summary>
+    /// <summary>Why it rolled back or was stopped; null otherwise.</summary>
     public string? Why { get; init; }
 
     /// <summary>The share at this moment, in percent.</summary>
@@ -59,12 +58,12 @@ public sealed record TrafficShift
     /// <summary>Name of the rule that carries the share: the same for every shift of the same calls to the same site.</summary>
     public string RuleName => NameOf(To, Match);
 
-    /// <summary>The policy with this shift and its share in force.</summary>
+    /// <summary>The policy with this shift and its share applied.</summary>
     public TrafficPolicy In(TrafficPolicy policy)
     {
         ArgumentNullException.ThrowIfNull(policy);
         var others = policy.Rules.RemoveAll(r => r.Name == RuleName);
-        // One that took all of the same calls elsewhere would come to the fore again when this one is taken back.
+        // A shift that moved all the same calls elsewhere would take effect again when this one is undone.
         if (Phase == ShiftPhase.Done && Share == 100)
             others = others.RemoveAll(r => r.IsOfAShift && ScopeOf(r.Match) == ScopeOf(Match));
         return policy with
@@ -76,7 +75,7 @@ public sealed record TrafficShift
         };
     }
 
-    /// <summary>The share that the policy gives to a site of some calls, because of earlier shifts.</summary>
+    /// <summary>The share of the matching calls that earlier shifts gave to a site.</summary>
     public static int ShareIn(TrafficPolicy policy, SiteId to, RuleMatch match)
     {
         ArgumentNullException.ThrowIfNull(policy);
@@ -101,7 +100,7 @@ public sealed record TrafficShift
         return $"{RulePrefix}{to}-{Convert.ToHexStringLower(digest, 0, 4)}";
     }
 
-    /// <summary>The conditions as a text: equal ones are not always equal objects.</summary>
+    /// <summary>The conditions as a string: equal conditions are not always equal objects.</summary>
     private static string ScopeOf(RuleMatch match)
     {
         (string Name, string? Value)[] conditions =
@@ -131,20 +130,20 @@ public enum ShiftPhase
     [JsonStringEnumMemberName("stopped")]
     Stopped = 2,
 
-    /// <summary>The share is what it was before.</summary>
+    /// <summary>Rolled back to the previous share.</summary>
     [JsonStringEnumMemberName("went-back")]
     WentBack = 3,
 }
 
-/// <summary>What a site has to keep to while traffic is moved to it; beyond that the shift goes back.</summary>
+/// <summary>Limits a site must meet while traffic moves to it; if it exceeds them, the shift rolls back.</summary>
 public sealed record ShiftLimits
 {
-    /// <summary>Most calls that it fails, in percent of all. Default 1.</summary>
+    /// <summary>Maximum percentage of failed calls. Default 1.</summary>
     public double FailedPercent { get; init; } = 1;
 
     /// <summary>Longest mean duration of its calls. Default 500 ms.</summary>
     public TimeSpan Latency { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How far the sites may be behind each other's replicated state when the next step is made. Default 10 s.</summary>
+    /// <summary>Maximum replication lag between the sites for the next step to proceed. Default 10 s.</summary>
     public TimeSpan Lag { get; init; } = TimeSpan.FromSeconds(10);
 }

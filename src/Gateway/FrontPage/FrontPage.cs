@@ -8,7 +8,7 @@ internal static class FrontPage
     /// <summary>Serves the page at <c>/</c>.</summary>
     public static void MapFrontPage(this IEndpointRouteBuilder endpoints, SiteId home)
     {
-        // Relative links, so that they lead on where a proxy serves the shop below a path.
+        // Relative links, so they work when a proxy serves the shop under a path.
         var page = $"""
             <!doctype html>
             <html lang="en">

@@ -41,7 +41,7 @@ internal static class ContractDocument
     }
 }
 
-/// <summary>Says what holds for the contract as a whole, and describes the problem document.</summary>
+/// <summary>Describes the contract as a whole, and the problem document.</summary>
 internal sealed class ContractDocumentTransformer : IOpenApiDocumentTransformer
 {
     /// <summary>Name of the problem document among the schemas.</summary>

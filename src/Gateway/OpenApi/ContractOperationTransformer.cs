@@ -7,7 +7,7 @@ using Shop.Contracts;
 
 namespace ActiveActive.Gateway.OpenApi;
 
-/// <summary>Adds to every operation what the contract says of all of them: request headers, response headers, problems.</summary>
+/// <summary>Adds the contract's common parts to every operation: request headers, response headers, problems.</summary>
 internal sealed class ContractOperationTransformer : IOpenApiOperationTransformer
 {
     private static readonly string[] Everywhere =

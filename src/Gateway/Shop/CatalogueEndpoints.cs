@@ -10,10 +10,10 @@ namespace ActiveActive.Gateway.Shop;
 /// <summary>Products and their views.</summary>
 internal static class CatalogueEndpoints
 {
-    /// <summary>Most products in one answer.</summary>
+    /// <summary>Maximum products per response.</summary>
     public const int PageSize = 1000;
 
-    /// <summary>Products of one answer that are read at the same time.</summary>
+    /// <summary>Products read in parallel per response.</summary>
     private const int ParallelReads = 32;
 
     public static void MapCatalogue(this RouteGroupBuilder shop, ShopAccess access)
@@ -110,14 +110,14 @@ internal static class CatalogueEndpoints
 
 /// <summary>Some products of the catalogue.</summary>
 /// <param name="Items">The products in ordinal order of SKU.</param>
-/// <param name="Next">Value of <c>after</c> for the page behind this one; null on the last page.</param>
+/// <param name="Next">Value of <c>after</c> for the next page; null on the last page.</param>
 internal sealed record ProductPage(IReadOnlyList<Product> Items, string? Next);
 
 /// <summary>A product that is not in the catalogue any more.</summary>
 /// <param name="Sku">Its SKU.</param>
 internal sealed record RemovedProduct(string Sku);
 
-/// <summary>How often a product was looked at.</summary>
+/// <summary>How often a product was viewed.</summary>
 /// <param name="Sku">Its SKU.</param>
 /// <param name="Views">The count as the answering site knows it.</param>
 internal sealed record ProductViews(string Sku, long Views);

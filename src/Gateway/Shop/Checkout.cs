@@ -6,9 +6,9 @@ using Shop.Contracts;
 namespace ActiveActive.Gateway.Shop;
 
 /// <summary>
-/// Places an order for a caller: looks at the cart at the caller's site, which has what the caller put into it, and places the order at its
-/// owner, which may be the other site. Takes what was ordered out of the caller's copy of the cart before it answers, so that the caller
-/// finds it gone; the order does so by itself at its own site. A singleton.
+/// Places an order: reads the cart at the caller's site, which has the caller's writes, and places the order at its owner, which may be the
+/// other site. Before responding, it removes the ordered items from the caller's copy of the cart, so the caller sees them gone; the order
+/// does the same at its own site. A singleton.
 /// </summary>
 internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites sites, ILogger<Checkout> logger)
 {
@@ -23,7 +23,7 @@ internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites si
     /// <returns>What to place, and the site whose copy of the cart it is.</returns>
     private async Task<(OrderPlacement Placement, SiteId SeenAt)> ObserveAsync(string cart, CallHeaders call)
     {
-        // A scope of its own: the response names the site that took the order.
+        // A separate scope: the response names the site that took the order.
         using var scope = RouteScope.Begin(new RouteWish { PreferSite = call.PreferSite, Idempotent = true });
         var observed = await grains.GetGrain<ICartGrain>(cart).Observe(call.Aborted);
         var seenAt = scope.Site;
@@ -35,9 +35,9 @@ internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites si
     }
 
     /// <summary>
-    /// A product, wherever it is known; null when no site has it. Carts take every SKU, because the catalogue of this site may be behind:
-    /// what another site put up for sale a moment ago would be sold for nothing. What was removed here is not looked for: the other site
-    /// may not know yet.
+    /// A product from any site that has it; null if none does. Carts accept any SKU because this site's catalogue may be stale: a product
+    /// just listed at another site would otherwise sell for nothing. A product removed here is not looked up: the other site may not know
+    /// yet.
     /// </summary>
     private async Task<(Product? Product, bool IsRemoved)> FindAsync(string sku, CallHeaders call)
     {
@@ -63,13 +63,13 @@ internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites si
         }
         catch (TypeLoadException)
         {
-            // A silo of an earlier version does not know the question, and removes nothing.
+            // A silo of an earlier version lacks this method, and removes nothing.
             return false;
         }
     }
 
     /// <remarks>
-    /// Not at the site that took the order, though the caller's session has just written there: the caller looks at the copy of before.
+    /// Not at the site that took the order, though the session just wrote there: the caller reads the copy it read before.
     /// </remarks>
     private async Task EmptyAsync(OrderRequest wanted, string observation, SiteId seenAt, CallHeaders call)
     {
@@ -81,7 +81,7 @@ internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites si
         }
         catch (Exception error) when (error is not OperationCanceledException)
         {
-            // The order is confirmed, and its owner empties the cart; what it does arrives here.
+            // The order is confirmed, and its owner empties the cart; that change replicates here.
             LogNotEmptied(logger, wanted.Cart, wanted.OrderId, error.Message);
         }
     }

@@ -65,7 +65,7 @@ internal static class CreditEndpoints
     {
         var key = PathKeys.Read(nameof(transferId), transferId);
         var transfers = GrainOf(grains, key);
-        // Whose it is shows only when it has happened, and a customer must not end another one's.
+        // Its owner is known only once it has happened, and a customer must not abort someone else's.
         if (await (access.IsStaff(user) ? transfers.Settle(key, call.Aborted) : transfers.Find(key, call.Aborted)) is not { } transfer)
             return ProblemMap.Of(ErrorSlugs.NotFound, $"No transfer '{key}' has happened within the last 24 hours.").ToResult();
         return access.MayUse(user, transfer.From) || access.MayUse(user, transfer.To)
@@ -89,7 +89,7 @@ internal sealed record CreditAmount(long Cents);
 
 /// <summary>Body of <c>POST /shop/credit/transfers</c>.</summary>
 /// <param name="TransferId">Id of the transfer, chosen by the caller; makes it idempotent.</param>
-/// <param name="From">Who gives.</param>
-/// <param name="To">Who gets.</param>
+/// <param name="From">The sender.</param>
+/// <param name="To">The recipient.</param>
 /// <param name="Cents">How much.</param>
 internal sealed record TransferRequest(string TransferId, string From, string To, long Cents);

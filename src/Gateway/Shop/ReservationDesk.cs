@@ -9,7 +9,7 @@ using Shop.Contracts;
 
 namespace ActiveActive.Gateway.Shop;
 
-/// <summary>Open reservations, for operators. Not on the public listener: those of orders under way are among them.</summary>
+/// <summary>Open reservations, for operators. Not on the public listener: they include those of orders in progress.</summary>
 internal static class ReservationDesk
 {
     public static void Map(IEndpointRouteBuilder admin)

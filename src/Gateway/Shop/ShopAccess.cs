@@ -6,8 +6,8 @@ using ActiveActive.Operations;
 namespace ActiveActive.Gateway.Shop;
 
 /// <summary>
-/// Who may do what in the shop. Any credential in section <c>Callers</c> closes everything but the catalogue: a stranger's order could take
-/// all the stock. Without any the shop is open, as in a local world.
+/// Who may do what in the shop. Any credential in section <c>Callers</c> closes everything but the catalogue: an anonymous order could take
+/// all the stock. Without any, the shop is open, as in a local world.
 /// </summary>
 internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopAccess> logger)
 {
@@ -32,7 +32,7 @@ internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopA
     /// <summary>Whether a caller may do everything, as all may in an open shop.</summary>
     public bool IsStaff(ClaimsPrincipal user) => !settings.Callers.HasCredentials || user.HasScope(Manage);
 
-    /// <summary>Says at each start what strangers can do.</summary>
+    /// <summary>Warns at each start of what anonymous callers can do.</summary>
     public void WarnIfOpen()
     {
         if (!settings.Public.IsLoopback && !settings.Callers.HasCredentials) LogOpen();

@@ -9,7 +9,7 @@ using Shop.Contracts;
 namespace ActiveActive.Gateway.Shop;
 
 /// <summary>
-/// The shop of the HTTP contract: one handler a call, which checks the request and makes grain calls on ordinary interfaces.
+/// The shop of the HTTP contract: one handler per call, which checks the request and makes grain calls on ordinary interfaces.
 /// </summary>
 internal static class ShopEndpoints
 {

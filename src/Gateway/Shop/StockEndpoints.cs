@@ -74,5 +74,5 @@ internal sealed record StockQuantity(long OnHand);
 /// <summary>Body of <c>POST /shop/stock/{sku}/reservations</c>.</summary>
 /// <param name="ReservationId">Id of the reservation, chosen by the caller; makes it idempotent.</param>
 /// <param name="Quantity">How many.</param>
-/// <param name="Seconds">After how long it is given back by itself.</param>
+/// <param name="Seconds">Time until it is released automatically.</param>
 internal sealed record ReservationRequest(string ReservationId, long Quantity, long Seconds = ReservationLife.DefaultSeconds);

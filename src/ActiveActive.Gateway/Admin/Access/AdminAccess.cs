@@ -5,14 +5,14 @@ using ActiveActive.Security;
 
 namespace ActiveActive.Gateway.Admin.Access;
 
-/// <summary>Who may do what at the admin listener and the dashboard. All of it stands here, to be checked at a glance.</summary>
+/// <summary>Access rules for the admin listener and the dashboard, all in one place so they can be checked at a glance.</summary>
 /// <param name="operators">Named keys come first: one that equals the admin key must not gain its role.</param>
 /// <param name="admin">The admin key, which opens everything.</param>
 /// <param name="signOn">Tokens and sessions.</param>
 internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admin, SignOn signOn)
     : OperatorAccess([.. operators.Keys, new OperatorKey(admin)])
 {
-    /// <summary>Reads need <c>look</c>. Any other route that is not named here needs <c>break</c>, so a new one begins closed.</summary>
+    /// <summary>Reads need <c>look</c>. Any other unlisted route needs <c>break</c>, so new routes are closed by default.</summary>
     public override OperatorRole Needed(HttpContext context) =>
         HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method) ? OperatorRole.Look
         : context.GetEndpoint()?.Metadata.GetMetadata<NeedsRole>()?.Role ?? RouteOf(context) switch
@@ -22,7 +22,7 @@ internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admi
                 or "/admin/failover" or "/admin/failover/approve" or "/admin/failover/to" or "/admin/failover/back"
                 or "/admin/ownership/move" or "/admin/conflicts/replay" or "/admin/replication/repair"
                 or "/admin/replication/parked/replay" or "/admin/replication/sites/register" => OperatorRole.Operate,
-            // Whoever is on call can end what somebody else broke.
+            // The on-call operator can end a fault somebody else started.
             "/admin/drills" or "/admin/faults/{id}" when HttpMethods.IsDelete(context.Request.Method) => OperatorRole.Operate,
             _ => OperatorRole.Break,
         };
@@ -30,7 +30,7 @@ internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admi
     public override async Task<OperatorIdentity?> IdentifyAsync(HttpContext context) =>
         PeerOf(context) ?? await signOn.IdentifyAsync(context);
 
-    /// <summary><c>/?sign-in</c> passes the issuer by: this gateway may not have noticed that it is away.</summary>
+    /// <summary><c>/?sign-in</c> bypasses the issuer: this gateway may not have noticed that it is down.</summary>
     public override Task<bool> TrySignInAsync(HttpContext context) =>
         RouteOf(context) == "/" && !context.Request.Query.ContainsKey("sign-in") ? signOn.TrySignInAsync(context) : Task.FromResult(false);
 
@@ -39,7 +39,7 @@ internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admi
             ? ConsolePage.SignIn : null;
 
     /// <summary>
-    /// Another gateway, whose certificate the handshake has checked. It exchanges the policy and makes the calls of drills, and no more.
+    /// Another gateway, authenticated by certificate in the handshake. It may only exchange the policy and make drill calls.
     /// </summary>
     private static OperatorIdentity? PeerOf(HttpContext context) =>
         RouteOf(context) is { } route && (route == "/admin/traffic/exchange" || route.StartsWith("/test/", StringComparison.Ordinal))

@@ -5,10 +5,10 @@ using ActiveActive.Security;
 
 namespace ActiveActive.Gateway.Admin.Access;
 
-/// <summary>Section <c>Operators</c>, with its files read: who gets in beside the holders of the admin key.</summary>
-/// <param name="Options">As it was given.</param>
+/// <summary>Section <c>Operators</c>, with its files read: who has access besides holders of the admin key.</summary>
+/// <param name="Options">As configured.</param>
 /// <param name="Keys">Keys with a name and a role.</param>
-/// <param name="Issuer">Whose tokens hold; null for nobody's.</param>
+/// <param name="Issuer">The trusted token issuer; null for none.</param>
 /// <param name="ClientSecret">The console's secret at the issuer; null for none.</param>
 internal sealed record OperatorSettings(
     OperatorOptions Options, IReadOnlyList<OperatorKey> Keys, TokenIssuer? Issuer, WatchedFiles<string>? ClientSecret)

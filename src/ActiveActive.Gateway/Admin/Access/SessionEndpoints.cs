@@ -6,10 +6,10 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActiveActive.Gateway.Admin.Access;
 
-/// <summary><c>/session</c>: a browser trades a key for its cookie, asks who it is, and gives the cookie up.</summary>
-/// <remarks>The key comes in <c>Authorization</c>: so it is checked and counted as every other, stands in no address, and no page of
-/// another origin can sign a browser in. The route is beside the console and not below <c>/admin</c>, because a cookie is good for the
-/// folder that gave it.</remarks>
+/// <summary><c>/session</c>: a browser exchanges a key for a cookie, asks who it is, and signs out.</summary>
+/// <remarks>The key is sent in <c>Authorization</c>, so it is checked and counted like any other, never appears in a URL, and no
+/// cross-origin page can sign a browser in. The route is next to the console, not under <c>/admin</c>, because a cookie is scoped to the
+/// path that set it.</remarks>
 internal static class SessionEndpoints
 {
     private const string NameCookie = "aa-name";
@@ -29,8 +29,8 @@ internal static class SessionEndpoints
     }
 
     /// <summary>
-    /// Who sent a request, as the audit log has it. The admin key names nobody, so its holder may say a name. Nothing proves that one,
-    /// and it cannot pass for one that is proved: those begin with <c>key:</c> or <c>user:</c>.
+    /// Who sent a request, as the audit log names them. The admin key is anonymous, so its holder may supply a name. That name is
+    /// unverified and cannot pass for a verified one, which starts with <c>key:</c> or <c>user:</c>.
     /// </summary>
     public static string NameOf(HttpContext context) => (Who(context).Name, context.Request.Cookies[NameCookie]) switch
     {
@@ -40,7 +40,7 @@ internal static class SessionEndpoints
 
     private static async Task<IResult> SignInAsync(HttpRequest request, OperatorAccess access)
     {
-        // The cookie of the key that was shown: a key that is being retired must not buy the cookie of its successor.
+        // The cookie of the key presented: a key being retired must not obtain its successor's cookie.
         if (OperationsKeyMiddleware.BearerOf(request) is not { } key || !access.Keys.Any(known => known.Key.Matches(key)))
             throw new InvalidRequestException("Authorization", "signing in takes a key, and no token.");
         var name = await JsonBody.ReadAsync(request, fields => fields.Has("name") ? fields.String("name").Trim() : "");

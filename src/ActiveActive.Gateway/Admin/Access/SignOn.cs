@@ -8,8 +8,8 @@ using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
 namespace ActiveActive.Gateway.Admin.Access;
 
-/// <summary>Operators of an OpenID Connect issuer: bearer tokens for programs, the code flow with PKCE for the console.</summary>
-/// <remarks>Sessions are sealed with a key that lives in this process alone. After a restart browsers pass by the issuer again.</remarks>
+/// <summary>Signs operators in through OpenID Connect: bearer tokens for programs, the code flow with PKCE for the console.</summary>
+/// <remarks>Sessions are sealed with a key local to this process. After a restart, browsers go through the issuer again.</remarks>
 internal sealed partial class SignOn(GatewaySettings settings, ILogger<SignOn> logger)
 {
     private const string Token = "token";
@@ -55,7 +55,7 @@ internal sealed partial class SignOn(GatewaySettings settings, ILogger<SignOn> l
         app.UseAuthentication();
     }
 
-    /// <summary>Who a token or a session says the sender is; null for nobody.</summary>
+    /// <summary>The sender according to a token or session; null if none.</summary>
     public async Task<OperatorIdentity?> IdentifyAsync(HttpContext context)
     {
         var (options, byCookie) = (_operators.Options, OperationsKeyMiddleware.BearerOf(context.Request) is null);
@@ -68,7 +68,7 @@ internal sealed partial class SignOn(GatewaySettings settings, ILogger<SignOn> l
         return name is null ? null : new OperatorIdentity($"user:{string.Concat(name.Where(c => !char.IsControl(c)))}", role, byCookie);
     }
 
-    /// <summary>Sends a browser to the issuer. False when that is away, as it may be with a lost site: keys still work then.</summary>
+    /// <summary>Redirects a browser to the issuer. False if it is down, as it may be with a lost site; keys still work.</summary>
     public async Task<bool> TrySignInAsync(HttpContext context)
     {
         if (!_operators.HasSignOn) return false;
@@ -104,7 +104,7 @@ internal sealed partial class SignOn(GatewaySettings settings, ILogger<SignOn> l
         };
         options.Events.OnTicketReceived = received =>
         {
-            // Somebody with hundreds of groups would get a cookie that no request can carry.
+            // A user with hundreds of groups would get a cookie too large for any request.
             string[] roles = [own.Look, own.Operate, own.Break];
             var kept = received.Principal!.Claims.Where(
                 claim =>

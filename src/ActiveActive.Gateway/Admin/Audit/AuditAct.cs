@@ -3,7 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace ActiveActive.Gateway.Admin.Audit;
 
 /// <summary>
-/// A change whose intent is recorded. Life: one of the members once; disposal without one records that the outcome is not known.
+/// A change whose intent is recorded. Call exactly one member, once; disposing without doing so records an unknown outcome.
 /// </summary>
 /// <remarks>Not for concurrent use. No member throws.</remarks>
 internal sealed class AuditAct(AuditTrail trail, AuditEntry intent) : IDisposable
@@ -24,7 +24,7 @@ internal sealed class AuditAct(AuditTrail trail, AuditEntry intent) : IDisposabl
     /// <param name="reason">Why.</param>
     public void Failed(CallOutcome outcome, string reason) => Failed(intent, outcome, reason);
 
-    /// <summary>It failed, after a part of it was made.</summary>
+    /// <summary>It failed after being partly applied.</summary>
     /// <param name="outcome">What is known of its effect.</param>
     /// <param name="reason">Why.</param>
     /// <param name="after">The part.</param>
@@ -55,10 +55,10 @@ internal sealed class AuditAct(AuditTrail trail, AuditEntry intent) : IDisposabl
     }
 }
 
-/// <summary>What became of a change.</summary>
+/// <summary>The outcome of a change.</summary>
 public enum AuditOutcome
 {
-    /// <summary>It was made. Also what a line without an outcome says.</summary>
+    /// <summary>It was made. Also the default for a line with no outcome.</summary>
     Done,
 
     /// <summary>It is about to be made.</summary>

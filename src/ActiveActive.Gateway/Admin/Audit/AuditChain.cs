@@ -4,8 +4,8 @@ using System.Text;
 namespace ActiveActive.Gateway.Admin.Audit;
 
 /// <summary>
-/// The hash chain of the audit log, a line at a time. Each line begins with the head before it, and the head after it is the SHA-256 of
-/// that head and the line. So one head vouches for everything up to it, also for torn lines and those of earlier releases. Pure.
+/// The audit log's hash chain, one line at a time. Each line starts with the previous head; the new head is the SHA-256 of that head and
+/// the line. One head thus covers everything before it, including torn lines and lines from earlier releases. Pure.
 /// </summary>
 internal sealed class AuditChain
 {
@@ -18,7 +18,7 @@ internal sealed class AuditChain
     /// <summary>The hash of all lines so far, in hexadecimal.</summary>
     public string Head { get; private set; } = Beginning;
 
-    /// <summary>The head that a line says it follows; null when it does not say.</summary>
+    /// <summary>The previous head that a line claims; null if it has none.</summary>
     public static string? PreviousOf(string line) =>
         line.Length >= Prefix.Length + Digits && line.StartsWith(Prefix, StringComparison.Ordinal)
             ? line.Substring(Prefix.Length, Digits) : null;
@@ -26,9 +26,9 @@ internal sealed class AuditChain
     /// <summary>Checks a whole log.</summary>
     /// <param name="lines">Its lines, oldest first.</param>
     /// <param name="end">The head that its writer has in memory.</param>
-    /// <param name="known">A head from an earlier check; null for none. Whoever can write the files can compute a new chain, but none
-    /// with this head in it.</param>
-    /// <param name="from">The head at which the log begins since older files were archived; null when none were.</param>
+    /// <param name="known">A head from an earlier check; null for none. Anyone with write access can forge a new chain, but not one
+    /// containing this head.</param>
+    /// <param name="from">The head at which the log starts after older files were archived; null if none were.</param>
     public static AuditVerdict Verify(IEnumerable<(string File, int Number, string Text)> lines, string end, string? known, string? from)
     {
         var (chain, count, isKnownSeen) = (new AuditChain { Head = from ?? Beginning }, 0L, known is null || known == (from ?? Beginning));
@@ -53,13 +53,13 @@ internal sealed class AuditChain
     /// <summary>The line that continues the chain with a JSON object.</summary>
     public string Link(string json) => $"{Prefix}{Head}\",{json[1..]}";
 
-    /// <summary>Takes a line. What it says of the head before it is believed, so that a writer need not read the whole log.</summary>
+    /// <summary>Adds a line. Trusts the previous head it claims, so that a writer need not read the whole log.</summary>
     public void Add(string line) =>
         Head = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes((PreviousOf(line) ?? Head) + line)));
 }
 
 /// <summary>Body of <c>GET /admin/audit/verify</c>.</summary>
-/// <param name="Lines">Lines that were found in order.</param>
-/// <param name="Head">Vouches for them; null when the chain is broken.</param>
-/// <param name="Problem">Where it is broken; null when it is whole.</param>
+/// <param name="Lines">Lines verified successfully.</param>
+/// <param name="Head">Their hash; null when the chain is broken.</param>
+/// <param name="Problem">Where it is broken; null when it is intact.</param>
 internal sealed record AuditVerdict(long Lines, string? Head, string? Problem);

@@ -6,18 +6,18 @@ using System.Text.Json.Serialization;
 namespace ActiveActive.Gateway.Admin.Audit;
 
 /// <summary>
-/// The append-only record of changes: one JSON document a line, flushed to the disk before the call returns. The newest
-/// <see cref="Remembered"/> changes are kept in memory for reading, each as its last line tells it.
+/// The append-only record of changes: one JSON document per line, flushed to disk before the call returns. The newest
+/// <see cref="Remembered"/> changes are kept in memory for reading, each as of its last line.
 /// </summary>
-/// <remarks>A full file becomes <c>{name}.1</c>, <c>{name}.2</c> and so on. None is ever removed, so no number of changes pushes another
-/// one out. A line that a crash or a full disk cut short is passed over. After a failure the log stays open, and the next line tries
-/// again. Safe for concurrent use.</remarks>
+/// <remarks>A full file rotates to <c>{name}.1</c>, <c>{name}.2</c> and so on. No file is ever deleted, so new changes cannot push old ones
+/// out. A line truncated by a crash or a full disk is skipped. After a failure the log stays open, and the next line retries. Safe for
+/// concurrent use.</remarks>
 internal sealed class AuditLog : IDisposable
 {
     /// <summary>Entries that can be read back.</summary>
     public const int Remembered = 1000;
 
-    /// <summary>Size at which the file is put aside.</summary>
+    /// <summary>Size at which the file is rotated.</summary>
     public const long MaxFileBytes = 16 * 1024 * 1024;
 
     private readonly Lock _lock = new();
@@ -28,12 +28,12 @@ internal sealed class AuditLog : IDisposable
     private AuditChain _chain = new();
     private bool _cut;
 
-    /// <summary>Whether a write has failed, and only the disk knows how much of it is there.</summary>
+    /// <summary>Whether a write failed, leaving an unknown part of it on disk.</summary>
     private bool _isUnsure;
 
     /// <summary>Opens the log and reads its end.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="bound">Size in bytes at which it is put aside.</param>
+    /// <param name="bound">Size in bytes at which it is rotated.</param>
     public AuditLog(string path, long bound = MaxFileBytes)
     {
         (_path, _bound) = (path, bound);
@@ -55,7 +55,7 @@ internal sealed class AuditLog : IDisposable
                 var line = _chain.Link(json);
                 if (_file.Length + line.Length >= _bound) PutAside();
                 _isUnsure = true;
-                // What follows a torn line begins a line of its own.
+                // After a torn line, start a new line.
                 _file.Write(Encoding.UTF8.GetBytes(_cut ? $"\n{line}\n" : $"{line}\n"));
                 _file.Flush(flushToDisk: true);
                 (_cut, _isUnsure) = (false, false);
@@ -73,7 +73,7 @@ internal sealed class AuditLog : IDisposable
 
     /// <summary>Checks the chain through all files. Writers wait only while the open one is read.</summary>
     /// <param name="known">A head from an earlier check; null for none.</param>
-    /// <param name="from">The head at which the log begins since older files were archived; null when none were.</param>
+    /// <param name="from">The head at which the log starts after older files were archived; null if none were.</param>
     public AuditVerdict Verify(string? known, string? from = null)
     {
         IEnumerable<(string, int, string)> lines;
@@ -88,7 +88,7 @@ internal sealed class AuditLog : IDisposable
     }
 
     /// <summary>Every line of all files that can be read, oldest first. Writers wait only while the open one is read.</summary>
-    /// <returns>Each with its place, which grows from line to line and stays when the file is put aside.</returns>
+    /// <returns>Each with its position, which increases with every line and survives rotation.</returns>
     public IEnumerable<(long Place, AuditEntry Entry)> All()
     {
         const long PlacesOfAFile = 1_000_000_000;
@@ -121,9 +121,7 @@ internal sealed class AuditLog : IDisposable
 
     private FileStream Open() => new(_path, FileMode.Append, FileAccess.Write, FileShare.Read | FileShare.Delete, bufferSize: 0);
 
-    /// <summary>
-    /// The open file keeps its place until the one that follows it is open: a failure on the way leaves a log that can be written.
-    /// </summary>
+    /// <summary>Keeps the open file until its successor is open, so a failed rotation leaves a writable log.</summary>
     private void PutAside()
     {
         if (File.Exists(_path)) File.Move(_path, $"{_path}.{Aside().LastOrDefault() + 1}");
@@ -133,7 +131,7 @@ internal sealed class AuditLog : IDisposable
         full.Dispose();
     }
 
-    /// <summary>Numbers of the files that were put aside, oldest first.</summary>
+    /// <summary>Numbers of the rotated files, oldest first.</summary>
     private int[] Aside() =>
     [
         .. Directory.GetFiles(Path.GetDirectoryName(Path.GetFullPath(_path))!, $"{Path.GetFileName(_path)}.*")
@@ -200,18 +198,18 @@ internal sealed class AuditLog : IDisposable
 
 /// <summary>
 /// One change an operator made, or tried to. Two lines of the audit log: one before the change, with <see cref="AuditOutcome.Intended"/>,
-/// and one with what became of it.
+/// and one with its outcome.
 /// </summary>
 public sealed record AuditEntry
 {
-    /// <summary>What its lines have in common, unique in the log; null in lines from before there were two.</summary>
+    /// <summary>Shared by its two lines and unique in the log; null in old single-line entries.</summary>
     public string? Id { get; init; }
 
     /// <summary>When the line was written, UTC.</summary>
     public required DateTimeOffset At { get; init; }
 
     /// <summary>
-    /// What became of it. <see cref="AuditOutcome.Intended"/> at the end of a log: the gateway ended in between, or it is under way.
+    /// The outcome. <see cref="AuditOutcome.Intended"/> at the end of a log means the gateway stopped midway, or the change is in progress.
     /// </summary>
     public AuditOutcome Outcome { get; init; }
 
@@ -222,9 +220,8 @@ public sealed record AuditEntry
     public required string Gateway { get; init; }
 
     /// <summary>Who: <c>key:name@address</c>, <c>user:subject@address</c>; with the admin key <c>bearer@address</c> or
-    /// <c>console@address</c>, or <c>console:name@address</c> with the name that was typed beside that key;
-    /// <c>peer:name</c> for what was taken over from another gateway, or
-    /// <c>operator:name</c> for what was done at the arbiter.</summary>
+    /// <c>console@address</c>, or <c>console:name@address</c> with the name that was entered with that key; <c>peer:name</c> for a change
+    /// adopted from another gateway, or <c>operator:name</c> for one made at the arbiter.</summary>
     public required string Actor { get; init; }
 
     /// <summary>

@@ -1,10 +1,10 @@
 namespace ActiveActive.Gateway.Admin.Audit;
 
-/// <summary>A question to the whole audit log. Pure. It keeps no more than one page, and the changes that have no outcome yet.</summary>
-/// <param name="Count">How many changes a page has at most.</param>
+/// <summary>A query over the whole audit log. Pure. Holds only one page, plus the changes that have no outcome yet.</summary>
+/// <param name="Count">Maximum changes per page.</param>
 internal sealed record AuditSearch(int Count)
 {
-    /// <summary>Each has to stand in who, what, on what, the outcome or its reason; case does not count.</summary>
+    /// <summary>Each must occur in the actor, action, target, outcome or reason; case-insensitive.</summary>
     public IReadOnlyList<string> Words { get; init; } = [];
 
     /// <summary>Only the change of this id; null for any.</summary>
@@ -16,12 +16,12 @@ internal sealed record AuditSearch(int Count)
     /// <summary>Before this moment; null for no limit.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>Before this place in the log; null for the newest page.</summary>
+    /// <summary>Before this position in the log; null for the newest page.</summary>
     public long? Before { get; init; }
 
-    /// <summary>The newest changes that match, each once: as its last line tells it, and at that line's place.</summary>
+    /// <summary>The newest matching changes, each once, with the content and position of its last line.</summary>
     /// <param name="lines">The log, oldest first.</param>
-    /// <param name="aborted">Nobody waits for the answer any more.</param>
+    /// <param name="aborted">The request was aborted.</param>
     public AuditHistory In(IEnumerable<(long Place, AuditEntry Entry)> lines, CancellationToken aborted)
     {
         var (newest, hasOlder) = (new PriorityQueue<AuditEntry, long>(), false);

@@ -14,8 +14,8 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
         $"{SessionEndpoints.NameOf(context)}@{context.Connection.RemoteIpAddress?.ToString() ?? "local"}";
 
     /// <summary>
-    /// Records that a change is about to be made; on return it is on the disk. Only then may it be made, and <see cref="AuditAct"/> is told
-    /// what became of it.
+    /// Durably records the intent to make a change. Make the change only after this returns, and report the outcome to
+    /// <see cref="AuditAct"/>.
     /// </summary>
     /// <param name="actor">Who asked for it.</param>
     /// <param name="action">What it is.</param>
@@ -43,7 +43,7 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
     }
 
     /// <summary>Records a change that was made elsewhere, unless the log remembers it.</summary>
-    /// <param name="id">Names it, the same at every look.</param>
+    /// <param name="id">Its id, stable across polls.</param>
     /// <param name="actor">Who made it.</param>
     /// <param name="action">What it was.</param>
     /// <param name="target">On what.</param>
@@ -62,7 +62,7 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
     }
 
     /// <summary>
-    /// Records what became of a change. The change is what it is: a failure to record it is logged, and the intent is on the disk.
+    /// Records a change's outcome. A failure here cannot undo the change: it is logged, and the intent is already on disk.
     /// </summary>
     internal void End(AuditEntry entry)
     {
@@ -87,7 +87,7 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
     [LoggerMessage(2, LogLevel.Error, "{Action} {Target} by {Actor} was begun and is {Outcome}, which could not be recorded")]
     private partial void LogNotRecorded(Exception error, string action, string target, string actor, AuditOutcome outcome);
 
-    // Logs that are shipped elsewhere thus keep heads out of the reach of whoever can write the audit files.
+    // Logs shipped elsewhere thus keep the heads out of reach of anyone who can write the audit files.
     [LoggerMessage(3, LogLevel.Information, "The audit log's head is {Head}")]
     private partial void LogHead(string head);
 }

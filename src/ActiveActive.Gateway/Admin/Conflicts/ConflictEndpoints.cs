@@ -4,7 +4,7 @@ using ActiveActive.Gateway.Requests;
 
 namespace ActiveActive.Gateway.Admin.Conflicts;
 
-/// <summary><c>/admin/conflicts</c>: what merges discarded or combined, and discarded values written again.</summary>
+/// <summary><c>/admin/conflicts</c>: what merges discarded or combined, and replay of discarded values.</summary>
 internal static class ConflictEndpoints
 {
     public static void MapConflicts(this IEndpointRouteBuilder admin)

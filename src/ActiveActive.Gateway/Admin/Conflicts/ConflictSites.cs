@@ -3,7 +3,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Conflicts;
 
-/// <summary>Asks the sites for their conflicts, and one of them to write a discarded value again.</summary>
+/// <summary>Lists the sites' conflicts, and asks one site to replay a discarded value.</summary>
 internal sealed class ConflictSites(IMultiClusterClient clusters, KnownSites sites, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
@@ -11,9 +11,9 @@ internal sealed class ConflictSites(IMultiClusterClient clusters, KnownSites sit
     /// <summary>
     /// A page of the conflicts of all sites. A site that does not answer in time is named, and left out of the pages that follow.
     /// </summary>
-    /// <param name="query">What is asked for; its <see cref="ConflictQuery.After"/> is this listing's own.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="InvalidRequestException">The query is not legal.</exception>
+    /// <param name="query">The query; its <see cref="ConflictQuery.After"/> is this listing's own.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <exception cref="InvalidRequestException">The query is invalid.</exception>
     public async Task<ConflictListing> ListAsync(ConflictQuery query, CancellationToken cancellationToken)
     {
         var places = query.After.Length == 0 ? sites.All.ToDictionary(site => site, _ => "") : ReadPlaces(query.After);
@@ -26,13 +26,12 @@ internal sealed class ConflictSites(IMultiClusterClient clusters, KnownSites sit
             [.. answers.Where(a => a.Unknown is not null).Select(a => $"site {a.Site}: {a.Unknown}")]);
     }
 
-    /// <summary>Has a site that recorded the conflict write the discarded value again.</summary>
-    /// <exception cref="ActiveActiveException">No site that could be asked has it on record, or the one that has did not
-    /// answer.</exception>
+    /// <summary>Replays the discarded value at a site that recorded the conflict.</summary>
+    /// <exception cref="ActiveActiveException">No reachable site has recorded it, or the one that has did not answer.</exception>
     public async Task<ConflictReplayed> ReplayAsync(string grain, string state, string id, CancellationToken cancellationToken)
     {
         SiteUnavailableException? away = null;
-        // The own site first: the conflict is on record in both as a rule.
+        // Local site first: both sites usually record the conflict.
         foreach (var site in sites.All.OrderBy(s => s != sites.Home))
         {
             try
@@ -82,17 +81,17 @@ internal sealed class ConflictSites(IMultiClusterClient clusters, KnownSites sit
     }
 }
 
-/// <summary>Puts the ledgers of several sites together, newest first, each conflict once. Pure.</summary>
+/// <summary>Merges several sites' ledgers, newest first, without duplicates. Pure.</summary>
 internal static class ConflictMerge
 {
     /// <summary>Combines one page of each site.</summary>
-    /// <param name="pages">Per site the place its page begins behind, and the page.</param>
-    /// <param name="most">Most conflicts.</param>
-    /// <returns>The conflicts, and per site that may have more where to go on.</returns>
+    /// <param name="pages">Per site, the cursor its page starts after, and the page.</param>
+    /// <param name="most">Maximum conflicts.</param>
+    /// <returns>The conflicts, and a cursor for each site that may have more.</returns>
     public static (IReadOnlyList<ListedConflict> Items, IReadOnlyDictionary<SiteId, string> Next) Combine(
         IReadOnlyList<(SiteId Site, string After, ConflictPage Page)> pages, int most)
     {
-        // A site may have more that is older than its page reaches: nothing older than the newest of these ends can be placed yet.
+        // A site may have entries older than its page covers, so nothing older than the newest page end can be ordered yet.
         var end = pages.Where(p => p.Page.Next is not null).Select(p => p.Page.Until).DefaultIfEmpty(DateTimeOffset.MinValue).Max();
         var found = new Dictionary<(string, string, string), ListedConflict>();
         var taken = pages.ToDictionary(p => p.Site, _ => 0);

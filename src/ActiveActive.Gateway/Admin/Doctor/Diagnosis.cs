@@ -7,11 +7,11 @@ using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.Doctor;
 
-/// <summary>A cause, with what comes of it.</summary>
+/// <summary>A cause and its effects.</summary>
 /// <param name="What">What is wrong, in a sentence.</param>
 /// <param name="Since">Since when; null when nobody knows.</param>
 /// <param name="Remedy">What to do.</param>
-/// <param name="Follows">What ends with it.</param>
+/// <param name="Follows">Effects that end with it.</param>
 internal sealed record Finding(string What, DateTimeOffset? Since, string Remedy, IReadOnlyList<string> Follows)
 {
     /// <summary>Name of the drill that is the cause; null when none is.</summary>
@@ -21,15 +21,13 @@ internal sealed record Finding(string What, DateTimeOffset? Since, string Remedy
     public IReadOnlyList<string> LastWords { get; init; } = [];
 }
 
-/// <summary>Finds out what is wrong: causes first, and what follows from them with them. Pure.</summary>
+/// <summary>Finds out what is wrong: causes first, each with its effects. Pure.</summary>
 internal static class Diagnosis
 {
-    /// <summary>Writes that wait for less long are on their way.</summary>
+    /// <summary>Writes that have waited less are just in flight.</summary>
     private const long PatientMilliseconds = 10_000;
 
-    /// <summary>
-    /// Fewer calls that were answered late are chance: a grain's first activation, a busy moment. No alert counts them either.
-    /// </summary>
+    /// <summary>Fewer late responses are noise: a grain's first activation, a busy moment. Alerts ignore them too.</summary>
     private const int FewLateCalls = 10;
 
     /// <summary>Everything that is wrong; nothing when all is well.</summary>
@@ -59,7 +57,7 @@ internal static class Diagnosis
         return findings;
     }
 
-    /// <summary>A number of things, as people say it.</summary>
+    /// <summary>A count with its noun, in words.</summary>
     public static string Count(long number, string thing) =>
         string.Create(CultureInfo.InvariantCulture, $"{number:N0} {thing}{(number == 1 ? "" : "s")}");
 
@@ -199,7 +197,7 @@ internal static class Diagnosis
                 { Process = arbiters[0].Name }, found);
     }
 
-    /// <summary>With what the local world knows of a process that has ended by itself.</summary>
+    /// <summary>Adds what the local world knows about a process that exited on its own.</summary>
     private static Symptom WithItsEnd(Symptom missing, Examination found) =>
         found.Ended.FirstOrDefault(e => e.Name == missing.Process) is not { } ended ? missing : missing with
         {
@@ -246,7 +244,7 @@ internal static class Diagnosis
             var site = id.Value;
             if (report is null)
             {
-                // One that replicates nothing has nothing to say.
+                // A site without replication has nothing to report.
                 if (unknown?.Contains("runs without replicated state", StringComparison.Ordinal) != true)
                     yield return new(Sign.NotReported, site, $"site {site} does not say how replication stands: {unknown}", "look at its silos");
                 continue;
@@ -280,7 +278,7 @@ internal static class Diagnosis
     }
 }
 
-/// <summary>What operators can ask for, at one moment. Null is what nobody answered.</summary>
+/// <summary>A snapshot of what operators can query. Null means nobody answered.</summary>
 internal sealed record Examination(DateTimeOffset At)
 {
     public WorldDocument? World { get; init; }
@@ -293,10 +291,10 @@ internal sealed record Examination(DateTimeOffset At)
 
     public IReadOnlyList<FaultStatus> Faults { get; init; } = [];
 
-    /// <summary>Processes of a local world that have ended by themselves.</summary>
+    /// <summary>Local world processes that exited on their own.</summary>
     public IReadOnlyList<EndedProcess> Ended { get; init; } = [];
 
-    /// <summary>The drill that runs; null when none is known to.</summary>
+    /// <summary>The running drill; null if none is known.</summary>
     public DrillRun? Drill { get; init; }
 
     /// <summary>How all gateways that answer see the sites; the one that was asked comes first.</summary>
@@ -304,14 +302,14 @@ internal sealed record Examination(DateTimeOffset At)
         (Traffic?.Sites ?? []).Concat((Traffic?.Peers ?? []).Where(p => p.Reachable).SelectMany(p => p.Report?.Sites ?? []))
         .Select(s => (s.Site, s.Health, s.Trouble));
 
-    /// <summary>Gateways that the one that was asked does not reach, and why.</summary>
+    /// <summary>Gateways that the queried one cannot reach, and why.</summary>
     public IEnumerable<(string Gateway, string Error)> SilentGateways() =>
         (Traffic?.Peers ?? []).Where(p => !p.Reachable).Select(p => (p.Peer, p.Error ?? ""));
 
-    /// <summary>What was asked for and nobody answered, and why.</summary>
+    /// <summary>Queries that nobody answered, and why.</summary>
     public IReadOnlyList<(string What, string Error)> Unanswered { get; init; } = [];
 
-    /// <summary>Whether every site has said all of what would be lost with it.</summary>
+    /// <summary>Whether every site has fully reported what would be lost with it.</summary>
     public bool IsLossKnown =>
         Replication is { Sites.Count: > 0 } said && said.Sites.All(s => s.Report is { LostIfDied.IsComplete: true, SilentSilos.Count: 0 });
 

@@ -28,7 +28,7 @@ internal sealed record DoctorDocument(DateTimeOffset At, string Summary, IReadOn
 [JsonSerializable(typeof(DoctorDocument))]
 internal sealed partial class DoctorJson : JsonSerializerContext;
 
-/// <summary>Asks everybody, and says what is wrong. The answer is shared by all who look.</summary>
+/// <summary>Queries every source and reports what is wrong. All viewers share the result.</summary>
 internal sealed class DoctorReader(
     TrafficReader traffic, WorldReader world, ReplicationSites replication, OwnershipSites ownership, DrillBoard drills,
     TimeProvider time, ControlClient? control = null)
@@ -68,14 +68,14 @@ internal sealed class DoctorReader(
         }
     }
 
-    /// <summary>The drill that runs now; when the arbiter does not say, the one that ran last.</summary>
+    /// <summary>The running drill; if the arbiter does not answer, the last known one.</summary>
     private async Task<DrillRun?> DrillAsync()
     {
         await ((Task)drills.ReadAsync(CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return drills.Running;
     }
 
-    /// <summary>What only a local world has.</summary>
+    /// <summary>Data that only a local world has.</summary>
     private static async Task<IReadOnlyList<T>> AskWorldAsync<T>(Task<IReadOnlyList<T>>? asking)
     {
         try

@@ -1,12 +1,12 @@
 namespace ActiveActive.Gateway.Admin.Doctor;
 
-/// <summary>Something that is not as it should be. Kinds are in order: what comes earlier can be the cause of what comes later.</summary>
+/// <summary>A kind of anomaly. The order matters: an earlier kind can cause a later one.</summary>
 internal enum Sign
 {
-    /// <summary>An operator is asked: whatever the cause, this is to be seen first.</summary>
+    /// <summary>An operator's decision is pending: shown first, whatever the cause.</summary>
     Asked,
 
-    /// <summary>A drill that has made faults. It is told only with what comes of them.</summary>
+    /// <summary>A drill that injected faults. Reported only with their effects.</summary>
     Drill,
 
     /// <summary>A fault that somebody injected.</summary>
@@ -17,7 +17,7 @@ internal enum Sign
     ArbiterAway,
     StoreDown,
 
-    /// <summary>It runs, and takes no writes.</summary>
+    /// <summary>It runs, but rejects writes.</summary>
     StoreUnwell,
     HubDown,
     SiteUnreached,
@@ -34,7 +34,7 @@ internal enum Sign
     NotPowerSafe,
 }
 
-/// <summary>One of them.</summary>
+/// <summary>One symptom.</summary>
 /// <param name="Sign">What it is.</param>
 /// <param name="Site">The site that it comes from; empty for none.</param>
 /// <param name="What">A sentence.</param>
@@ -44,22 +44,22 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
     /// <summary>Since when; null when nobody knows.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>The process that it is about; empty for none.</summary>
+    /// <summary>The affected process; empty for none.</summary>
     public string Process { get; init; } = "";
 
-    /// <summary>Processes that an injected fault was done to.</summary>
+    /// <summary>Processes targeted by an injected fault.</summary>
     public IReadOnlyList<string> Targets { get; init; } = [];
 
-    /// <summary>What the faults of a drill look like while they last; what comes of them lasts longer.</summary>
+    /// <summary>How a drill's faults look while they last; their effects last longer.</summary>
     public IReadOnlyList<Symptom> Acts { get; init; } = [];
 
-    /// <summary>Whether it stays until somebody acts, also when its cause is gone.</summary>
+    /// <summary>Whether it persists until somebody acts, even after its cause is gone.</summary>
     public bool NeedsAHand { get; init; }
 
     /// <summary>What a process wrote before it ended.</summary>
     public IReadOnlyList<string> LastWords { get; init; } = [];
 
-    /// <summary>Whether that one would be gone without this one.</summary>
+    /// <summary>Whether this symptom causes the other one.</summary>
     public bool Explains(Symptom other) => Sign switch
     {
         Sign.Drill => Acts.Any(act => act.IsSameAs(other) || (act.Sign < other.Sign && act.Explains(other))

@@ -6,8 +6,8 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Admin.Drills;
 
 /// <summary>
-/// What the gateways agree on about drills, at the arbiter: so that one runs at a time, and what it changed is known when its gateway is
-/// gone. Safe for concurrent use.
+/// Drill state that the gateways share at the arbiter, so that only one drill runs at a time and its changes are known if its gateway dies.
+/// Safe for concurrent use.
 /// </summary>
 internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time)
 {
@@ -23,22 +23,22 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
 
     private volatile Sighting? _seen;
 
-    /// <summary>The drill that ran when the arbiter answered last; null when none did, or that is too long ago to say.</summary>
-    /// <remarks>Without asking: a drill may be why the arbiter does not answer. Every gateway reads the state every few seconds.</remarks>
+    /// <summary>The drill that was running at the arbiter's last response; null if none was, or that is too stale.</summary>
+    /// <remarks>No request: a drill may be why the arbiter is silent. Every gateway reads the state every few seconds.</remarks>
     public DrillRun? Running =>
         _seen is { Run.Phase: not DrillPhase.Over } seen && time.GetElapsedTime(seen.At) < Remembered ? seen.Run : null;
 
     /// <summary>The state, and its revision.</summary>
-    /// <exception cref="ArbiterUnreachableException">Nobody can tell.</exception>
+    /// <exception cref="ArbiterUnreachableException">It cannot be read.</exception>
     public async Task<(long Revision, DrillState State)> ReadAsync(CancellationToken stop) =>
         await _state.ReadAsync(stop) is { } found
         ? (found.Revision, Seen(Parse(found.Content, DrillJson.Default.DrillState) ?? new DrillState()))
         : throw new ArbiterUnreachableException($"drills are agreed on at the arbiter, which cannot be asked: {_state.Trouble}.");
 
-    /// <summary>Changes the state. What it returns is on record.</summary>
-    /// <param name="change">The wanted state of the one that is there; may throw, and may be asked again.</param>
-    /// <param name="stop">Gives up.</param>
-    /// <exception cref="ArbiterUnreachableException">Nobody could tell for a while; it may have been changed.</exception>
+    /// <summary>Changes the state. The result is recorded.</summary>
+    /// <param name="change">Maps the current state to the new one; may throw, and may be called again.</param>
+    /// <param name="stop">Cancels it.</param>
+    /// <exception cref="ArbiterUnreachableException">No answer came for a while; it may have been changed.</exception>
     public async Task<DrillState> ChangeAsync(Func<DrillState, DrillState> change, CancellationToken stop)
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time, stop))
@@ -59,11 +59,11 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
         }
     }
 
-    /// <summary>What became of drills, newest first.</summary>
-    /// <exception cref="ArbiterUnreachableException">Nobody can tell.</exception>
+    /// <summary>Drill reports, newest first.</summary>
+    /// <exception cref="ArbiterUnreachableException">They cannot be read.</exception>
     public async Task<IReadOnlyList<DrillReport>> ReportsAsync(CancellationToken stop) => (await ReadReportsAsync(stop)).Reports;
 
-    /// <summary>Puts a report in front of the others, and forgets the oldest ones.</summary>
+    /// <summary>Prepends a report and drops the oldest ones.</summary>
     public async Task AddAsync(DrillReport report, CancellationToken stop)
     {
         for (var began = time.GetTimestamp(); time.GetElapsedTime(began) < 2 * Patience; await Task.Delay(Pause, time, stop))
@@ -99,7 +99,7 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
         return (found.Revision, Parse(found.Content, DrillJson.Default.ListDrillReport) ?? []);
     }
 
-    /// <exception cref="ConflictException">It has something that only a newer gateway knows: it must not be replaced by less.</exception>
+    /// <exception cref="ConflictException">It has content that only a newer gateway knows, which must not be overwritten.</exception>
     private static T? Parse<T>(byte[]? content, JsonTypeInfo<T> type) where T : class
     {
         try

@@ -8,7 +8,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>Begins, runs and aborts drills, one at a time in the whole installation.</summary>
+/// <summary>Starts, runs and aborts drills, one at a time across the installation.</summary>
 internal sealed partial class DrillDesk(
     DrillBoard board, DrillLibrary library, DrillHands hands, DrillFaults faults, GatewaySettings settings, GatewayFiles files,
     PolicyExchange exchange, AdminAddress address, IMultiClusterClient clusters, ITrafficControl traffic, AuditTrail audit,
@@ -23,10 +23,10 @@ internal sealed partial class DrillDesk(
     private Task _running = Task.CompletedTask;
     private readonly SharedAnswer<DrillListing> _listing = new(time);
 
-    /// <summary>Drills that run here, are about to, or are being taken back here.</summary>
+    /// <summary>Drills that run here, are about to, or are being rolled back here.</summary>
     public ConcurrentDictionary<string, bool> Own { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What runs, what there is, and what became of earlier ones.</summary>
+    /// <summary>The running drill, the available ones, and earlier reports.</summary>
     public Task<DrillListing> ListAsync(CancellationToken stop) => _listing.GetAsync(ListAsync, stop);
 
     private async Task<DrillListing> ListAsync()
@@ -54,8 +54,8 @@ internal sealed partial class DrillDesk(
     /// <summary>Without its details.</summary>
     private static DrillReport Listed(DrillReport report) => report with { Events = [], Calls = [], Verdicts = [] };
 
-    /// <summary>What a drill would do. Nothing is done.</summary>
-    /// <exception cref="InvalidRequestException">It cannot work.</exception>
+    /// <summary>What a drill would do, as a dry run.</summary>
+    /// <exception cref="InvalidRequestException">It is invalid.</exception>
     public async Task<DrillPreview> PreviewAsync(DrillRequest asked, CancellationToken stop)
     {
         var (plan, made) = await CheckAsync(asked, stop);
@@ -71,16 +71,16 @@ internal sealed partial class DrillDesk(
         return new DrillPreview(plan.Name, [.. plan.Steps.Select(step => step.ToString()!)], [.. warnings.OfType<string>()]);
     }
 
-    /// <summary>The report of a drill that is over.</summary>
+    /// <summary>The report of a finished drill.</summary>
     /// <param name="id">Its id; <c>last</c> for the newest.</param>
-    /// <param name="stop">Gives up.</param>
+    /// <param name="stop">Cancels it.</param>
     /// <exception cref="NotFoundException">There is none.</exception>
     public async Task<DrillReport> ReportAsync(string id, CancellationToken stop) =>
         (await board.ReportsAsync(stop)).FirstOrDefault(r => id == "last" || r.Id == id)
         ?? throw new NotFoundException($"there is no report of a drill '{id}'; 'client drill list' shows those that are kept.");
 
-    /// <summary>Begins a drill. It goes on when whoever asked for it is gone.</summary>
-    /// <exception cref="InvalidRequestException">It cannot work. Nothing was done.</exception>
+    /// <summary>Starts a drill. It continues even if the requester disconnects.</summary>
+    /// <exception cref="InvalidRequestException">It is invalid. Nothing was done.</exception>
     /// <exception cref="ConflictException">It may not begin now, or not here. Nothing was done.</exception>
     public async Task<DrillRun> BeginAsync(DrillRequest asked, string actor, CancellationToken stop)
     {
@@ -96,18 +96,18 @@ internal sealed partial class DrillDesk(
             Groups = plan.Steps.Any(s => s is FaultStep or GroupsStep or ShiftStep { WithGroups: true }) ? await hands.GroupsAsync(stop) : null,
         };
         using var act = audit.Begin(actor, "drill.run", plan.Name, null, run, DrillJson.Default.DrillRun);
-        // Before it is on record: who looks after records would take it for one that was lost.
+        // Before it is recorded, or the watcher would treat it as an orphaned drill.
         Own[run.Id] = true;
         try
         {
-            // An attempt of which nobody heard may have put it there.
+            // An attempt whose response was lost may have recorded it.
             await board.ChangeAsync(state => state.Run is { Phase: not DrillPhase.Over } other && other.Id != run.Id
                 ? throw new ConflictException($"the drill {other.Drill} runs already, at {other.Gateway}: wait for it, or abort it.")
                 : state with { Run = run, Scheduled = asked.Due is { } due ? Dealt(state, due) : state.Scheduled }, stop);
         }
         catch (Exception refused)
         {
-            // If it is there all the same, it is taken for lost, and nothing was done yet.
+            // If it was recorded anyway, it is treated as lost; nothing has been done yet.
             Own.TryRemove(run.Id, out _);
             act.Failed((refused as ActiveActiveException)?.Outcome ?? CallOutcome.Unknown, refused.Message);
             throw;
@@ -120,16 +120,16 @@ internal sealed partial class DrillDesk(
     }
 
     /// <summary>
-    /// Has the drill that runs end, wherever it does, and everything be put back. Asked again while that is done, has things left as they are.
+    /// Aborts the running drill on any gateway and restores everything. A second abort during the restore leaves things as they are.
     /// </summary>
     /// <param name="actor">Who asks.</param>
-    /// <param name="mayGiveUp">False for who may not know that somebody else has aborted it just now.</param>
-    /// <param name="stop">Gives up asking.</param>
+    /// <param name="mayGiveUp">False if the caller may be unaware that somebody else just aborted it.</param>
+    /// <param name="stop">Cancels the request.</param>
     /// <exception cref="ConflictException">None runs.</exception>
     public async Task<DrillRun> AbortAsync(string actor, bool mayGiveUp, CancellationToken stop)
     {
         using var act = audit.Begin(actor, "drill.abort", "", null, null, DrillJson.Default.DrillRun);
-        // At the first look: a change that was made and not answered is looked at again, and is no second wish.
+        // Decided on the first pass: a change whose response was lost is evaluated again, and is not a second abort.
         bool? wasAborted = null;
         try
         {
@@ -158,7 +158,7 @@ internal sealed partial class DrillDesk(
     /// <inheritdoc/>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        // Another gateway puts the world back, or this one when it starts again: all they need is on record.
+        // Another gateway restores the world, or this one after a restart: all they need is recorded.
         await _leaving.CancelAsync();
         await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -170,8 +170,8 @@ internal sealed partial class DrillDesk(
     public static Dictionary<string, DateTimeOffset> Dealt(DrillState state, (string Name, DateTimeOffset At) due) =>
         new(state.Scheduled) { [due.Name] = due.At };
 
-    /// <summary>Reads a drill, and finds out which faults it would make.</summary>
-    /// <exception cref="InvalidRequestException">It cannot work.</exception>
+    /// <summary>Parses a drill and resolves the faults it would inject.</summary>
+    /// <exception cref="InvalidRequestException">It is invalid.</exception>
     public async Task<(DrillPlan Plan, IReadOnlyList<DrillFault> Faults)> CheckAsync(DrillRequest asked, CancellationToken stop)
     {
         var site = asked.Site ?? settings.Sites.All.FirstOrDefault(s => s != settings.Sites.Home, settings.Sites.Home);
@@ -212,7 +212,7 @@ internal sealed partial class DrillDesk(
         }
         catch (Exception error)
         {
-            // Its record stands still now, so that it is looked after like that of a gateway that died.
+            // Its record is no longer updated, so it is recovered like that of a dead gateway.
             LogFailed(error, run.Drill, run.Id);
         }
         finally
@@ -221,7 +221,7 @@ internal sealed partial class DrillDesk(
         }
     }
 
-    /// <summary>Stores the report and closes the record, however long the arbiter is away.</summary>
+    /// <summary>Stores the report and closes the record, however long the arbiter is down.</summary>
     public async Task FinishAsync(DrillReport report, DrillJournal journal, CancellationToken stop)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, journal.TakenOver);
@@ -236,7 +236,7 @@ internal sealed partial class DrillDesk(
             }
             catch (ArbiterUnreachableException)
             {
-                // The drill is over when everybody can know it.
+                // The drill is over only once that is visible to all.
             }
         }
 
@@ -261,11 +261,11 @@ internal sealed partial class DrillDesk(
     private partial void LogFailed(Exception error, string drill, string id);
 }
 
-/// <summary>What somebody asks for.</summary>
+/// <summary>A request for a drill.</summary>
 /// <param name="Drill">The drill as it is written.</param>
-/// <param name="Site">The site it is about; null: another one than that of the gateway.</param>
+/// <param name="Site">The target site; null: one other than the gateway's own.</param>
 /// <param name="IsPractice">Whether faults are left out.</param>
-/// <param name="IsForced">Whether it begins although something is missing already.</param>
-/// <param name="Due">The schedule that asks, and when it was due; null when somebody else does.</param>
+/// <param name="IsForced">Whether it starts even if something is already missing.</param>
+/// <param name="Due">The schedule that triggered it, and when it was due; null if unscheduled.</param>
 internal sealed record DrillRequest(
     JsonElement Drill, SiteId? Site, bool IsPractice, bool IsForced, (string Name, DateTimeOffset At)? Due = null);

@@ -11,7 +11,7 @@ namespace ActiveActive.Gateway.Admin.Drills;
 /// <summary><c>/admin/drills</c>.</summary>
 internal static class DrillEndpoints
 {
-    /// <summary>What a page of a report may do: show itself.</summary>
+    /// <summary>A report page may only render itself.</summary>
     private const string PagePolicy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 
     public static void MapDrills(this IEndpointRouteBuilder admin)

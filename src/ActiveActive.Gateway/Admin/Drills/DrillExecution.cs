@@ -3,7 +3,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>Carries one drill through: callers, steps, putting back, checking, report.</summary>
+/// <summary>Runs one drill: load, steps, restore, check, report.</summary>
 internal sealed class DrillExecution(
     DrillPlan plan, IReadOnlyList<DrillFault> faults, DrillJournal journal, DrillLoad load, DrillHands hands, DrillFaults maker,
     ITrafficControl traffic, IReadOnlyList<string> sites, TimeProvider time)
@@ -13,11 +13,11 @@ internal sealed class DrillExecution(
     private static readonly TimeSpan Settling = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Whole = TimeSpan.FromMinutes(15);
 
-    /// <summary>How long putting back waits until it is on record that it has begun.</summary>
+    /// <summary>How long the restore waits for its start to be recorded.</summary>
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
-    /// <summary>Faults that last, each with what ends its timer.</summary>
+    /// <summary>Active faults, each with its timer's cancellation.</summary>
     private readonly List<(DrillFault Fault, CancellationTokenSource Ended)> _active = [];
     private readonly List<Task> _timers = [];
     private long? _firstFault;
@@ -26,12 +26,12 @@ internal sealed class DrillExecution(
     private TimeSpan? _whole;
     private string _failure = "";
 
-    /// <summary>Whether anything was done since everything was put back.</summary>
+    /// <summary>Whether anything has changed since the last restore.</summary>
     private bool _isChanged;
 
     /// <summary>
-    /// Carries it through. Whatever happens, everything is put back. Null when that is not done here: another gateway has taken over, or this
-    /// one leaves, and whoever finds the record does it.
+    /// Runs the drill, and always restores everything. Null if the restore happens elsewhere: another gateway has taken over, or this one
+    /// is stopping and leaves it to whichever finds the record.
     /// </summary>
     public async Task<DrillReport?> RunAsync(CancellationToken leaving)
     {
@@ -109,7 +109,7 @@ internal sealed class DrillExecution(
             return;
         }
 
-        // On record first: whoever puts the world back has to know of it.
+        // Record it first: the gateway that restores must know about it.
         await journal.SaveAsync(run => run with { Faults = [.. run.Faults, fault] }, stop);
         journal.Note(DrillEventKind.Fault, $"{fault.Kind} {fault.Target}");
         _firstFault ??= time.GetTimestamp();
@@ -120,7 +120,7 @@ internal sealed class DrillExecution(
         }
         catch (Exception error) when (error is ActiveActiveException or OperationCanceledException)
         {
-            // Whether it began is not known. Nobody else may be left to end it, if it took so long that another gateway has put all back.
+            // It may have begun. If it took so long that another gateway has already restored everything, nobody else may end it.
             await EndAsync(fault, CancellationToken.None);
             throw;
         }
@@ -131,7 +131,7 @@ internal sealed class DrillExecution(
         _timers.Add(EndInTimeAsync(fault, ended.Token));
     }
 
-    /// <summary>Faults that last, whose timers end with this.</summary>
+    /// <summary>Takes the active faults and stops their timers.</summary>
     private DrillFault[] Take()
     {
         (DrillFault Fault, CancellationTokenSource Ended)[] active;
@@ -149,7 +149,7 @@ internal sealed class DrillExecution(
     {
         await Task.Delay(TimeSpan.FromSeconds(fault.Seconds), time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ended.IsCancellationRequested) return;
-        // Still there, so that putting everything back ends the wait for it.
+        // Still listed, so that a restore ends the wait for it.
         await EndAsync(fault, ended);
         lock (_active) _active.RemoveAll(a => a.Ended.Token == ended);
     }
@@ -173,7 +173,7 @@ internal sealed class DrillExecution(
         (_lastEnd, _whole) = (time.GetTimestamp(), null);
     }
 
-    /// <returns>What could not be given back; null when all was.</returns>
+    /// <returns>What could not be restored; null if everything was.</returns>
     private async Task<string?> RestoreAsync(CancellationToken stop)
     {
         var active = Take();
@@ -189,7 +189,7 @@ internal sealed class DrillExecution(
         return left;
     }
 
-    /// <summary>Puts everything back, however the drill went, and waits until nothing is missing.</summary>
+    /// <summary>Restores everything, however the drill went, and waits until nothing is missing.</summary>
     /// <returns>False when somebody else has to.</returns>
     private async Task<bool> PutBackAsync(CancellationToken leaving)
     {
@@ -204,7 +204,7 @@ internal sealed class DrillExecution(
             }
             catch (Exception error) when (error is ArbiterUnreachableException || (error is OperationCanceledException && !stop.IsCancellationRequested))
             {
-                // It is put back all the same, and told with a later beat.
+                // Restore anyway; a later heartbeat records it.
             }
 
             if (await RestoreAsync(stop.Token) is { } left) Fail($"not everything could be put back: {left}");
@@ -223,7 +223,7 @@ internal sealed class DrillExecution(
         return !journal.TakenOver.IsCancellationRequested && !leaving.IsCancellationRequested;
     }
 
-    /// <returns>Null when another gateway has taken over meanwhile, or this one leaves.</returns>
+    /// <returns>Null when another gateway has taken over meanwhile, or this one stops.</returns>
     private async Task<DrillReport?> JudgeAsync(DrillReport report, CancellationToken leaving)
     {
         try
@@ -235,7 +235,7 @@ internal sealed class DrillExecution(
             }
             catch (ArbiterUnreachableException)
             {
-                // Told with a later beat.
+                // A later heartbeat records it.
             }
 
             var run = await load.EndAsync(sites, Settling, stop.Token);
@@ -281,7 +281,7 @@ internal sealed class DrillExecution(
         long? first = null;
         await UntilAsync("nothing to be missing", within, async () =>
         {
-            // What has just died may still be taken for alive.
+            // A process that just died may still appear alive.
             var at = time.GetTimestamp();
             if (await hands.MissingAsync(stop) is { } missing)
             {
@@ -333,7 +333,7 @@ internal sealed class DrillExecution(
             }
             catch (Exception) when (!over.IsCancellationRequested)
             {
-                // Who owns what is looked at again.
+                // Ownership is checked again.
             }
             catch (OperationCanceledException)
             {
@@ -356,6 +356,6 @@ internal sealed class DrillExecution(
         journal.Note(DrillEventKind.Trouble, why);
     }
 
-    /// <summary>A condition did not come.</summary>
+    /// <summary>A condition was not met.</summary>
     private sealed class DrillFailedException(string message) : Exception(message);
 }

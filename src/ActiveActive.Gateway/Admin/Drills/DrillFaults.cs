@@ -9,20 +9,20 @@ using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>Makes the faults of drills: the local world does, or a program of the operator's (<see cref="DrillOptions.FaultCommand"/>).</summary>
+/// <summary>Injects drill faults through the local world or an operator's program (<see cref="DrillOptions.FaultCommand"/>).</summary>
 internal sealed class DrillFaults(DrillSettings settings, WorldReader world, TimeProvider time, ControlClient? control = null)
 {
     private const int MostWords = 500;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a fault lasts when nobody says.</summary>
+    /// <summary>Default duration of a fault.</summary>
     private static readonly TimeSpan Usual = TimeSpan.FromSeconds(30);
 
-    /// <summary>A step as it is written, for a drill that makes no faults.</summary>
+    /// <summary>A step as written, for a drill that injects no faults.</summary>
     public static DrillFault AsWritten(FaultStep step) => new(step.Kind, step.Target, (step.Time ?? Usual).TotalSeconds, step.Delay?.TotalMilliseconds);
 
-    /// <summary>What a step means here: a part of a site becomes the process that it is in the local world.</summary>
+    /// <summary>Resolves a step: a part of a site becomes the matching process in the local world.</summary>
     /// <exception cref="InvalidRequestException">There is no such thing.</exception>
     public async Task<DrillFault> ResolveAsync(FaultStep step, CancellationToken stop)
     {
@@ -30,12 +30,12 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
         return settings.FaultCommand is null ? fault with { Target = Resolve(step.Target, await world.ReadAsync(stop)) } : fault;
     }
 
-    /// <summary>Whether it is over as soon as it is done: the local world starts anew what was killed.</summary>
+    /// <summary>Whether it is over at once: the local world restarts what was killed.</summary>
     public bool IsInstant(DrillFault fault) => settings.FaultCommand is null && !fault.Target.StartsWith("site:", StringComparison.Ordinal)
         && fault.Kind is FaultKinds.Kill or FaultKinds.Erase or DrillFaultKinds.Stop;
 
-    /// <summary>Does nothing when the local world would take the fault. A program of the operator's is asked only to do it.</summary>
-    /// <exception cref="ConflictException">It would not.</exception>
+    /// <summary>Throws if the local world would reject the fault. An operator's program is not asked in advance.</summary>
+    /// <exception cref="ConflictException">It would.</exception>
     public async Task CheckAsync(DrillFault fault, CancellationToken stop)
     {
         if (settings.FaultCommand is null) await SendAsync(HttpMethod.Post, "faults/check", Request(fault), stop);
@@ -47,13 +47,13 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
         ? RunAsync(program, "begin", fault, stop)
         : SendAsync(HttpMethod.Post, "faults", Request(fault), stop);
 
-    /// <summary>Ends a fault; one that is over, or never began, is none to it.</summary>
-    /// <exception cref="ActiveActiveException">It may go on.</exception>
+    /// <summary>Ends a fault; a no-op if it is over or never began.</summary>
+    /// <exception cref="ActiveActiveException">It may persist.</exception>
     public async Task EndAsync(DrillFault fault, CancellationToken stop)
     {
         if (settings.FaultCommand is { } program)
         {
-            // What no drill could begin is not there to be ended, and must not keep the rest from being put back.
+            // A fault that no drill could have started needs no ending, and must not block the rest of the restore.
             if (FaultWords.Are(fault)) await RunAsync(program, "end", fault, stop);
             return;
         }
@@ -64,7 +64,7 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
                 await SendAsync(HttpMethod.Delete, $"faults/{Uri.EscapeDataString(active.Id)}", null, stop);
     }
 
-    /// <summary>The process that a part of a site is; any other target is what it says.</summary>
+    /// <summary>Resolves a part of a site to its process; other targets are unchanged.</summary>
     internal static string Resolve(string target, WorldDocument world)
     {
         if (target.Split(':', 2) is not [var part, var site]) return target;
@@ -128,11 +128,11 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
             try
             {
                 var said = new StringBuilder();
-                // Both are read, or a program that says much would wait for a reader.
+                // Read both streams, or a verbose program would block on its output.
                 var listening = Task.WhenAll(
                     ListenAsync(process.StandardError, said, either.Token), ListenAsync(process.StandardOutput, said, either.Token));
                 await process.WaitForExitAsync(either.Token);
-                // What it started and left behind may keep them open.
+                // Child processes it left behind may keep them open.
                 await Task.WhenAny(listening, Task.Delay(LastWords, time, either.Token));
                 if (process.ExitCode != 0)
                     throw new ConflictException($"'{program} {string.Join(' ', arguments)}' ended with exit code {process.ExitCode}: {Text(said)}");

@@ -8,7 +8,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>What a drill does to the installation beside faults, and how all of it is taken back.</summary>
+/// <summary>A drill's changes to the installation other than faults, and how to undo everything.</summary>
 internal sealed class DrillHands(
     DrillFaults faults, PolicyKeeper policies, IMultiClusterClient clusters, OwnershipSites ownership, ReplicationSites replication,
     WorldReader world, KnownSites sites, TimeProvider time)
@@ -41,11 +41,11 @@ internal sealed class DrillHands(
         (await ownership.RecordsAsync(stop)).Records.Where(r => !r.OwnerSite.IsNone).GroupBy(r => r.OwnerSite.Value)
         .ToDictionary(g => g.Key, g => g.Select(r => r.Group.Value).ToArray());
 
-    /// <summary>Moves traffic, and returns when it has moved.</summary>
+    /// <summary>Moves traffic and waits until it has moved.</summary>
     /// <param name="step">Where, and how.</param>
     /// <param name="drill">Id of the drill.</param>
-    /// <param name="stop">Waits no longer.</param>
-    /// <exception cref="ConflictException">It went back, or somebody stopped it.</exception>
+    /// <param name="stop">Ends the wait.</param>
+    /// <exception cref="ConflictException">It rolled back, or somebody stopped it.</exception>
     public async Task ShiftAsync(ShiftStep step, string drill, CancellationToken stop)
     {
         var shift = new TrafficShift
@@ -67,7 +67,7 @@ internal sealed class DrillHands(
     /// <summary>Hands groups over.</summary>
     /// <param name="groups">Their numbers; null for all.</param>
     /// <param name="to">The site.</param>
-    /// <param name="stop">Begins no further one.</param>
+    /// <param name="stop">Starts no further move.</param>
     /// <exception cref="ConflictException">Some stayed.</exception>
     public async Task MoveAsync(IReadOnlyList<int>? groups, SiteId to, CancellationToken stop)
     {
@@ -78,20 +78,20 @@ internal sealed class DrillHands(
     }
 
     /// <summary>
-    /// Takes back what a drill did, again and again until all of it is. What is as it was is left alone, and what cannot be taken back yet
-    /// holds up nothing else.
+    /// Undoes a drill's changes, retrying until all are undone. Anything unchanged is left alone, and a step that cannot be undone yet does
+    /// not block the others.
     /// </summary>
     /// <param name="run">What it did.</param>
-    /// <param name="ended">Told of each fault that has ended.</param>
-    /// <param name="told">Told what cannot be taken back for now.</param>
-    /// <param name="stop">Gives up.</param>
+    /// <param name="ended">Called for each fault that has ended.</param>
+    /// <param name="told">Called with what cannot be undone yet.</param>
+    /// <param name="stop">Cancels it.</param>
     /// <returns>Why groups of strong state are not where they were: their site has not come back in time. Null when they are.</returns>
     public async Task<string?> RestoreAsync(DrillRun run, Action<DrillFault> ended, Action<string> told, CancellationToken stop)
     {
         var (began, last, active, clean) = (time.GetTimestamp(), "", run.Faults.Distinct().ToList(), (long?)null);
         while (true)
         {
-            // Side by side: a program that takes its time to end a fault holds up nobody's traffic.
+            // In parallel: a program that is slow to end a fault must not delay traffic.
             var (ending, traffic, moving) = (
                 Task.WhenAll(active.Select(async fault => (Fault: fault, Trouble: await TryAsync(() => faults.EndAsync(fault, stop))))),
                 TryAsync(() => GiveTrafficBackAsync(run, stop)), TryAsync(() => GiveGroupsBackAsync(run, stop)));
@@ -105,17 +105,17 @@ internal sealed class DrillHands(
                 ended(fault);
             }
 
-            // A site that was lost takes its groups only when its store has everything again, and may never come back.
+            // A lost site takes its groups back only once its store has caught up, and may never return.
             if (trouble is null && groups is not null && time.GetElapsedTime(began) > GroupsWithin) return groups;
             clean = trouble is null && groups is null ? clean ?? time.GetTimestamp() : null;
-            // A gateway that was handing groups over for a shift may be about to go on with those it had begun.
+            // A gateway that was handing groups over for a shift may still finish the moves it had begun.
             if (clean is { } since && (run.Shares is null || run.Groups is null || time.GetElapsedTime(since) > HandOver)) return null;
             if ((trouble ?? groups) is { } why && why != last) told(last = why);
             await Task.Delay(Pause, time, stop);
         }
     }
 
-    /// <summary>Does one thing; null when it is done, else why not.</summary>
+    /// <summary>Tries one action; null on success, else why not.</summary>
     private static async Task<string?> TryAsync(Func<Task> act)
     {
         try
@@ -140,10 +140,10 @@ internal sealed class DrillHands(
     private async Task GiveTrafficBackAsync(DrillRun run, CancellationToken stop)
     {
         if (run.Shares is not { } shares) return;
-        // What is in force at the arbiter counts: this gateway may have heard of no shift yet, and one that is under way would go on.
+        // The arbiter's policy counts: this gateway may not know of the shift yet, and a running one would continue.
         await policies.ChangeAsync($"drill:{run.Id}", "traffic.shift.back", run.Drill, policy =>
         {
-            // What goes to nobody first: a share of all would take the others' away.
+            // Smallest first: a 100 % share would remove the other sites' shares.
             foreach (var (site, share) in shares.OrderBy(s => s.Value))
                 if (SiteId.TryParse(site, out var to) && sites.Contains(to)
                     && (TrafficShift.ShareIn(policy, to, new RuleMatch()) != share || IsUnderWay(policy.Shift, run, to)))

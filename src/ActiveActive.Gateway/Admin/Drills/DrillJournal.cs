@@ -3,15 +3,15 @@ using ActiveActive.Drills.Reports;
 namespace ActiveActive.Gateway.Admin.Drills;
 
 /// <summary>
-/// Keeps what a drill does on record at the arbiter while its gateway lives, and hears there that somebody wants it to end, or that another
-/// gateway has taken it over. Safe for concurrent use.
+/// Records a drill's actions at the arbiter while its gateway lives, and learns there of an abort request or a takeover by another gateway.
+/// Safe for concurrent use.
 /// </summary>
 internal sealed class DrillJournal : IAsyncDisposable
 {
-    /// <summary>How long a record may stand still before others take its gateway for dead.</summary>
+    /// <summary>How long a record may go without updates before its gateway is presumed dead.</summary>
     public static readonly TimeSpan DeadAfter = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a drill goes on unheard, counted from the last word that came through: it is over before others put things back.</summary>
+    /// <summary>How long a drill continues after its last successful heartbeat: it ends before other gateways start to restore.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
     private const int ShownEvents = 40;
@@ -44,19 +44,19 @@ internal sealed class DrillJournal : IAsyncDisposable
         _beating = BeatAsync(_ended.Token);
     }
 
-    /// <summary>Cancelled when the drill is to end and everything to be put back: <see cref="Why"/> says why.</summary>
+    /// <summary>Cancelled when the drill must end and be rolled back: <see cref="Why"/> says why.</summary>
     public CancellationToken Aborted => _aborted.Token;
 
-    /// <summary>Cancelled when another gateway puts everything back: this one touches nothing any more.</summary>
+    /// <summary>Cancelled when another gateway takes over the restore: this one changes nothing more.</summary>
     public CancellationToken TakenOver => _takenOver.Token;
 
     /// <summary>Cancelled when an operator wants things left as they are.</summary>
     public CancellationToken GivenUp => _givenUp.Token;
 
-    /// <summary>Why it is to end; null while it is not.</summary>
+    /// <summary>Why it was aborted; null until then.</summary>
     public string? Why { get; private set; }
 
-    /// <summary>What is on record, or will be with the next beat.</summary>
+    /// <summary>What is recorded, or will be with the next heartbeat.</summary>
     public DrillRun Run
     {
         get
@@ -86,7 +86,7 @@ internal sealed class DrillJournal : IAsyncDisposable
         }
     }
 
-    /// <summary>Changes the record. On return it is at the arbiter: only then may be done what it tells of.</summary>
+    /// <summary>Changes the record. On return it is at the arbiter; only then may the recorded action be taken.</summary>
     /// <exception cref="ArbiterUnreachableException">It may not be there.</exception>
     /// <exception cref="ConflictException">Another gateway has taken the drill over.</exception>
     public async Task SaveAsync(Func<DrillRun, DrillRun> change, CancellationToken stop)
@@ -117,7 +117,7 @@ internal sealed class DrillJournal : IAsyncDisposable
         }
     }
 
-    /// <summary>Has the drill end.</summary>
+    /// <summary>Aborts the drill.</summary>
     public void Abort(string why)
     {
         lock (_lock)
@@ -134,7 +134,7 @@ internal sealed class DrillJournal : IAsyncDisposable
     {
         await _ended.CancelAsync();
         await _beating;
-        // The others have no timers. One of this may be about to cancel them, and must not find them disposed.
+        // The other sources have no timers. This one's callback may be about to cancel them, so leave them undisposed.
         _unheard.Dispose();
         _ended.Dispose();
         _writing.Dispose();
@@ -155,7 +155,7 @@ internal sealed class DrillJournal : IAsyncDisposable
             }
             catch (Exception)
             {
-                // Whatever it is, it is tried again, and a drill that nobody hears of ends by itself.
+                // Any failure is retried, and a drill whose heartbeats fail aborts itself.
             }
         }
     }

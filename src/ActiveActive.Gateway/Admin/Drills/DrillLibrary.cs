@@ -3,17 +3,17 @@ using ActiveActive.Gateway.Requests;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>The drills that can be asked for by name: those that come with the gateway, and the installation's own.</summary>
+/// <summary>The drills available by name: the gateway's built-in ones and the installation's own.</summary>
 internal sealed class DrillLibrary(DrillSettings settings)
 {
     private const string Prefix = "Drills.";
     private const long LargestFile = JsonBody.MaxBytes;
 
-    /// <summary>How drills are written: as people write JSON.</summary>
+    /// <summary>Drills are hand-written, so parse leniently.</summary>
     private static readonly JsonDocumentOptions Written = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
     private static readonly IReadOnlyDictionary<string, JsonElement> Supplied = ReadSupplied();
 
-    /// <summary>All of them by name, and files that cannot be read. One of the installation's own takes the place of a supplied one.</summary>
+    /// <summary>All of them by name, and unreadable files. The installation's own drills override built-in ones.</summary>
     public (IReadOnlyDictionary<string, JsonElement> Drills, IReadOnlyList<string> Problems) Read()
     {
         var (all, problems) = (new SortedDictionary<string, JsonElement>(StringComparer.Ordinal), new List<string>());
@@ -55,8 +55,8 @@ internal sealed class DrillLibrary(DrillSettings settings)
                 + string.Concat(problems.Select(problem => $" {problem}")));
     }
 
-    /// <summary>A drill that somebody brings along. Under a supplied name its figures would pass for those of that drill.</summary>
-    /// <exception cref="InvalidRequestException">It has such a name, and is another drill than the one that is listed under it.</exception>
+    /// <summary>A drill supplied with the request. Under a built-in name, its figures would pass for that drill's.</summary>
+    /// <exception cref="InvalidRequestException">It has such a name, but differs from the drill listed under it.</exception>
     public JsonElement Admit(JsonElement own) =>
         own.TryGetProperty("name", out var name) && Supplied.Keys.Contains(name.ToString(), StringComparer.OrdinalIgnoreCase)
         && !Read().Drills.Values.Any(listed => JsonElement.DeepEquals(listed, own))

@@ -8,9 +8,7 @@ using Shop.Contracts;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>
-/// Callers that work through every gateway while a drill lasts, on state of the drill's own, and remember what they were told.
-/// </summary>
+/// <summary>Callers that load every gateway during a drill, using the drill's own state, and record the responses.</summary>
 internal sealed class DrillLoad : IAsyncDisposable
 {
     private const int Registers = 6;
@@ -21,10 +19,10 @@ internal sealed class DrillLoad : IAsyncDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long callers work at full speed: what they were told is kept in memory.</summary>
+    /// <summary>How long callers run at full speed: their responses are kept in memory.</summary>
     private static readonly TimeSpan Busy = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long a caller tries its first transaction: well within the time for which a drill waits for its callers.</summary>
+    /// <summary>How long a caller tries its first transaction: well within the time a drill waits for its callers.</summary>
     private static readonly TimeSpan Opening = TimeSpan.FromSeconds(20);
 
     private readonly CancellationTokenSource _stop = new();
@@ -41,7 +39,7 @@ internal sealed class DrillLoad : IAsyncDisposable
     private Task<TestAnswer>[] _openings = [];
     private Task[] _clients = [];
 
-    /// <param name="clusters">Is asked in the end what each site holds: a traffic rule does not count there.</param>
+    /// <param name="clusters">Used at the end to read each site's state, bypassing traffic rules.</param>
     /// <param name="gateways">Admin listeners of the gateways.</param>
     /// <param name="peers">Reaches them; disposed with this.</param>
     /// <param name="id">Names the state.</param>
@@ -77,8 +75,8 @@ internal sealed class DrillLoad : IAsyncDisposable
         })];
     }
 
-    /// <summary>Whose writes have not been acknowledged since a moment; null when everybody's have.</summary>
-    /// <remarks>Transfers count neither here nor among the calls that fail: some silos may have no transactions yet.</remarks>
+    /// <summary>Which callers had no write acknowledged since a given time; null if all had one.</summary>
+    /// <remarks>Transfers count neither here nor as failed calls: some silos may not support transactions yet.</remarks>
     public string? Unserved(long since)
     {
         var strong = _load.Strong.Operations
@@ -99,7 +97,7 @@ internal sealed class DrillLoad : IAsyncDisposable
         return _openings.All(o => o.IsCompleted) ? null : "it is not known yet whether transactions are served";
     }
 
-    /// <summary>Percent of the calls that ended since a moment and failed; null when there were too few to say.</summary>
+    /// <summary>Percentage of failures among calls ended since a given time; null if there were too few.</summary>
     public double? FailedPercent(long since)
     {
         const int Few = 20;
@@ -108,7 +106,7 @@ internal sealed class DrillLoad : IAsyncDisposable
         return ended.Length < Few ? null : 100.0 * ended.Count(o => o != RecordedOutcome.Applied) / ended.Length;
     }
 
-    /// <summary>Ends the work, and reads what every site holds of it until all hold the same, or the time is over.</summary>
+    /// <summary>Stops the load, then reads every site's state until all agree or time runs out.</summary>
     public async Task<RecordedRun> EndAsync(IReadOnlyList<string> sites, TimeSpan within, CancellationToken stop)
     {
         await _stop.CancelAsync();
@@ -144,7 +142,7 @@ internal sealed class DrillLoad : IAsyncDisposable
         _turns.Dispose();
     }
 
-    /// <summary>Whether everything of it could be read.</summary>
+    /// <summary>Whether all of it could be read.</summary>
     private bool IsWhole(SiteState state) =>
         state.Sets.Count + state.Counters.Count == _load.Replicated.Operations.DistinctBy(o => o.Key).Count();
 
@@ -169,13 +167,13 @@ internal sealed class DrillLoad : IAsyncDisposable
             }
             catch (Exception) when (!cancel.IsCancellationRequested)
             {
-                // The next look may find it; what nobody can read is told in the report.
+                // The next read may succeed; the report lists what stays unreadable.
             }
         }, stop);
         return new SiteState(site, sets, counters, new Dictionary<string, string>());
     }
 
-    /// <summary>The gateways through which a transaction was made at the beginning.</summary>
+    /// <summary>The gateways that served a transaction at the start.</summary>
     private DrillGateway[] ServedTransactions() =>
         [.. _gateways.Zip(_openings).Where(g => g.Second is { IsCompletedSuccessfully: true, Result.IsSuccess: true })
             .Select(g => g.First)];
@@ -183,7 +181,7 @@ internal sealed class DrillLoad : IAsyncDisposable
     private Attempts AttemptsAt(DrillGateway gateway) =>
         new(CallerAt(gateway), new Pace(new Random(HashCode.Combine(_id, gateway.Name)), _time, Busy), _time);
 
-    /// <summary>A caller as a name service would lead it: to a gateway, and elsewhere when that is away.</summary>
+    /// <summary>A caller routed as by DNS: to one gateway, and elsewhere if that one is down.</summary>
     private TestCaller CallerAt(DrillGateway gateway) =>
         new(_http, [gateway.Url, .. _gateways.Where(g => g != gateway).Select(g => g.Url)], gateway.Site, _time);
 }

@@ -3,7 +3,7 @@ using ActiveActive.Drills.Reports;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>Instruments of the meter <c>ActiveActive.Drills</c>: what became of the drills that this gateway ran.</summary>
+/// <summary>Instruments of the meter <c>ActiveActive.Drills</c>: the outcomes of the drills that this gateway ran.</summary>
 internal sealed class DrillMetrics
 {
     private static readonly KeyValuePair<string, object?> Practice = new("outcome", "practice");

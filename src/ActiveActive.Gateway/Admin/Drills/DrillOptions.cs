@@ -9,40 +9,40 @@ namespace ActiveActive.Gateway.Admin.Drills;
 public sealed class DrillOptions
 {
     /// <summary>
-    /// Program that makes faults where no local world does. Called with <c>begin</c> or <c>end</c>, the kind and the target; 0 is success.
+    /// Program that injects faults outside a local world. Called with <c>begin</c> or <c>end</c>, the kind and the target; 0 is success.
     /// </summary>
     [Description("program that makes faults where no local world does; called with 'begin' or 'end', the kind and the target")]
     public string FaultCommand { get; set; } = "";
 
-    /// <summary>Folder with drills of the installation's own, a JSON file each.</summary>
+    /// <summary>Folder with the installation's own drills, one JSON file each.</summary>
     [Description("folder with drills of your own, a JSON file each")]
     public string Folder { get; set; } = "";
 
-    /// <summary>Drills that begin by themselves, by any name.</summary>
+    /// <summary>Scheduled drills, under any names.</summary>
     [Description("drills that begin by themselves, e.g. Drills:Schedule:weekly:Cron='0 3 * * 2' and …:Drill=site-evacuation")]
     public Dictionary<string, ScheduledDrillOptions> Schedule { get; set; } = [];
 }
 
-/// <summary>A drill that begins by itself.</summary>
+/// <summary>A scheduled drill.</summary>
 public sealed class ScheduledDrillOptions
 {
-    /// <summary>When, in cron's form and UTC: minute, hour, day of the month, month, day of the week.</summary>
+    /// <summary>Cron expression in UTC: minute, hour, day of month, month, day of week.</summary>
     public string Cron { get; set; } = "";
 
     /// <summary>Name of the drill.</summary>
     public string Drill { get; set; } = "";
 
-    /// <summary>The site it is about; empty: another one than that of the gateway that begins it.</summary>
+    /// <summary>The target site; empty: one other than that of the gateway that starts it.</summary>
     public string Site { get; set; } = "";
 
-    /// <summary>Whether it makes no faults.</summary>
+    /// <summary>Whether it skips faults.</summary>
     public bool Practice { get; set; }
 }
 
-/// <summary>The same, checked.</summary>
+/// <summary>The validated section.</summary>
 /// <param name="FaultCommand">The program; null for none.</param>
 /// <param name="Folder">The folder; null for none.</param>
-/// <param name="Schedule">The drills that begin by themselves.</param>
+/// <param name="Schedule">The scheduled drills.</param>
 internal sealed record DrillSettings(string? FaultCommand, string? Folder, IReadOnlyList<ScheduledDrill> Schedule)
 {
     /// <summary>Checks.</summary>
@@ -72,13 +72,13 @@ internal sealed record DrillSettings(string? FaultCommand, string? Folder, IRead
     }
 }
 
-/// <summary>A drill that begins by itself.</summary>
+/// <summary>A scheduled drill.</summary>
 internal sealed record ScheduledDrill(string Name, CronExpression Cron, string Drill, string? Site, bool IsPractice)
 {
-    /// <summary>How late it may begin: one that nobody could begin in time is left out.</summary>
+    /// <summary>How late it may start; after that it is skipped.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromMinutes(2);
 
-    /// <summary>When it should have begun lately; null when it should not.</summary>
+    /// <summary>Its recent due time; null if it is not due.</summary>
     public DateTimeOffset? Due(DateTimeOffset now) =>
         Cron.GetNextOccurrence(now - Grace, TimeZoneInfo.Utc, inclusive: true) is { } at && at <= now ? at : null;
 

@@ -7,7 +7,7 @@ namespace ActiveActive.Gateway.Admin.Drills;
 /// <summary>What a drill does, and what has to hold meanwhile and afterwards.</summary>
 internal sealed record DrillPlan
 {
-    /// <summary>Most steps.</summary>
+    /// <summary>Maximum steps.</summary>
     public const int MostSteps = 50;
 
     /// <summary>Its name.</summary>
@@ -19,21 +19,21 @@ internal sealed record DrillPlan
     /// <summary>What has to hold.</summary>
     public DrillObjectives Objectives { get; init; } = new();
 
-    /// <summary>After how long it is given up.</summary>
+    /// <summary>Time after which it aborts.</summary>
     public TimeSpan Longest { get; init; } = TimeSpan.FromMinutes(20);
 
-    /// <summary>Percent of failed calls, within ten seconds, with which it is given up; null: it goes on with any.</summary>
+    /// <summary>Percentage of failed calls within ten seconds at which it aborts; null for no limit.</summary>
     public double? MostFailed { get; init; }
 
     /// <summary>The steps, one after the other.</summary>
     public required IReadOnlyList<DrillStep> Steps { get; init; }
 
-    /// <summary>Sites that it takes away as a whole: whoever runs it has to be somewhere else.</summary>
+    /// <summary>Sites that it takes down entirely: it must be run from another site.</summary>
     public IEnumerable<string> LostSites => Steps.OfType<FaultStep>().Where(f => f.Target.StartsWith("site:", StringComparison.Ordinal))
         .Select(f => f.Target["site:".Length..]);
 }
 
-/// <summary>One step. Its text is what people read of it.</summary>
+/// <summary>One step. Its text is shown to people.</summary>
 internal abstract record DrillStep
 {
     /// <summary>A duration as people write it.</summary>
@@ -53,7 +53,7 @@ internal sealed record WaitStep(TimeSpan Time) : DrillStep
 /// <param name="Kind">What is done, e.g. <c>kill</c>.</param>
 /// <param name="Target">To what: a process by name, or <c>site:</c>, <c>silo:</c>, <c>store:</c>, <c>hub:</c>, <c>arbiter:</c>,
 /// <c>gateway:</c> and a site, or <c>link:a-b</c>.</param>
-/// <param name="Time">How long it lasts; null: as long as is usual, where that means anything.</param>
+/// <param name="Time">How long it lasts; null: the default, where a duration applies.</param>
 /// <param name="Delay">By how much a link is delayed; null for other faults.</param>
 internal sealed record FaultStep(string Kind, string Target, TimeSpan? Time, TimeSpan? Delay) : DrillStep
 {
@@ -66,7 +66,7 @@ internal sealed record FaultStep(string Kind, string Target, TimeSpan? Time, Tim
 /// <param name="Shares">Percent of the calls after each step.</param>
 /// <param name="Every">Shortest time between two steps.</param>
 /// <param name="WithGroups">Whether the same share of the groups of strong state goes with it.</param>
-/// <param name="Limits">What the site has to keep to; else the traffic goes back, and the drill has failed.</param>
+/// <param name="Limits">Limits the site must meet; otherwise the traffic rolls back and the drill fails.</param>
 internal sealed record ShiftStep(SiteId To, IReadOnlyList<int> Shares, TimeSpan Every, bool WithGroups, ShiftLimits Limits) : DrillStep
 {
     /// <inheritdoc/>
@@ -81,14 +81,14 @@ internal sealed record GroupsStep(SiteId To) : DrillStep
     public override string ToString() => $"hand strong state over to site {To}";
 }
 
-/// <summary>Gives back what the drill has changed so far: faults end, traffic and strong state go where they were.</summary>
+/// <summary>Undoes the drill's changes so far: faults end, traffic and strong state move back.</summary>
 internal sealed record RestoreStep : DrillStep
 {
     /// <inheritdoc/>
     public override string ToString() => "put everything back";
 }
 
-/// <summary>Waits for a condition; the drill fails when it does not come.</summary>
+/// <summary>Waits for a condition; the drill fails if it is not met.</summary>
 internal sealed record UntilStep(DrillCondition Condition, TimeSpan Within) : DrillStep
 {
     /// <inheritdoc/>
@@ -99,7 +99,7 @@ internal sealed record UntilStep(DrillCondition Condition, TimeSpan Within) : Dr
 /// <summary>What a drill can wait for.</summary>
 internal enum DrillCondition
 {
-    /// <summary>Callers of every gateway, or of those that took its place, have writes of both kinds acknowledged.</summary>
+    /// <summary>Callers of every gateway, or of its replacements, get both kinds of write acknowledged.</summary>
     Served,
 
     /// <summary>Every process is up, and every site has all state.</summary>

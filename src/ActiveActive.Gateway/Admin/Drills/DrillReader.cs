@@ -8,16 +8,16 @@ using ActiveActive.Operations;
 namespace ActiveActive.Gateway.Admin.Drills;
 
 /// <summary>
-/// Reads a drill. What cannot work is refused as a whole, with the place: a drill is no moment to learn that its last step was misspelled.
+/// Parses a drill. An invalid one is rejected up front, with the error's location: mid-drill is no time to find a typo in the last step.
 /// </summary>
-/// <param name="site">The site it is about: <c>{site}</c>.</param>
+/// <param name="site">The target site: <c>{site}</c>.</param>
 /// <param name="sites">All sites; the first other one is <c>{other}</c>.</param>
 internal sealed class DrillReader(SiteId site, KnownSites sites)
 {
     private const int LongestName = 60;
     private const int LongestText = 500;
 
-    /// <summary>The local world takes no longer ones.</summary>
+    /// <summary>The local world's limit.</summary>
     private static readonly TimeSpan LongestFault = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan LongestStep = TimeSpan.FromHours(4);
 
@@ -26,7 +26,7 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
     private readonly string _other = sites.All.FirstOrDefault(s => s != site, site).Value;
 
     /// <summary>Reads it.</summary>
-    /// <exception cref="InvalidRequestException">It cannot work; the field is the place in it, e.g. <c>steps[2].for</c>.</exception>
+    /// <exception cref="InvalidRequestException">It is invalid; the field is the error's location, e.g. <c>steps[2].for</c>.</exception>
     public DrillPlan Read(JsonElement drill) => Object(drill, "", fields =>
     {
         var usual = new DrillPlan { Name = "", Steps = [] };
@@ -42,7 +42,7 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
     });
 
     /// <summary>Name of a drill.</summary>
-    /// <exception cref="InvalidRequestException">It has none that is legal.</exception>
+    /// <exception cref="InvalidRequestException">It has no valid name.</exception>
     public static string NameOf(JsonFields fields) =>
         fields.String("name") is { Length: > 0 and <= LongestName } name && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
         ? name : throw new InvalidRequestException("name", $"a name has 1 to {LongestName} letters, digits, '-' and '_'.");
@@ -82,7 +82,7 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
             }, Time(fields, "within", TimeSpan.FromSeconds(1), LongestStep) ?? TimeSpan.FromMinutes(5));
     }
 
-    /// <summary>Times with their unit, as all others; or as numbers, under the names that they have in a request.</summary>
+    /// <summary>Durations with a unit, as elsewhere; or as numbers, under their names in a request.</summary>
     private static ActiveActive.Traffic.ShiftLimits ReadLimits(JsonFields fields)
     {
         var limits = ShiftRequest.ReadLimits(fields);
@@ -147,7 +147,7 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
             ? throw new InvalidRequestException(name, "only {site} and {other} stand for something.") : text;
     }
 
-    /// <summary>Reads an object, and says of what is wrong in it where it is.</summary>
+    /// <summary>Reads an object, and adds the location to any error in it.</summary>
     private static T Object<T>(JsonElement value, string path, Func<JsonFields, T> read)
     {
         if (value.ValueKind != JsonValueKind.Object)

@@ -4,7 +4,7 @@ using ActiveActive.Drills.Reports;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>What all gateways know of drills: one runs at a time. Members are settable, so that what a document leaves out has its default.</summary>
+/// <summary>Drill state shared by all gateways: one runs at a time. Settable, so that omitted members keep their defaults.</summary>
 internal sealed record DrillState
 {
     /// <summary>The drill that runs, or ran last; null when there was none.</summary>
@@ -14,7 +14,7 @@ internal sealed record DrillState
     public IReadOnlyDictionary<string, DateTimeOffset> Scheduled { get; set; } = new Dictionary<string, DateTimeOffset>();
 }
 
-/// <summary>A drill under way: all that another gateway needs to put the world back when the one that runs it is gone.</summary>
+/// <summary>A drill in progress: all that another gateway needs to restore the world if the one running it dies.</summary>
 internal sealed record DrillRun
 {
     /// <summary>Its id.</summary>
@@ -29,16 +29,16 @@ internal sealed record DrillRun
     /// <summary>Who asked for it.</summary>
     public string By { get; set; } = "";
 
-    /// <summary>The gateway that runs it, or puts the world back after it.</summary>
+    /// <summary>The gateway that runs it, or restores the world afterwards.</summary>
     public required string Gateway { get; set; }
 
-    /// <summary>Whether it makes no faults.</summary>
+    /// <summary>Whether it skips faults.</summary>
     public bool IsPractice { get; set; }
 
     /// <summary>When it began, UTC.</summary>
     public DateTimeOffset BeganAt { get; set; }
 
-    /// <summary>How it stands.</summary>
+    /// <summary>Its phase.</summary>
     public DrillPhase Phase { get; set; }
 
     /// <summary>The step it is at, from 1; 0 before the first.</summary>
@@ -47,13 +47,13 @@ internal sealed record DrillRun
     /// <summary>The steps in words.</summary>
     public IReadOnlyList<string> Steps { get; set; } = [];
 
-    /// <summary>Grows while the gateway that runs it lives.</summary>
+    /// <summary>Heartbeat: grows while its gateway lives.</summary>
     public long Beat { get; set; }
 
-    /// <summary>Who wants it to end; null: nobody.</summary>
+    /// <summary>Who aborted it; null: nobody.</summary>
     public string? AbortedBy { get; set; }
 
-    /// <summary>Who wants things left as they are, since they cannot be put back; null: nobody.</summary>
+    /// <summary>Who chose to leave things as they are, as they cannot be restored; null: nobody.</summary>
     public string? GivenUpBy { get; set; }
 
     /// <summary>Faults that were begun, and may be active.</summary>
@@ -65,23 +65,23 @@ internal sealed record DrillRun
     /// <summary>The groups of strong state that each site owned before; null when the drill may have moved none.</summary>
     public IReadOnlyDictionary<string, int[]>? Groups { get; set; }
 
-    /// <summary>What happened last.</summary>
+    /// <summary>The latest events.</summary>
     public IReadOnlyList<DrillEvent> Events { get; set; } = [];
 
-    /// <summary>What became of it; null until it is over.</summary>
+    /// <summary>Its outcome; null until it is over.</summary>
     public DrillOutcome? Outcome { get; set; }
 }
 
-/// <summary>How a drill stands.</summary>
+/// <summary>A drill's phase.</summary>
 internal enum DrillPhase
 {
-    /// <summary>Its steps are made.</summary>
+    /// <summary>Its steps are running.</summary>
     Running,
 
-    /// <summary>The world is put back.</summary>
+    /// <summary>The world is restored.</summary>
     Restoring,
 
-    /// <summary>What was written is compared with what is there.</summary>
+    /// <summary>The writes are compared with the stored state.</summary>
     Checking,
 
     /// <summary>It is over.</summary>
@@ -97,20 +97,20 @@ internal sealed record DrillFault(string Kind, string Target, double Seconds, do
 
 /// <summary>Body of <c>GET /admin/drills</c>.</summary>
 /// <param name="Run">The drill that runs, or ran last.</param>
-/// <param name="Drills">Those that can be asked for by name.</param>
-/// <param name="Reports">What became of earlier ones, newest first, without their details.</param>
+/// <param name="Drills">The drills available by name.</param>
+/// <param name="Reports">Earlier drills' reports, newest first, without details.</param>
 /// <param name="Problems">Files of the installation's own drills that cannot be read, and why.</param>
-/// <param name="Unknown">Why it is not known what runs and what ran, and none can begin; null when it is.</param>
+/// <param name="Unknown">Why the drill state is unknown, so that none can start; null if it is known.</param>
 internal sealed record DrillListing(
     DrillRun? Run, IReadOnlyList<ListedDrill> Drills, IReadOnlyList<DrillReport> Reports, IReadOnlyList<string> Problems, string? Unknown = null);
 
-/// <summary>A drill that can be asked for by name.</summary>
+/// <summary>A drill available by name.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="About">What it is for.</param>
-/// <param name="Next">When it begins by itself; null when it does not.</param>
+/// <param name="Next">Its next scheduled start; null if there is none.</param>
 internal sealed record ListedDrill(string Name, string About, DateTimeOffset? Next);
 
-/// <summary>Answer of <c>POST /admin/drills/check</c>: a drill that can work.</summary>
+/// <summary>Answer of <c>POST /admin/drills/check</c>: a valid drill.</summary>
 /// <param name="Drill">Its name.</param>
 /// <param name="Steps">Its steps in words.</param>
 /// <param name="Warnings">What its author may not have meant.</param>

@@ -12,17 +12,17 @@ internal sealed partial class DrillWatch(
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
-    /// <summary>How much longer the next gateway in the order of their names waits.</summary>
+    /// <summary>Extra wait for each next gateway, in name order.</summary>
     private static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long to wait for what is missing, once everything was put back.</summary>
+    /// <summary>How long to wait for recovery after the restore.</summary>
     private static readonly TimeSpan Recovering = TimeSpan.FromMinutes(5);
 
     private readonly ILogger _logger = logger;
     private readonly string _name = settings.Gateway.Name;
 
-    /// <summary>The last sign of life of somebody else's drill, and when it was first seen.</summary>
+    /// <summary>The last heartbeat of another gateway's drill, and when it was first seen.</summary>
     private (string? Id, long Beat, long At) _seen;
 
     /// <inheritdoc/>
@@ -49,7 +49,7 @@ internal sealed partial class DrillWatch(
     {
         if (desk.Own.ContainsKey(run.Id)) return;
         if ((_seen.Id, _seen.Beat) != (run.Id, run.Beat)) _seen = (run.Id, run.Beat, time.GetTimestamp());
-        // One of its own that it does not run was lost when it was started anew.
+        // A drill of this gateway that it is not running was lost in a restart.
         if (run.Gateway != _name && time.GetElapsedTime(_seen.At) < DrillJournal.DeadAfter + Turn(run.Gateway)) return;
 
         desk.Own[run.Id] = true;
@@ -67,7 +67,7 @@ internal sealed partial class DrillWatch(
             }
 
             journal.Note(DrillEventKind.Trouble, $"{run.Gateway}, which ran the drill, is gone at step {run.Step}; {_name} puts everything back");
-            // By the time of the check it is back, or was left as it is, and somebody may have moved things since.
+            // By the check phase it was already restored or given up, and somebody may have moved things since.
             var left = run.Phase == DrillPhase.Checking ? null : await TakeBackAsync(state.Run!, journal, stop);
             await desk.FinishAsync(new DrillReport
             {
@@ -83,8 +83,8 @@ internal sealed partial class DrillWatch(
         }
     }
 
-    /// <summary>Takes back what a lost gateway did; what is missing for other reasons holds nothing up.</summary>
-    /// <returns>What is not as it was; null when all is.</returns>
+    /// <summary>Undoes what a lost gateway did, without waiting for what is missing for other reasons.</summary>
+    /// <returns>What was not restored; null if all was.</returns>
     private async Task<string?> TakeBackAsync(DrillRun run, DrillJournal journal, CancellationToken leaving)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(leaving, journal.TakenOver, journal.GivenUp);
@@ -128,7 +128,7 @@ internal sealed partial class DrillWatch(
             }
             catch (ActiveActiveException refused) when (refused is ConflictException or InvalidRequestException)
             {
-                // It is not tried again before it is due again, and people read why it was not made.
+                // It is not retried until it is next due, and people can read why it was skipped.
                 await board.ChangeAsync(there => there with { Scheduled = DrillDesk.Dealt(there, (drill.Name, at)) }, stop);
                 await board.AddAsync(new DrillReport
                 {
@@ -140,7 +140,7 @@ internal sealed partial class DrillWatch(
         }
     }
 
-    /// <summary>How long the gateways before this one are given, in the order of their names.</summary>
+    /// <summary>Time allowed for the gateways ahead of this one, in name order.</summary>
     private TimeSpan Turn(string? lost) => TurnTime * exchange.Peers.Count(
         p => p is { Reachable: true, Report: { } report } && report.Name != lost && string.CompareOrdinal(report.Name, _name) < 0);
 

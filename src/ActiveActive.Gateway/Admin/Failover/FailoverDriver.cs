@@ -7,8 +7,8 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Admin.Failover;
 
 /// <summary>
-/// Carries out what <see cref="FailoverDecision"/> decides. Every gateway looks for itself, and a decision counts when the arbiter has taken it:
-/// of two that decide at once the second finds it made, and a gateway that is cut off with its site decides nothing.
+/// Carries out the decisions of <see cref="FailoverDecision"/>. Each gateway observes on its own, and a decision counts once the arbiter
+/// accepts it: if two decide at once, the second finds it already made, and a gateway cut off with its site decides nothing.
 /// </summary>
 internal sealed partial class FailoverDriver(
     PolicyKeeper policies, FailoverWatch watch, TrafficWatch traffic, IMultiClusterClient clusters, OwnershipSites ownership,
@@ -16,7 +16,7 @@ internal sealed partial class FailoverDriver(
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    /// <summary>Looks that are left out while there is nothing to decide: only what silos know is compared then.</summary>
+    /// <summary>Checks skipped while there is nothing to decide; only the silos' view is compared then.</summary>
     private const int IdleLooks = 10;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -25,7 +25,7 @@ internal sealed partial class FailoverDriver(
     private volatile FailoverLook? _seen;
     private string _trouble = "";
 
-    /// <summary>What was seen last; null when nothing was yet.</summary>
+    /// <summary>The last observation; null before the first.</summary>
     public FailoverLook? Seen => _seen;
 
     /// <summary>Whether there is nothing to decide, and silos know that too.</summary>
@@ -40,7 +40,7 @@ internal sealed partial class FailoverDriver(
         _ => phase.ToString().ToLowerInvariant(),
     };
 
-    /// <summary>Puts a decision on record if it still stands as it did when it was made; whether it does.</summary>
+    /// <summary>Records a decision if its basis is unchanged; returns whether it was.</summary>
     public async Task<bool> DecideAsync(
         string actor, FailoverMode mode, SiteFailover before, SiteFailover next, bool needsArbiter, CancellationToken stop)
     {
@@ -88,13 +88,13 @@ internal sealed partial class FailoverDriver(
 
         var (wanted, version) = (policies.Policy.Failover, policies.Policy.Version);
         if (seen.TakeOvers is { } known && !known.IsLike(wanted.TakeOvers(version))) await SetTakeOversAsync(wanted.TakeOvers(version), stop);
-        // Handed over twice they would only be refused, but one gateway is enough.
+        // A duplicate handover would only be rejected, but one gateway is enough.
         if (traffic.Before > 0) return;
         foreach (var (to, groups) in failover.Sites.SelectMany(site => FailoverGroups.Moves(site, seen.Groups, failover)))
             await ownership.MoveAsync(groups, to, stop);
     }
 
-    /// <summary>Whether the same was known of the site: a decision that was made meanwhile is not made again.</summary>
+    /// <summary>Whether the site's status is unchanged: a decision made meanwhile is not repeated.</summary>
     private static bool IsSame(SiteFailover one, SiteFailover other) =>
         (one.Phase, one.Since, one.Losses, one.Return?.Step) == (other.Phase, other.Since, other.Losses, other.Return?.Step);
 

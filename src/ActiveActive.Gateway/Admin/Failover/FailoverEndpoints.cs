@@ -42,7 +42,7 @@ internal static class FailoverEndpoints
         return Answer(policies, driver, sites);
     }
 
-    /// <summary>Takes the callers of a site away from it, and lets others take over its strong state.</summary>
+    /// <summary>Moves a site's callers away, and lets others take over its strong state.</summary>
     private static async Task<IResult> ToAsync(
         HttpContext context, PolicyKeeper policies, FailoverDriver driver, KnownSites sites, TimeProvider time)
     {
@@ -56,7 +56,7 @@ internal static class FailoverEndpoints
         return Answer(policies, driver, sites);
     }
 
-    /// <summary>Gives lost sites their callers back, in steps.</summary>
+    /// <summary>Fails lost sites back, in steps.</summary>
     private static async Task<IResult> BackAsync(
         HttpContext context, PolicyKeeper policies, FailoverDriver driver, KnownSites sites, TimeProvider time)
     {
@@ -85,7 +85,7 @@ internal static class FailoverEndpoints
     private static FailoverPolicy RequireOn(PolicyKeeper policies) => policies.Policy.Failover is { Mode: not FailoverMode.Off } on
         ? on : throw new ConflictException("fail-over is off: turn it on first, with client failover set --mode manual.");
 
-    /// <summary>The site that is left: named, or the only one that is not named.</summary>
+    /// <summary>The site to leave: the one named, or the only one not named.</summary>
     private static SiteId LeftSite(JsonFields fields, KnownSites sites)
     {
         var field = fields.Has("from") ? "from" : "to";
@@ -107,12 +107,12 @@ internal static class FailoverEndpoints
     }
 }
 
-/// <summary>Body of <c>PUT /admin/failover</c>: what it does not say stays as it is.</summary>
+/// <summary>Body of <c>PUT /admin/failover</c>: omitted members stay unchanged.</summary>
 /// <param name="Mode">Who decides; null leaves it.</param>
 /// <param name="Change">The other settings.</param>
 internal sealed record FailoverSettings(FailoverMode? Mode, Func<FailoverPolicy, FailoverPolicy> Change)
 {
-    /// <exception cref="InvalidRequestException">A member is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A member is invalid.</exception>
     public static FailoverSettings Read(JsonFields fields)
     {
         FailoverMode? mode = !fields.Has("mode") ? null : fields.String("mode") switch
@@ -165,11 +165,11 @@ internal sealed record FailoverReport(FailoverDocument Policy, IReadOnlyList<Sit
 
 /// <summary>One site, as the gateway that was asked sees it.</summary>
 /// <param name="Site">Its id.</param>
-/// <param name="Phase">How it stands.</param>
+/// <param name="Phase">Its phase.</param>
 /// <param name="Share">Percent of its callers that it gets.</param>
-/// <param name="Why">What was seen when it came to that; null when nothing ever was.</param>
+/// <param name="Why">The observation that led to this state; null if there never was one.</param>
 /// <param name="Since">Since when; null when it never was lost.</param>
-/// <param name="Waits">What the next decision waits for; null when there is none to come.</param>
+/// <param name="Waits">What the next decision waits for; null when none is pending.</param>
 /// <param name="IsReached">Whether any gateway reaches its cluster; null when that is not known.</param>
 /// <param name="IsHeard">Whether the arbiter hears any of its silos; null when that is not known.</param>
 internal sealed record SiteStatus(

@@ -6,8 +6,8 @@ namespace ActiveActive.Gateway.Admin.Failover;
 internal static class FailoverGroups
 {
     /// <summary>
-    /// The hand-overs that are missing: a site has the same share of the groups that prefer it as it has of its callers, and one that was left
-    /// while it was up has none that another site could hold.
+    /// The handovers still needed: a site gets the same share of the groups that prefer it as of its callers, and a site failed over while
+    /// up keeps no group that another site could hold.
     /// </summary>
     public static IReadOnlyList<(SiteId To, int[] Groups)> Moves(
         SiteFailover site, IReadOnlyList<GroupOwnership> groups, FailoverPolicy policy)

@@ -6,7 +6,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Failover;
 
-/// <summary>What was seen at one look.</summary>
+/// <summary>One observation.</summary>
 /// <param name="Sites">Each site.</param>
 /// <param name="Groups">Every group of strong state.</param>
 /// <param name="TakeOvers">Whether silos take groups over from other sites; null when no silo says so.</param>
@@ -14,16 +14,16 @@ internal sealed record FailoverLook(
     IReadOnlyDictionary<SiteId, FailoverSight> Sites, IReadOnlyList<GroupOwnership> Groups, TakeOverRule? TakeOvers);
 
 /// <summary>
-/// Asks the two witnesses about each site: the gateways, which reach its cluster or do not, and the arbiter, at which its silos renew their
-/// sessions or do not. Not for concurrent use.
+/// Queries the two witnesses about each site: whether the gateways reach its cluster, and whether its silos renew their sessions at the
+/// arbiter. Not for concurrent use.
 /// </summary>
 internal sealed class FailoverWatch(
     TrafficWatch watch, IMultiClusterClient clusters, OwnershipSites ownership, ReplicationSites replication, KnownSites sites, TimeProvider time)
 {
-    /// <summary>A silo that has not heard the arbiter for longer does not speak for it.</summary>
+    /// <summary>A silo out of contact with the arbiter for longer cannot speak for it.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
 
-    /// <summary>Between two looks further apart than this anything may have happened.</summary>
+    /// <summary>In a longer gap between two observations, anything may have happened.</summary>
     private static readonly TimeSpan LongestGap = TimeSpan.FromSeconds(15);
 
     private readonly long _began = time.GetTimestamp();
@@ -41,7 +41,7 @@ internal sealed class FailoverWatch(
             var (isReached, isHeard) = (IsReached(site), IsHeard(site, told));
             var isOut = policy.Of(site).Phase is not (FailoverPhase.Serving or FailoverPhase.LossProposed);
             var lag = isOut && isReached == true ? await LagAsync(policy, site, stop) : null;
-            // This look is the last one for a moment after the site is lost, and must not say then that it lacks nothing.
+            // This observation stays the latest briefly after the site is lost, and must not claim then that it lacks nothing.
             var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop) : "it was not looked at since it was lost";
             var now = time.GetElapsedTime(_began);
             seen[site] = new FailoverSight
@@ -64,7 +64,7 @@ internal sealed class FailoverWatch(
         return views.Contains("up") ? true : views.All(h => h == "down") ? false : null;
     }
 
-    /// <summary>Silos say it that hear the arbiter themselves: one that is cut off with its site takes the others for gone.</summary>
+    /// <summary>Trusts only silos in contact with the arbiter: one cut off with its site thinks the others are gone.</summary>
     internal static bool? IsHeard(SiteId site, IEnumerable<OwnershipSnapshot> told)
     {
         var speaking = told.Where(t => t.Age < Fresh && t is { LiveSites: not null, KnownSites: not null }).ToArray();
@@ -84,23 +84,21 @@ internal sealed class FailoverWatch(
         return ShiftDecision.Behind(lag, policy.Limits);
     }
 
-    /// <summary>Between the site and those that serve: whoever else is lost has no say.</summary>
+    /// <summary>Between this site and the serving ones; other lost sites are ignored.</summary>
     private Task<TimeSpan?> LagAsync(FailoverPolicy policy, SiteId site, CancellationToken stop) =>
         watch.LagAsync([.. sites.All.Where(s => s == site || policy.Of(s).Share > 0)], stop);
 }
 
-/// <summary>
-/// How long something has been so at every look; a time in which nobody looked is a break. Pure; not for concurrent use.
-/// </summary>
-/// <param name="longestGap">Longest time between two looks.</param>
+/// <summary>How long a condition has held continuously; a gap in observations resets it. Pure; not for concurrent use.</summary>
+/// <param name="longestGap">Longest gap between observations.</param>
 internal sealed class Lasting(TimeSpan longestGap)
 {
     private TimeSpan? _since;
     private TimeSpan _lookedAt;
 
-    /// <summary>Looks.</summary>
-    /// <param name="holds">Whether it is so now.</param>
-    /// <param name="now">Time since any beginning.</param>
+    /// <summary>Observes.</summary>
+    /// <param name="holds">Whether it holds now.</param>
+    /// <param name="now">Time since any origin.</param>
     public TimeSpan Look(bool holds, TimeSpan now)
     {
         if (!holds) _since = null;

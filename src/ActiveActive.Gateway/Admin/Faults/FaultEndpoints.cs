@@ -58,8 +58,8 @@ internal static class FaultEndpoints
     }
 
     /// <summary>
-    /// Sends a command whose intent is recorded, and records what became of it. A command that was sent is carried through, even if its
-    /// caller leaves.
+    /// Sends a command whose intent is recorded, and records its outcome. Once sent, a command runs to completion even if its caller
+    /// disconnects.
     /// </summary>
     private static async Task<ControlAnswer> CarryOutAsync(
         AuditAct act, ControlClient control, HttpMethod method, string path, FaultRequest? fault = null)
@@ -101,7 +101,7 @@ internal static class FaultEndpoints
     }
 
     /// <summary>
-    /// Success and problems go to the caller as they are; an answer that is neither says only that the control endpoint failed.
+    /// Successes and problem documents pass through unchanged; any other response is reported only as a failure of the control endpoint.
     /// </summary>
     private static IResult Pass(ControlAnswer answer)
     {

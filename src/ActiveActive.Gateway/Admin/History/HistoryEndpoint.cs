@@ -18,13 +18,13 @@ internal static class HistoryEndpoint
 /// <param name="Marks">What happened meanwhile, oldest first.</param>
 internal sealed record HistoryDocument(int StepSeconds, IReadOnlyList<long> At, IReadOnlyList<SiteHistory> Sites, IReadOnlyList<Mark> Marks)
 {
-    /// <summary>About what a chart has pixels for.</summary>
+    /// <summary>About a chart's width in pixels.</summary>
     public const int MostPoints = 720;
 
-    /// <summary>The newest are told.</summary>
+    /// <summary>The newest are kept.</summary>
     public const int MostMarks = 200;
 
-    /// <summary>Puts samples into steps. Calls are averaged; of all else a step has the worst, so that nothing short is hidden.</summary>
+    /// <summary>Buckets samples into steps. Calls are averaged; all else takes the worst value, so spikes stay visible.</summary>
     /// <param name="samples">In any order.</param>
     /// <param name="now">The end.</param>
     /// <param name="span">How far back.</param>

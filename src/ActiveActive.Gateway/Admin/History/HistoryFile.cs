@@ -3,10 +3,10 @@ using System.Text.Json;
 namespace ActiveActive.Gateway.Admin.History;
 
 /// <summary>
-/// Keeps samples through a restart, because a gateway that died with its site is the one whose charts are wanted. Two files of a day each,
-/// at most. Not for concurrent use.
+/// Persists samples across restarts, because the charts of a gateway that died with its site matter most. At most two files of one day
+/// each. Not for concurrent use.
 /// </summary>
-/// <remarks>Nothing rests on them: they are not flushed, may be deleted, and a line that cannot be read is skipped.</remarks>
+/// <remarks>Nothing depends on them: they are not flushed, may be deleted, and unreadable lines are skipped.</remarks>
 internal sealed class HistoryFile(string path)
 {
     /// <summary>Samples of a day.</summary>
@@ -33,7 +33,7 @@ internal sealed class HistoryFile(string path)
             _lines = 0;
         }
 
-        // The break comes first, so that a line that a crash cut short does not take the next one with it.
+        // Newline first, so that a line truncated by a crash does not corrupt the next one.
         File.AppendAllText(path, $"\n{JsonSerializer.Serialize(sample, HistoryJson.Default.Sample)}");
         _lines++;
     }

@@ -9,12 +9,12 @@ using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.History;
 
-/// <summary>Takes a sample every ten seconds and keeps those of a day, for the console's charts. Nothing is decided by them.</summary>
+/// <summary>Takes a sample every ten seconds and keeps a day of them for the console's charts. No decision depends on them.</summary>
 internal sealed partial class HistoryRecorder(
     KnownSites sites, TrafficReader traffic, TrafficWatch watch, ReplicationSites replication, DrillBoard drills, GatewayFiles files,
     TimeProvider time, ILogger<HistoryRecorder> logger, ControlClient? control = null) : BackgroundService
 {
-    /// <summary>Whoever is silent for longer is left out of a sample: an outage is the time not to miss one.</summary>
+    /// <summary>Slower sources are left out of a sample: samples matter most during an outage.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
     private readonly ILogger _logger = logger;
@@ -52,7 +52,7 @@ internal sealed partial class HistoryRecorder(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         UseFile(() => _file.Read().ForEach(Keep));
-        // In the middle of a chart's step, so that a sample that is late is still in its own.
+        // Sample in the middle of a chart step, so that a late sample still falls in its step.
         var period = Sample.Period.Ticks;
         await Task.Delay(TimeSpan.FromTicks(period - ((time.GetUtcNow().UtcTicks + (period / 2)) % period)), time, stoppingToken);
         using var timer = new PeriodicTimer(Sample.Period, time);

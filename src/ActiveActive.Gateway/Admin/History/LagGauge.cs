@@ -1,15 +1,15 @@
 namespace ActiveActive.Gateway.Admin.History;
 
-/// <summary>How long one site's writes take to reach the others, from one report of replication to the next.</summary>
-/// <remarks>Receivers measure lag when something arrives. So their figure stands still just when replication does, and then the time
-/// since the last arrival takes its place.</remarks>
+/// <summary>How long one site's writes take to reach the others, between two replication reports.</summary>
+/// <remarks>Receivers measure lag on arrival, so their figure freezes exactly when replication stalls. The time since the last arrival is
+/// used then.</remarks>
 internal sealed class LagGauge(SiteId site)
 {
     private readonly Dictionary<(SiteId Receiver, string Type), long> _applied = [];
     private DateTimeOffset? _waitingSince;
 
-    /// <summary>The median of the slowest grain type that arrived since the last look, or the age of what waits if greater.</summary>
-    /// <remarks>Not the 99th percentile: it is of the last 512 events, and would show an outage long after its end.</remarks>
+    /// <summary>The median of the slowest grain type with arrivals since the last poll, or the backlog's age if greater.</summary>
+    /// <remarks>Not the 99th percentile: it covers the last 512 events, and would show an outage long after it ended.</remarks>
     /// <returns>Milliseconds; null when the site did not answer.</returns>
     public long? Look(ReplicationDocument seen)
     {
@@ -17,7 +17,7 @@ internal sealed class LagGauge(SiteId site)
         foreach (var receiver in seen.Sites.Select(s => s.Report).OfType<ReplicationReport>())
             foreach (var type in receiver.Received.Where(from => from.Origin == site).SelectMany(from => from.Types))
             {
-                // A count that fell is of a silo that has left, and no arrival.
+                // A count that fell means a silo left, not an arrival.
                 if (type.Applied > _applied.GetValueOrDefault((receiver.Site, type.Type))) arrived = Math.Max(arrived ?? 0, type.LagP50);
                 _applied[(receiver.Site, type.Type)] = type.Applied;
             }

@@ -4,15 +4,15 @@ using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.History;
 
-/// <summary>Finds, look by look, what is under way. All of it is agreed between the gateways, so each marks the same.</summary>
-/// <param name="began">What was over by then is not marked.</param>
+/// <summary>Detects, poll by poll, what is in progress. The gateways agree on all of it, so each makes the same marks.</summary>
+/// <param name="began">Anything over by then is not marked.</param>
 internal sealed class MarkFinder(DateTimeOffset began)
 {
     private readonly Dictionary<string, DateTimeOffset> _drained = [];
     private Dictionary<string, Mark> _open = [];
     private DateTimeOffset _looked = began;
 
-    /// <summary>What is under way, and what has ended since the last look.</summary>
+    /// <summary>What is in progress, and what has ended since the last poll.</summary>
     public IReadOnlyList<Mark> Look(DateTimeOffset now, PolicyDocument policy, DrillRun? drill, IEnumerable<FaultStatus> faults)
     {
         var (marks, open) = (_open.Values.ToDictionary(mark => mark.Id, mark => mark with { To = now }), new Dictionary<string, Mark>());

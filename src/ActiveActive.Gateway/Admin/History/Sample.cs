@@ -6,7 +6,7 @@ namespace ActiveActive.Gateway.Admin.History;
 /// <summary>What a gateway saw at one moment. One line of its history file.</summary>
 /// <param name="At">When.</param>
 /// <param name="Sites">The figures of each site.</param>
-/// <param name="Marks">What was under way, or has ended since the sample before.</param>
+/// <param name="Marks">What was in progress, or has ended since the previous sample.</param>
 internal sealed record Sample(DateTimeOffset At, IReadOnlyList<SiteSample> Sites, IReadOnlyList<Mark> Marks)
 {
     /// <summary>Time between two samples.</summary>
@@ -25,7 +25,7 @@ internal sealed record Sample(DateTimeOffset At, IReadOnlyList<SiteSample> Sites
 /// <param name="Lost">Writes that would be lost if the site died.</param>
 internal sealed record SiteSample(string Site, double Calls, double Failures, double? Milliseconds, long? LagMilliseconds, long? Lost)
 {
-    /// <summary>"At least none" is nothing known.</summary>
+    /// <summary>"At least zero" means unknown.</summary>
     public static long? Known(LossFigures? lost) => lost is { IsComplete: true } or { Total: > 0 } ? lost.Total : null;
 }
 

@@ -51,7 +51,7 @@ internal static class OwnershipEndpoints
 
 /// <summary>Body of <c>POST /admin/ownership/move</c>.</summary>
 /// <param name="Groups">Numbers of the groups; null for all.</param>
-/// <param name="To">Site they are to go to; null: each back to the site that it prefers.</param>
+/// <param name="To">Target site; null: each returns to its preferred site.</param>
 internal sealed record MoveRequest(IReadOnlyList<int>? Groups, string? To)
 {
     public static MoveRequest Read(JsonFields fields)

@@ -4,7 +4,7 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Admin.Ownership;
 
 /// <summary>
-/// Asks the sites who owns what, and moves groups as planned. What they say is shared by all who look: it takes a call for every group.
+/// Queries ownership from the sites and carries out planned moves. All viewers share the result, since it costs one call per group.
 /// </summary>
 internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites sites, TimeProvider time)
 {
@@ -15,16 +15,16 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
     private readonly SharedAnswer<OwnershipDocument> _ownership = new(time);
 
     /// <summary>
-    /// What is recorded, by whoever has heard of it last, and what the holders say of their leases. A site that does not answer in time is
-    /// unknown, and no error.
+    /// The newest ownership records, and the lease status from their holders. A site that does not answer in time is reported as unknown,
+    /// not as an error.
     /// </summary>
     public Task<OwnershipDocument> ReadAsync(CancellationToken cancellationToken) =>
         _ownership.GetAsync(DescribeAllAsync, cancellationToken);
 
     /// <summary>Hands groups over to a site.</summary>
     /// <param name="groups">Their numbers; null for all.</param>
-    /// <param name="to">The site; null: each to the one that it prefers.</param>
-    /// <param name="cancellationToken">Begins no further one.</param>
+    /// <param name="to">The site; null: each to its preferred one.</param>
+    /// <param name="cancellationToken">Starts no further move.</param>
     /// <exception cref="InvalidRequestException">There is no such group; nothing was moved.</exception>
     public async Task<OwnershipMoves> MoveAsync(IReadOnlyList<int>? groups, SiteId? to, CancellationToken cancellationToken)
     {
@@ -44,7 +44,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         }
         finally
         {
-            // Also when only some were moved: whoever asks next sees which.
+            // Even if only some moved, so the next reader sees which.
             _ownership.Outdate();
         }
 
@@ -79,7 +79,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
     }
 
     /// <summary>
-    /// Calls a group's holder. Within the site it may have changed since: whoever is asked in its place says so, and the grain moves there.
+    /// Calls a group's holder. If it has since changed within the site, the silo asked instead says so, and the grain moves there.
     /// </summary>
     private async Task<GroupOwnership> AtHolderAsync(GroupOwnership record, Func<IStrongGroupGrain, Task<GroupOwnership>> call)
     {
@@ -97,9 +97,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         }
     }
 
-    /// <summary>
-    /// What is recorded of every group, by whoever has heard of it last; and the sites that did not answer in time, with the reason.
-    /// </summary>
+    /// <summary>The newest record of every group, and the sites that did not answer in time, with the reason.</summary>
     public async Task<(IReadOnlyList<GroupOwnership> Records, IReadOnlyList<string> Unknown)> RecordsAsync(
         CancellationToken cancellationToken)
     {
@@ -107,11 +105,11 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         return (Newest(answers.Select(a => a.Snapshot).OfType<OwnershipSnapshot>()), [.. answers.Select(a => a.Unknown).OfType<string>()]);
     }
 
-    /// <summary>What the sites say that answer in time.</summary>
+    /// <summary>The snapshots of the sites that answer in time.</summary>
     public async Task<IReadOnlyList<OwnershipSnapshot>> SnapshotsAsync(CancellationToken cancellationToken) =>
         [.. (await Task.WhenAll(sites.All.Select(site => AskAsync(site, cancellationToken)))).Select(a => a.Snapshot).OfType<OwnershipSnapshot>()];
 
-    /// <summary>Every group, by number, as whoever says it has heard of it last.</summary>
+    /// <summary>The newest reported record of every group, by number.</summary>
     public static IReadOnlyList<GroupOwnership> Newest(IEnumerable<OwnershipSnapshot> told) =>
     [
         .. told.SelectMany(s => s.Groups).GroupBy(g => g.Group.Value).OrderBy(g => g.Key)
@@ -144,7 +142,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         }
         catch (Exception)
         {
-            // Then it is told without: ownership is changing hands, or the holder is away.
+            // Then report no lease: ownership is changing hands, or the holder is down.
         }
 
         return new OwnershipEntry(

@@ -4,8 +4,7 @@ using ActiveActive.Gateway.Admin.Audit;
 namespace ActiveActive.Gateway.Admin.Ownership;
 
 /// <summary>
-/// Brings into the audit log what operators do to ownership at the arbiter, where no gateway is asked: the last forced take-over of each
-/// group, once.
+/// Audits ownership changes that operators make directly at the arbiter, bypassing gateways: each group's last forced takeover, once.
 /// </summary>
 internal sealed partial class TakeOverAudit(
     OwnershipSites sites, AuditTrail audit, TimeProvider time, ILogger<TakeOverAudit> logger) : BackgroundService

@@ -6,14 +6,14 @@ using ActiveActive.Gateway.Routing;
 namespace ActiveActive.Gateway.Admin.Replication;
 
 /// <summary>
-/// <c>POST /admin/replication/repair</c>: compares a site with the others now, and has them exchange what differs. Without a partition it
-/// takes them in turn, for some seconds, and says where to go on.
+/// <c>POST /admin/replication/repair</c>: compares a site with the others now, and repairs differences. Without a partition, it goes
+/// through them in turn for a few seconds and returns where to resume.
 /// </summary>
 internal static class RepairEndpoint
 {
     private const int AtOnce = 4;
 
-    /// <summary>After this no further partition is begun: a request has an end, however much there is to repair.</summary>
+    /// <summary>No further partition is started after this, so a request ends however much there is to repair.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     public static async Task<IResult> RepairAsync(
@@ -36,14 +36,14 @@ internal static class RepairEndpoint
             {
                 var portion = Enumerable.Range(next, Math.Min(AtOnce, end - next)).ToArray();
                 done.AddRange(await Task.WhenAll(portion.SelectMany(p => peers.Select(peer => grain.RepairAsync(p, peer)))));
-                // What took too long is gone on with.
+                // Resume with what took too long.
                 next = done.Find(d => !d.IsComplete)?.Partition ?? next + portion.Length;
                 if (done.Exists(d => !d.IsComplete)) break;
             }
         }
         catch (Exception error)
         {
-            // What was repaired before it failed is on record as well.
+            // Also record what was repaired before the failure.
             record.Failed(CallOutcome.Unknown, error.Message, new RepairResults(done, next), ReplicationJson.Default.RepairResults);
             throw;
         }

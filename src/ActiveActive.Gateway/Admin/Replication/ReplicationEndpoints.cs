@@ -6,10 +6,10 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Replication;
 
-/// <summary><c>/admin/replication</c>: how replication stands, digests for comparing the sites, parked events.</summary>
+/// <summary><c>/admin/replication</c>: replication status, digests for comparing the sites, parked events.</summary>
 internal static class ReplicationEndpoints
 {
-    /// <summary>Events of one request to replay or drop all.</summary>
+    /// <summary>Events per request to replay or drop all.</summary>
     private const int Portion = 50;
 
     public static void MapReplication(this IEndpointRouteBuilder admin)
@@ -67,7 +67,7 @@ internal static class ReplicationEndpoints
         }
         catch (Exception error)
         {
-            // What was done before it failed is on record as well.
+            // Also record what was done before the failure.
             record.Failed(CallOutcome.Unknown, error.Message, new ParkedResults(done, next), ReplicationJson.Default.ParkedResults);
             throw;
         }
@@ -83,7 +83,7 @@ internal static class ReplicationEndpoints
         ? site : throw new InvalidRequestException("site", $"site is one of {known}.");
 }
 
-/// <summary>Asks the sites how replication stands. The report of all of them is shared by all who look.</summary>
+/// <summary>Queries the sites' replication status. All viewers share the combined report.</summary>
 internal sealed class ReplicationSites(IMultiClusterClient clusters, KnownSites sites, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
@@ -91,8 +91,8 @@ internal sealed class ReplicationSites(IMultiClusterClient clusters, KnownSites 
     private readonly SharedAnswer<ReplicationDocument> _report = new(time);
 
     /// <summary>
-    /// How replication stands in all sites. A site that does not answer in time is unknown, and no error: it is what an operator looks for
-    /// here.
+    /// Replication status of all sites. A site that does not answer in time is reported as unknown, not as an error: that is what operators
+    /// look for here.
     /// </summary>
     public Task<ReplicationDocument> ReadAsync(CancellationToken cancellationToken) => _report.GetAsync(AskAllAsync, cancellationToken);
 
@@ -127,11 +127,11 @@ internal sealed class ReplicationSites(IMultiClusterClient clusters, KnownSites 
     }
 }
 
-/// <summary>Body of replaying or dropping parked events: one by partition and id, or some of all, beginning behind a place.</summary>
+/// <summary>Body for replaying or dropping parked events: one by partition and id, or a batch of all, after a cursor.</summary>
 /// <param name="Site">The site.</param>
 /// <param name="Partition">Partition of the one event; null for all.</param>
 /// <param name="Id">Id of the one event; null for all.</param>
-/// <param name="After">For all: where an earlier answer said to go on.</param>
+/// <param name="After">For all: the cursor from an earlier response.</param>
 internal sealed record ParkedAct(string Site, int? Partition, string? Id, string After)
 {
     public static ParkedAct Read(JsonFields fields)

@@ -5,7 +5,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Replication;
 
-/// <summary><c>/admin/replication/sites</c>: which sites take part in replicated state, and so have to confirm what is forgotten.</summary>
+/// <summary><c>/admin/replication/sites</c>: which sites take part in replicated state, and so have to confirm tombstones.</summary>
 internal static class SiteEndpoints
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);

@@ -11,10 +11,10 @@ namespace ActiveActive.Gateway.Admin.Traffic;
 /// <summary>Body of <c>POST /admin/traffic/explain</c>: a call that might be made.</summary>
 /// <param name="Grain">The called grain.</param>
 /// <param name="IsWrite">Whether it writes.</param>
-/// <param name="Wish">What its caller says, and who that is.</param>
+/// <param name="Wish">Its caller's identity and preferences.</param>
 internal sealed record ExplainedCall(GrainId Grain, bool IsWrite, RouteWish Wish)
 {
-    /// <exception cref="InvalidRequestException">A member is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A member is invalid.</exception>
     public static ExplainedCall Read(JsonFields fields, KnownSites sites)
     {
         var (grain, key) = (fields.Key("grain"), fields.Key("key"));
@@ -59,7 +59,7 @@ internal sealed record ExplainedCall(GrainId Grain, bool IsWrite, RouteWish Wish
 /// <param name="Rule">The rule that decides; null when none does.</param>
 /// <param name="Because">The decision in a sentence.</param>
 /// <param name="Others">Why not the other sites.</param>
-/// <param name="PassedOver">Rules in front that do not match.</param>
+/// <param name="PassedOver">Earlier rules that do not match.</param>
 internal sealed record ExplanationDocument(
     string? Site, string? Reason, string? Rule, string Because, IReadOnlyDictionary<string, string> Others,
     IReadOnlyList<PassedOverRule> PassedOver)

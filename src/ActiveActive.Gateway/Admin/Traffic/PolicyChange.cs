@@ -6,10 +6,10 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Admin.Traffic;
 
 /// <summary>
-/// Body of <c>PUT /admin/traffic</c>: the policy as <c>GET</c> shows it, with other values. What it does not say stays as it is.
+/// Body of <c>PUT /admin/traffic</c>: the policy as <c>GET</c> shows it, with other values. Omitted members stay unchanged.
 /// </summary>
-/// <param name="Basis">The version it was made from; when the policy has changed since, the change is refused. Null: whatever is in
-/// force.</param>
+/// <param name="Basis">The version it is based on; the change is rejected if the policy has changed since. Null: the current
+/// policy.</param>
 /// <param name="Weights">New weights; null leaves them.</param>
 /// <param name="Drained">New drains; null leaves them.</param>
 /// <param name="Rules">New rules; null leaves them.</param>
@@ -21,10 +21,10 @@ internal sealed record PolicyChange(
     public IReadOnlyList<(int Rule, string Condition)> Nulls { get; private init; } = [];
 
     /// <summary>Reads a body.</summary>
-    /// <exception cref="InvalidRequestException">A member is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A member is invalid.</exception>
     public static PolicyChange Read(JsonFields fields)
     {
-        // Shown with the policy, and changed by what carries them out only.
+        // Shown with the policy, but changed only by what carries them out.
         fields.Any("shift");
         fields.Any("failover");
         fields.Any("warnings"); // of the answer to a check
@@ -34,9 +34,9 @@ internal sealed record PolicyChange(
         { Nulls = rules is { } written ? RuleShape.Nulls(written) : [] };
     }
 
-    /// <summary>The wanted policy, whose rules are looked at where they were written: before those of a shift are put in front.</summary>
+    /// <summary>The requested policy. Its rules are validated at their written positions, before a shift's rules are prepended.</summary>
     /// <exception cref="ConflictException">The policy has changed since.</exception>
-    /// <exception cref="InvalidRequestException">It does not suit the sites.</exception>
+    /// <exception cref="InvalidRequestException">It is invalid for these sites.</exception>
     public TrafficPolicy Apply(TrafficPolicy policy, IReadOnlyCollection<SiteId> sites)
     {
         var wanted = Apply(policy);
@@ -52,7 +52,7 @@ internal sealed record PolicyChange(
         : policy with { Weights = Weights ?? policy.Weights, Drained = Drained ?? policy.Drained, Rules = RulesOver(policy) };
 
     /// <summary>
-    /// Who does not say which policy he has seen does not mean to undo a shift that he may not know of: a file from a repository, for instance.
+    /// A request without a base version, such as a file from a repository, must not undo a shift that it may not know about.
     /// </summary>
     private ImmutableArray<TrafficRule> RulesOver(TrafficPolicy policy) => Rules is not { } rules ? policy.Rules
         : Basis is not null ? rules

@@ -6,11 +6,11 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Admin.Traffic;
 
 /// <summary>
-/// Keeps the gateways of one mind: tells each of the others its report every second, and at once after a change, and takes over what they
-/// answer if it is newer. Both directions in one request, so that it works when only one of two can reach the other.
+/// Keeps the gateways in sync: sends this one's report to each of the others every second and right after a change, and adopts their reply
+/// if it is newer. One request carries both directions, so it works even if only one side can reach the other.
 /// </summary>
-/// <remarks>The traffic policy is a single value with a total order of versions, so that whoever has heard of the newest has converged, in
-/// whatever order and however often it was heard. A gateway that cannot be reached holds nobody up.</remarks>
+/// <remarks>The traffic policy is a single value with totally ordered versions, so any gateway that has seen the newest has converged,
+/// regardless of order or duplicates. An unreachable gateway blocks nobody.</remarks>
 internal sealed partial class PolicyExchange : BackgroundService
 {
     /// <summary>Time between two exchanges with one gateway.</summary>
@@ -95,7 +95,7 @@ internal sealed partial class PolicyExchange : BackgroundService
         }
         catch (Exception error) when (!stop.IsCancellationRequested)
         {
-            // Whatever it is, the next exchange may do better; operators are shown the state.
+            // Whatever the error, the next exchange may succeed; operators can see the state.
             _peers[name] = _peers[name] with { Reachable = error is InvalidRequestException, Error = error.Message };
             if (before.Error != error.Message) LogTrouble(name, error.Message);
         }
@@ -116,7 +116,7 @@ internal sealed partial class PolicyExchange : BackgroundService
 /// <param name="Report">What it said last; null when it never answered.</param>
 internal sealed record PeerReport(string Peer, string Url, bool Reachable, string? Error, GatewayReport? Report);
 
-/// <summary>Wakes a loop before its period is over. Rings while it is awake are served by one turn more. Safe for concurrent use.</summary>
+/// <summary>Wakes a loop before its period ends. Signals received while it is awake cause one more turn. Safe for concurrent use.</summary>
 internal sealed class WakeUp
 {
     private readonly Channel<bool> _bell = Channel.CreateBounded<bool>(

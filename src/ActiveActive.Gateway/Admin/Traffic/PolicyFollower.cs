@@ -2,9 +2,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Traffic;
 
-/// <summary>
-/// Follows the policy at the arbiter, and brings one there that was made while it was away.
-/// </summary>
+/// <summary>Follows the arbiter's policy, and uploads any made while the arbiter was down.</summary>
 internal sealed partial class PolicyFollower(AgreedPolicy agreed, PolicyKeeper policies, TimeProvider time, ILogger<PolicyFollower> logger)
     : BackgroundService
 {

@@ -6,11 +6,11 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Admin.Traffic;
 
 /// <summary>
-/// The only way by which the traffic policy of this gateway changes: its intent in the audit log, then written down, then in force, its
-/// outcome in the audit log, then on its way to the other gateways.
+/// The only way this gateway's traffic policy changes: audit the intent, persist the policy, apply it, audit the outcome, then send it to
+/// the other gateways.
 /// </summary>
-/// <remarks>Written down first, so that a change that was answered survives a restart, and one that cannot be kept is not made. Safe for
-/// concurrent use; changes go one at a time.</remarks>
+/// <remarks>It is persisted first, so an acknowledged change survives a restart, and one that cannot be persisted is not made. Safe for
+/// concurrent use; changes are serialized.</remarks>
 internal sealed partial class PolicyKeeper(
     ITrafficControl control, AgreedPolicy agreed, PolicyFile file, AuditTrail audit, KnownSites sites, string gateway,
     ILogger<PolicyKeeper> logger) : IDisposable
@@ -25,15 +25,15 @@ internal sealed partial class PolicyKeeper(
     /// <summary>Raised after every change, outside of any lock.</summary>
     public event Action? Changed;
 
-    /// <summary>The policy in force.</summary>
+    /// <summary>The current policy.</summary>
     public TrafficPolicy Policy => control.Policy;
 
     /// <inheritdoc/>
     public void Dispose() => _changing.Dispose();
 
     /// <summary>
-    /// Takes over what an earlier run of this gateway kept. A file that cannot be used is logged and passed over: the other gateways know
-    /// the policy too.
+    /// Loads the policy saved by an earlier run of this gateway. An unusable file is logged and ignored: the other gateways know the policy
+    /// too.
     /// </summary>
     public void Restore()
     {
@@ -49,15 +49,15 @@ internal sealed partial class PolicyKeeper(
         }
     }
 
-    /// <summary>Makes a change: first at the arbiter, so that of two made at once the second knows of the first.</summary>
+    /// <summary>Makes a change, at the arbiter first, so that the second of two concurrent changes sees the first.</summary>
     /// <param name="actor">Who asked for it.</param>
     /// <param name="action">What it is, for the audit log.</param>
     /// <param name="target">On what, for the audit log.</param>
-    /// <param name="change">From the policy in force to the wanted one; may throw, and may be asked again.</param>
-    /// <param name="stop">Gives up before it is made.</param>
-    /// <param name="needsArbiter">Whether it is made only when the arbiter takes it: what a gateway decides by itself. What operators want is made
-    /// all the same, since a site that has to be drained now cannot wait for it.</param>
-    /// <exception cref="InvalidRequestException">The wanted policy does not suit the sites; nothing changed.</exception>
+    /// <param name="change">Maps the current policy to the new one; may throw, and may be called again.</param>
+    /// <param name="stop">Cancels it before it is made.</param>
+    /// <param name="needsArbiter">Whether the arbiter must accept it, as for a gateway's own decisions. Operators' changes are made
+    /// regardless: an urgent drain cannot wait for the arbiter.</param>
+    /// <exception cref="InvalidRequestException">The new policy is invalid for these sites; nothing changed.</exception>
     /// <exception cref="ActiveActiveException">It could not be recorded or kept; nothing changed.</exception>
     public async Task ChangeAsync(
         string actor, string action, string target, Func<TrafficPolicy, TrafficPolicy> change, CancellationToken stop,
@@ -78,7 +78,7 @@ internal sealed partial class PolicyKeeper(
         Changed?.Invoke();
     }
 
-    /// <summary>Takes over what the sites agree on, or has them agree on a newer policy that is in force here.</summary>
+    /// <summary>Adopts the agreed policy, or publishes the local one if it is newer.</summary>
     public async Task FollowAsync(CancellationToken stop)
     {
         if (await agreed.ReadAsync(stop) is not { } agreement) return;
@@ -89,10 +89,10 @@ internal sealed partial class PolicyKeeper(
             await agreed.ReplaceAsync(agreement.Revision, PolicyDocument.From(policy), stop);
     }
 
-    /// <summary>Takes over the policy of another gateway, or of the arbiter, if it is newer.</summary>
+    /// <summary>Adopts another gateway's or the arbiter's policy if it is newer.</summary>
     /// <param name="peer">Name of the other gateway.</param>
     /// <param name="document">Its policy.</param>
-    /// <exception cref="InvalidRequestException">The policy does not suit the sites known here; nothing changed.</exception>
+    /// <exception cref="InvalidRequestException">The policy is invalid for the sites known here; nothing changed.</exception>
     public void Adopt(string peer, PolicyDocument document)
     {
         var policy = document.ToPolicy() ?? throw new InvalidRequestException("policy", "it is no policy.");
@@ -133,7 +133,7 @@ internal sealed partial class PolicyKeeper(
 
         if (isAgreed is null && needsArbiter)
         {
-            // If it was made all the same, this gateway takes it over with the policy.
+            // If it was applied anyway, this gateway adopts it with the policy.
             act.Failed(CallOutcome.Unknown, "the arbiter did not tell whether it took it");
             throw new OutcomeUnknownException("the arbiter did not tell whether it took the decision.");
         }
@@ -149,7 +149,7 @@ internal sealed partial class PolicyKeeper(
     {
         try
         {
-            // A gateway that was faster to agree on a later one may have told of it already.
+            // Another gateway may already have agreed on a later one and sent it here.
             if (wanted.Version.CompareTo(control.Policy.Version) > 0) file.Write(PolicyDocument.From(wanted));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

@@ -4,7 +4,7 @@ using ActiveActive.Gateway.Requests;
 
 namespace ActiveActive.Gateway.Admin.Traffic;
 
-/// <summary>Says why rules cannot be read, in the words of their file: the serializer speaks of the program's types. Pure.</summary>
+/// <summary>Explains unreadable rules in terms of their file; the serializer's errors name program types. Pure.</summary>
 internal static class RuleShape
 {
     private static readonly Kind Text = new("a text in quotes", v => v.ValueKind is JsonValueKind.String or JsonValueKind.Null);
@@ -28,7 +28,7 @@ internal static class RuleShape
             v => v.ValueKind == JsonValueKind.Null || (v.ValueKind == JsonValueKind.Array && v.EnumerateArray().All(Text.Fits))),
     };
 
-    /// <summary>The first thing in an array of rules that has no place in one; null when there is none.</summary>
+    /// <summary>The first invalid element in an array of rules; null if there is none.</summary>
     public static InvalidRequestException? Mistake(JsonElement rules) => rules.EnumerateArray().Select((rule, i) =>
         rule.ValueKind != JsonValueKind.Object ? new($"rules[{i}]", "a rule is an object.")
         : Mistake(rule, $"rules[{i}]", OfRule)
@@ -62,7 +62,7 @@ internal static class RuleShape
     private static JsonElement? Member(JsonElement of, string name) => of.EnumerateObject()
         .Where(m => string.Equals(m.Name, name, StringComparison.OrdinalIgnoreCase)).Select(m => (JsonElement?)m.Value).FirstOrDefault();
 
-    /// <summary>Also in quotes, as the serializer takes it.</summary>
+    /// <summary>Quoted too, since the serializer accepts that.</summary>
     private static bool IsWhole(JsonElement value) => value.ValueKind is JsonValueKind.Number or JsonValueKind.String
         && int.TryParse(value.ToString(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _);
 

@@ -3,16 +3,16 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Traffic;
 
-/// <summary>Finds rules that are legal, and can hardly be meant. Pure.</summary>
-/// <remarks>They are taken all the same: a grain type may come with the next release, and a rule may be parked behind another.</remarks>
+/// <summary>Finds rules that are valid but probably unintended. Pure.</summary>
+/// <remarks>They are accepted anyway: a grain type may come with the next release, and a rule may be parked behind another.</remarks>
 internal static class RuleWarnings
 {
     private const int Most = 50;
 
-    /// <summary>What is to be said of rules, in their order.</summary>
+    /// <summary>Warnings about the rules, in order.</summary>
     /// <param name="rules">The rules as they were written.</param>
     /// <param name="nulls">Their conditions that were written as null.</param>
-    /// <param name="grainTypes">The grain types that silos have; none when nobody knows.</param>
+    /// <param name="grainTypes">The silos' grain types; empty if unknown.</param>
     public static IReadOnlyList<PolicyProblem> Of(
         ImmutableArray<TrafficRule> rules, IReadOnlyList<(int Rule, string Condition)> nulls, IReadOnlySet<string> grainTypes)
     {
@@ -27,7 +27,7 @@ internal static class RuleWarnings
         foreach (var condition in nulls)
             yield return new(
                 $".match.{condition}", $"rule '{rule.Name}': {condition} is null, which is the same as leaving it out: it limits nothing.");
-        // Of a generic type silos know the definition only.
+        // Silos know only the definition of a generic type.
         if (rule.Match.Grain is { } grain && grainTypes.Count > 0 && !grainTypes.Contains(grain.Split('[')[0]))
             yield return new(
                 ".match.grain", $"rule '{rule.Name}' never matches: no silo has a grain type '{grain}'.{NearestName.Ask(grain, grainTypes)}");
@@ -40,13 +40,13 @@ internal static class RuleWarnings
                     + $"{(others.Count == 0 ? "takes" : $"with {others.Count} more takes")} all of its calls.");
     }
 
-    /// <summary>The rules before it that together leave it no call; none when some are left. A shift's own come and go.</summary>
+    /// <summary>The earlier rules that together shadow it completely; empty if some calls remain. Shift rules are temporary.</summary>
     private static List<TrafficRule> Takers(TrafficRule rule, IEnumerable<TrafficRule> before)
     {
         var (left, takers) = (Hundredths(rule.Match), new List<TrafficRule>());
         foreach (var other in before)
         {
-            // One that forbids writes leaves the reads.
+            // A rule that forbids writes lets reads pass.
             if ((left & Hundredths(other.Match)) == 0 || (other.ForbidsWrites && !rule.ForbidsWrites) || other.IsOfAShift
                 || !Covers(other.Match, rule.Match)) continue;
             takers.Add(other);
@@ -58,7 +58,7 @@ internal static class RuleWarnings
 
     private static UInt128 Hundredths(RuleMatch match) => (UInt128.One << match.PercentTo) - (UInt128.One << match.PercentFrom);
 
-    /// <summary>Whether every call that meets the narrow conditions meets the wide ones, their shares of the keys aside.</summary>
+    /// <summary>Whether every call that meets the narrow conditions also meets the wide ones, ignoring key percentiles.</summary>
     private static bool Covers(RuleMatch wide, RuleMatch narrow) =>
         (wide.Grain is null || wide.Grain == narrow.Grain) && (wide.Tenant is null || Same(wide.Tenant, narrow.Tenant))
         && string.CompareOrdinal(wide.KeyFrom, narrow.KeyFrom) <= 0

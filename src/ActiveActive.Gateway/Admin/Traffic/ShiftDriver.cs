@@ -7,8 +7,8 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Admin.Traffic;
 
 /// <summary>
-/// Carries shifts on. Every gateway does, for each step anew: the first in the order of their names acts, and the others only when it has
-/// not, so that a shift survives whoever began it.
+/// Advances shifts. Every gateway does so for each step: the first in name order acts, and the others only if it has not, so a shift
+/// outlives the gateway that began it.
 /// </summary>
 internal sealed partial class ShiftDriver(
     PolicyKeeper policies, TrafficWatch watch, IMultiClusterClient clusters, OwnershipSites ownership, TimeProvider time,
@@ -20,15 +20,15 @@ internal sealed partial class ShiftDriver(
     /// <summary>How much longer the next gateway in the order waits.</summary>
     private static readonly TimeSpan TurnTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long groups are brought back after a shift went back: later somebody may have moved them on purpose.</summary>
+    /// <summary>How long after a rollback groups are still moved back: later, somebody may have moved them on purpose.</summary>
     private static readonly TimeSpan ReturnsWithin = TimeSpan.FromMinutes(10);
 
     private readonly ILogger _logger = logger;
 
-    /// <summary>Since when something is to be done, by what it is.</summary>
+    /// <summary>When each pending action became due.</summary>
     private readonly Dictionary<string, long> _due = new(StringComparer.Ordinal);
 
-    /// <summary>Shifts whose groups are where they were.</summary>
+    /// <summary>Shifts whose groups have moved back.</summary>
     private readonly HashSet<string> _returned = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
@@ -61,7 +61,7 @@ internal sealed partial class ShiftDriver(
         LogStep(shift.Id, next.To, next.Share, next.Phase, next.Why);
     }
 
-    /// <summary>Whether the gateways before this one had the time to do what is due.</summary>
+    /// <summary>Whether the gateways ahead of this one have had time to do what is due.</summary>
     private bool IsMyTurn(string due)
     {
         if (_due.Count > MostDue) _due.Clear();
@@ -75,13 +75,13 @@ internal sealed partial class ShiftDriver(
         await watch.LagAsync([.. clusters.Traffic.Sites.Where(s => s.Health != SiteHealth.Down).Select(s => s.Site)], stop),
         areGroupsMoved: !shift.MovesGroups || await MoveGroupsAsync(shift, stop));
 
-    /// <summary>Has the site own the same share of the groups, the first ones by number; whether it does.</summary>
+    /// <summary>Gives the site the same share of the groups, lowest numbers first; returns whether it owns them.</summary>
     private async Task<bool> MoveGroupsAsync(TrafficShift shift, CancellationToken stop)
     {
         var (records, _) = await ownership.RecordsAsync(stop);
         var share = (int)Math.Ceiling(records.Count * shift.Share / 100.0);
         var coming = records.Take(share).Where(r => r.OwnerSite != shift.To).Select(r => r.Group.Value).ToArray();
-        // What is beyond the share goes home, unless it is at home there.
+        // Groups beyond the share go home, unless this site is their home.
         var going = records.Skip(share).Where(r => r.OwnerSite == shift.To && r.PreferredSite != shift.To).ToLookup(r => r.PreferredSite);
         if (coming.Length == 0 && going.Count == 0) return true;
         if (!IsMyTurn($"{shift.Id}/{shift.Step}/{shift.Phase}/groups")) return false;

@@ -11,7 +11,7 @@ internal sealed record ShiftRequest(TrafficShift Shift, bool IsForced)
 {
     private static readonly ShiftLimits Usual = new();
 
-    /// <exception cref="InvalidRequestException">A member is not legal.</exception>
+    /// <exception cref="InvalidRequestException">A member is invalid.</exception>
     public static ShiftRequest Read(JsonFields fields, KnownSites sites, DateTimeOffset now)
     {
         if (!SiteId.TryParse(fields.String("to"), out var to) || !sites.Contains(to))
@@ -36,8 +36,8 @@ internal sealed record ShiftRequest(TrafficShift Shift, bool IsForced)
             fields.Any("force") is { ValueKind: System.Text.Json.JsonValueKind.True });
     }
 
-    /// <summary>Reads what the site has to keep to.</summary>
-    /// <exception cref="InvalidRequestException">A member is not legal.</exception>
+    /// <summary>Reads the limits the site must meet.</summary>
+    /// <exception cref="InvalidRequestException">A member is invalid.</exception>
     public static ShiftLimits ReadLimits(JsonFields fields) => new()
     {
         FailedPercent = fields.OptionalNumber("maxFailedPercent", 0, 100) ?? Usual.FailedPercent,
@@ -48,7 +48,7 @@ internal sealed record ShiftRequest(TrafficShift Shift, bool IsForced)
     private static string? Text(JsonFields fields, string name) => fields.Has(name) ? fields.String(name) : null;
 
     /// <summary>Reads the shares of the steps.</summary>
-    /// <exception cref="InvalidRequestException">They are not legal.</exception>
+    /// <exception cref="InvalidRequestException">They are invalid.</exception>
     public static IEnumerable<int> ReadShares(System.Text.Json.JsonElement? value)
     {
         if (value is not { ValueKind: System.Text.Json.JsonValueKind.Array } shares)

@@ -54,7 +54,7 @@ internal static class TrafficEndpoints
         return Results.Text(answer.ToJsonString(), "application/json", System.Text.Encoding.UTF8);
     }
 
-    /// <summary>The grain types of all silos that the clusters have told of.</summary>
+    /// <summary>The grain types of all silos that the clusters have reported.</summary>
     private static HashSet<string> GrainTypes(IMultiClusterClient clusters)
     {
         var types = new HashSet<string>(StringComparer.Ordinal);
@@ -119,7 +119,7 @@ internal static class TrafficEndpoints
         }
 
         if (report is null) throw new InvalidRequestException(JsonBody.Field, "the body is no report of a gateway.");
-        // The name is only what the body says.
+        // The name in the body is unverified.
         policies.Adopt($"{report.Name} by {AuditTrail.ActorOf(context)}", report.Policy);
         return Results.Json(reporter.Report(), TrafficJson.Default.GatewayReport);
     }
@@ -132,10 +132,8 @@ internal static class TrafficEndpoints
         .ToResult();
 }
 
-/// <summary>
-/// What one gateway says of itself: its policy, its view of the sites, its calls. Exchanged between gateways every second.
-/// </summary>
-/// <remarks>Settable, because the serializer then leaves the default where a document says nothing; init-only members it would set to
+/// <summary>One gateway's own report: its policy, its view of the sites, its calls. Exchanged between gateways every second.</summary>
+/// <remarks>Properties are settable so that the serializer keeps the defaults of missing members; it would set init-only ones to
 /// null.</remarks>
 internal sealed record GatewayReport
 {
@@ -167,7 +165,7 @@ internal sealed record GatewayReport
 /// <summary>Says what this gateway sees.</summary>
 internal sealed class GatewayReporter(GatewaySettings settings, ITrafficControl control, CallMeter meter, TimeProvider time)
 {
-    /// <summary>The report of this moment, of one snapshot.</summary>
+    /// <summary>The current report, from one snapshot.</summary>
     public GatewayReport Report()
     {
         var (snapshot, now) = (control.Snapshot, time.GetUtcNow());
@@ -200,7 +198,7 @@ internal sealed class TrafficReader(GatewayReporter reporter, PolicyExchange exc
         return new TrafficDocument(report.Name, report.Policy, report.Sites, exchange.Peers, agreed.Trouble);
     }
 
-    /// <summary>The same as an answer.</summary>
+    /// <summary>The same as a response.</summary>
     public IResult Answer() => Results.Json(Read(), TrafficJson.Default.TrafficDocument);
 }
 
@@ -217,10 +215,10 @@ internal sealed partial class TrafficJson : JsonSerializerContext;
 
 /// <summary>Body of <c>GET /admin/traffic</c>, and the answer to every change of it.</summary>
 /// <param name="Gateway">Name of the answering gateway.</param>
-/// <param name="Policy">The policy in force: the body of <c>PUT /admin/traffic</c> is one with other values.</param>
+/// <param name="Policy">The current policy; <c>PUT /admin/traffic</c> takes the same form with other values.</param>
 /// <param name="Sites">The sites as the answering gateway sees them.</param>
 /// <param name="Peers">The other gateways.</param>
-/// <param name="ArbiterTrouble">Why the policy is the one known here, and not known to be that of the arbiter; null when it is.</param>
+/// <param name="ArbiterTrouble">Why this is only the local policy, not confirmed by the arbiter; null if it is confirmed.</param>
 internal sealed record TrafficDocument(
     string Gateway, PolicyDocument Policy, IReadOnlyList<SiteReport> Sites, IReadOnlyList<PeerReport> Peers, string? ArbiterTrouble);
 

@@ -3,11 +3,11 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Traffic;
 
-/// <summary>What all gateways together see of a site, for whoever moves its traffic.</summary>
+/// <summary>All gateways' combined view of a site, for moving its traffic.</summary>
 internal sealed class TrafficWatch(
     GatewayReporter reporter, PolicyExchange exchange, IMultiClusterClient clusters, GatewaySettings settings, TimeProvider time)
 {
-    /// <summary>How long a site may take to say how far the others are.</summary>
+    /// <summary>How long a site may take to report the others' progress.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     /// <summary>The gateways that answer, this one among them, with what each sees of a site.</summary>
@@ -16,13 +16,13 @@ internal sealed class TrafficWatch(
         .. Reports().SelectMany(r => r.Sites.Where(s => s.Site == site.Value).Select(s => (r.Name, s))),
     ];
 
-    /// <summary>Gateways that answer and come before this one in the order of their names.</summary>
+    /// <summary>Responding gateways ahead of this one in name order.</summary>
     public int Before => Reports().Count(r => string.CompareOrdinal(r.Name, settings.Gateway.Name) < 0);
 
-    /// <summary>How the calls to a site go.</summary>
+    /// <summary>A site's call statistics.</summary>
     /// <param name="site">The site.</param>
     /// <param name="lag">How far the sites are behind each other; null when that is not known.</param>
-    /// <param name="areGroupsMoved">Whether the groups of strong state are where they are to be.</param>
+    /// <param name="areGroupsMoved">Whether the strong state groups are where they should be.</param>
     public ShiftSight CallsOf(SiteId site, TimeSpan? lag, bool areGroupsMoved)
     {
         var seen = ViewsOf(site).Select(v => v.Seen).ToArray();
@@ -36,10 +36,10 @@ internal sealed class TrafficWatch(
         seen.Sum(s => s.Calls.CallsPerSecond) is > 0 and var calls
             ? seen.Sum(s => s.Calls.MeanMilliseconds * s.Calls.CallsPerSecond) / calls : null;
 
-    /// <summary>How old the oldest write is that one of these sites may have alone; null when one of them does not say.</summary>
+    /// <summary>Age of the oldest write that may exist at only one of these sites; null if one of them does not report.</summary>
     public async Task<TimeSpan?> LagAsync(IReadOnlyCollection<SiteId> sites, CancellationToken stop)
     {
-        // With a single site left nobody has anything to say.
+        // With one site left, there is no lag to report.
         if (sites.Count < 2) return TimeSpan.Zero;
         try
         {

@@ -5,7 +5,7 @@ using ActiveActive.World;
 namespace ActiveActive.Gateway.Admin.World;
 
 /// <summary>
-/// What the supervisor of the processes says: its control endpoint, or the file it publishes. Never fails; says nothing instead.
+/// The process supervisor's view, from its control endpoint or the file it publishes. Returns nothing rather than failing.
 /// </summary>
 internal sealed partial class SupervisedWorld(ControlClient? control, string file, ILogger<SupervisedWorld> logger)
 {
@@ -13,7 +13,7 @@ internal sealed partial class SupervisedWorld(ControlClient? control, string fil
 
     private readonly ILogger _logger = logger;
 
-    /// <summary>The supervisor's document; null when there is none to be had.</summary>
+    /// <summary>The supervisor's document; null when it is unavailable.</summary>
     public async Task<WorldDocument?> ReadAsync(CancellationToken cancellationToken)
     {
         if (control is not null)
@@ -48,7 +48,7 @@ internal sealed partial class SupervisedWorld(ControlClient? control, string fil
         return null;
     }
 
-    /// <summary>A document that leaves lists out has none of their kind.</summary>
+    /// <summary>Lists that a document omits are empty.</summary>
     private static WorldDocument? Whole(WorldDocument? world) => world is null ? null : world with
     {
         Sites = world.Sites ?? [],

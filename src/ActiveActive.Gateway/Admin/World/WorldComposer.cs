@@ -5,8 +5,8 @@ using Orleans.Runtime;
 namespace ActiveActive.Gateway.Admin.World;
 
 /// <summary>
-/// Makes one world of three sources: the configuration (which sites there are), the clusters (which silos are members) and, where there is
-/// one, the supervisor of the processes (pids, stores, what it halted on command). Pure.
+/// Builds one view from three sources: the configuration (which sites there are), the clusters (which silos are members) and, where there
+/// is one, the supervisor of the processes (pids, stores, what it halted on command). Pure.
 /// </summary>
 /// <remarks>The supervisor knows best what it did to a process; the cluster knows best whether a process that runs takes part.</remarks>
 internal static class WorldComposer
@@ -41,7 +41,7 @@ internal static class WorldComposer
         foreach (var process in supervised) byName[process.Name] = process;
         foreach (var (site, listed) in members)
         {
-            // A silo that runs and whose cluster says nothing is only known to run.
+            // If its cluster reports nothing, a running silo is only known to be running.
             foreach (var member in listed ?? [])
             {
                 var status = Text(member.Status);
@@ -73,7 +73,7 @@ internal static class WorldComposer
             ("up", _) => own.Length == 0 || up == own.Length ? WorldStatus.Up : WorldStatus.Degraded,
             _ => supervised?.Status ?? WorldStatus.Unknown,
         };
-        // A supervisor that halted the site or some of it knows before any probe does.
+        // A supervisor that halted all or part of the site knows before any probe does.
         if (supervised?.Status is { } said && said != WorldStatus.Up && said != WorldStatus.Unknown && status == WorldStatus.Up)
             status = said;
         return configured with { Status = status, Dashboard = supervised?.Dashboard ?? configured.Dashboard };
@@ -93,7 +93,7 @@ internal static class WorldComposer
         _ => WorldStatus.Unknown,
     };
 
-    /// <summary>The document of the configuration and of what the gateways say of themselves.</summary>
+    /// <summary>The document built from the configuration and the gateways' own reports.</summary>
     public static WorldDocument Configured(
         string serviceId, IEnumerable<(string Site, string ClusterId)> clusters, GatewayReport own, IReadOnlyList<PeerReport> peers,
         DateTimeOffset at)

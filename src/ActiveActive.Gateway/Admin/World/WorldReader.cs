@@ -6,7 +6,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Gateway.Admin.World;
 
-/// <summary>Reads the world. What its sources say is shared by all who look.</summary>
+/// <summary>Reads the world. All viewers share its sources' responses.</summary>
 internal sealed class WorldReader(
     GatewaySettings settings, SupervisedWorld supervised, ClusterMembers members, GatewayReporter reporter, PolicyExchange exchange,
     TimeProvider time)
@@ -56,7 +56,7 @@ internal sealed class ClusterMembers(IMultiClusterClient clusters, TimeProvider 
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
-            // A cluster that is away is the very thing an operator looks for here; it must not fail the page.
+            // An unreachable cluster is exactly what operators look for here; it must not fail the page.
             return null;
         }
     }
