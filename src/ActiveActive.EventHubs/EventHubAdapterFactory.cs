@@ -18,9 +18,8 @@ using Orleans.Streams;
 namespace ActiveActive.EventHubs;
 
 /// <summary>
-/// Puts a provider together. Life cycle: <see cref="CreateAdapter(CancellationToken)"/> learns the number of partitions and makes what all
-/// of them share; per partition the agent then asks for failure handler, cache and receiver, in this order and again whenever it takes the
-/// partition anew.
+/// Assembles a provider. Lifecycle: <see cref="CreateAdapter(CancellationToken)"/> finds the partition count and creates what the
+/// partitions share; then, each time the agent acquires a partition, it asks for failure handler, cache and receiver, in that order.
 /// </summary>
 internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapterCache, IAsyncDisposable
 {
@@ -62,8 +61,8 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
 
     public Task<IQueueAdapter> CreateAdapter() => CreateAdapter(CancellationToken.None);
 
-    /// <exception cref="OrleansConfigurationException">The hub has another number of partitions than is set, or no such consumer group, or
-    /// is of a geo-replicated namespace; or it does not answer, or does not exist, and the number is not set.</exception>
+    /// <exception cref="OrleansConfigurationException">The hub's partition count differs from the configured one, the consumer group is
+    /// missing, or the namespace is geo-replicated; or no count is configured and the hub is unreachable or does not exist.</exception>
     public async Task<IQueueAdapter> CreateAdapter(CancellationToken cancellationToken)
     {
         var partitions = await AskPartitionCountAsync(cancellationToken);
@@ -96,7 +95,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
             _name, partition, () => _caches.GetValueOrDefault(partition), _readers!.Application, _metrics, _logger));
     }
 
-    /// <summary>Makes a partition's cache and the receiver that fills it: each life of a pulling agent has a pair of its own.</summary>
+    /// <summary>Creates a partition's cache and the receiver that fills it: each run of a pulling agent gets its own pair.</summary>
     public IQueueCache CreateQueueCache(QueueId queueId)
     {
         var partition = PartitionQueueMapper.PartitionOf(queueId);
@@ -150,7 +149,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
     }
 }
 
-/// <summary>The provider's face to Orleans: writes events, makes receivers.</summary>
+/// <summary>The provider's adapter for Orleans: writes events and creates receivers.</summary>
 internal sealed class EventHubAdapter(
     string name, EventHubStreamOptions options, PartitionQueueMapper partitions, IHubSender? producer, Serializer serializer,
     Func<QueueId, IQueueAdapterReceiver> createReceiver) : IQueueAdapter
@@ -165,7 +164,7 @@ internal sealed class EventHubAdapter(
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId) => createReceiver(queueId);
 
     /// <summary>
-    /// One message per event: each has an offset of its own, and other programs can read it. The request context stays here.
+    /// One message per event, so each has its own offset and other programs can read it. The request context is not sent.
     /// </summary>
     public Task QueueMessageBatchAsync<T>(
         StreamId streamId, IEnumerable<T> events, StreamSequenceToken? token, Dictionary<string, object>? requestContext)

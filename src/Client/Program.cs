@@ -3,7 +3,7 @@ using ActiveActive.Client.Commands;
 using var stop = new CancellationTokenSource();
 Console.CancelKeyPress += (_, pressed) =>
 {
-    // The first Ctrl-C lets the command end in order; the second ends the process.
+    // The first Ctrl-C stops the command gracefully; the second kills the process.
     if (stop.IsCancellationRequested) return;
     pressed.Cancel = true;
     stop.Cancel();

@@ -7,13 +7,13 @@ using ActiveActive.Protocol.Arbiter;
 namespace ActiveActive.LocalArbiter;
 
 /// <summary>
-/// The member's side of <see cref="EmbeddedArbiterProtocol"/>. Behind the key. What is answered 400, 401, 421 or 503 has not touched the
-/// log.
+/// The member's side of <see cref="EmbeddedArbiterProtocol"/>. Requires the key. A request answered with 400, 401, 421 or 503 has not
+/// touched the log.
 /// </summary>
 internal sealed partial class ArbiterEndpoints(
     ArbiterMember member, ArbiterMemberOptions options, ArbiterMemberMetrics metrics, ILogger<ArbiterEndpoints> log)
 {
-    /// <summary>How long a command may wait for the majority here; the client's own deadline is shorter and decides first.</summary>
+    /// <summary>How long a command may wait for a quorum here; the client's own deadline is shorter and fires first.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
 
     public void Map(WebApplication app)
@@ -59,7 +59,7 @@ internal sealed partial class ArbiterEndpoints(
             return;
         }
 
-        // One waiting hint says as much as a hundred: read again.
+        // One pending hint is as good as a hundred: read again.
         var hints = Channel.CreateBounded<ArbiterRevision>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         member.Register.Observe(command.Prefix ?? string.Empty, hints.Writer);
         try

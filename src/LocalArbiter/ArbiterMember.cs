@@ -29,7 +29,7 @@ internal sealed partial class ArbiterMember(
 
     public RegisterStateMachine Register => _register;
 
-    /// <summary>Whether this member leads, as far as it knows; a member that is wrong about it commits nothing.</summary>
+    /// <summary>Whether this member believes it is the leader; a stale leader commits nothing.</summary>
     public bool IsLeader => _cluster is { } cluster && !cluster.LeadershipToken.IsCancellationRequested;
 
     /// <summary>Whether it is part of a majority that has a leader.</summary>
@@ -81,17 +81,17 @@ internal sealed partial class ArbiterMember(
     }
 
     /// <summary>
-    /// Ends the process when its log has failed: the library goes on without it, answers nothing and takes part in nothing, for good. A
-    /// member that starts again has what was written.
+    /// Exits the process if its log has failed: the library would keep running without it, permanently unresponsive and out of consensus. A
+    /// restarted member has everything that was written.
     /// </summary>
-    /// <remarks>That happens to one that was away so long that it was sent a snapshot.</remarks>
+    /// <remarks>This happens to a member that was down long enough to be sent a snapshot.</remarks>
     private async Task WatchAsync(WriteAheadLog applied)
     {
         try
         {
             while (true)
             {
-                // The first entry is applied long since: this returns at once, and throws when the log has failed.
+                // The first entry was applied long ago: this returns at once, or throws if the log has failed.
                 await applied.WaitForApplyAsync(0, _stopping.Token);
                 await Task.Delay(WatchPeriod, _stopping.Token);
             }
@@ -103,7 +103,7 @@ internal sealed partial class ArbiterMember(
         }
         catch (Exception) when (_stopping.IsCancellationRequested)
         {
-            // It stops, whatever became of the log.
+            // Stopping, whatever the state of the log.
         }
     }
 
@@ -140,7 +140,7 @@ internal sealed partial class ArbiterMember(
     private static partial void LogNoLeader(ILogger logger, string member);
 }
 
-/// <summary>The member list from the configuration, the same at every member; membership never changes while data lives.</summary>
+/// <summary>The configured member list, the same on every member; membership is fixed for the life of the data.</summary>
 internal sealed class StaticMembers : InMemoryClusterConfigurationStorage<EndPoint>
 {
     public StaticMembers(IEnumerable<EndPoint> members)

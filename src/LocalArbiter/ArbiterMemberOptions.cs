@@ -46,7 +46,7 @@ public sealed class ArbiterMemberOptions
     [Description("Key of the certificate, a PEM file")]
     public string? PrivateKeyFile { get; set; }
 
-    /// <summary>The authority whose certificates count as members, a PEM file.</summary>
+    /// <summary>The CA whose certificates identify members, a PEM file.</summary>
     [Description("The authority whose certificates count as members, a PEM file")]
     public string? AuthorityFile { get; set; }
 
@@ -54,7 +54,7 @@ public sealed class ArbiterMemberOptions
     [Description("Shortest election timeout")]
     public int LowerElectionTimeoutMilliseconds { get; set; } = 500;
 
-    /// <summary>Longest election timeout. Default 900 ms; above the shortest, so that members seldom stand at the same instant.</summary>
+    /// <summary>Longest election timeout. Default 900 ms; above the shortest, so members rarely become candidates at once.</summary>
     [Description("Longest election timeout")]
     public int UpperElectionTimeoutMilliseconds { get; set; } = 900;
 
@@ -62,14 +62,14 @@ public sealed class ArbiterMemberOptions
     [Description("Log entries between two snapshots")]
     public int SnapshotEvery { get; set; } = 4096;
 
-    /// <summary>Most observations open at once; further ones are answered 503. Default 256.</summary>
+    /// <summary>Maximum concurrent observers; further ones get 503. Default 256.</summary>
     [Description("Most observations open at once; further ones are answered 503")]
     public int MaxObservers { get; set; } = 256;
 
     /// <summary>Whether members speak TLS among themselves.</summary>
     public bool UsesTls => CertificateFile is not null;
 
-    /// <summary>Notes what cannot work; the message names key, value and remedy.</summary>
+    /// <summary>Records invalid settings; each message names key, value and remedy.</summary>
     public void Validate(ConfigurationProblems problems)
     {
         problems.Require(Name.Length > 0, Key(nameof(Name)), Name, "give the member a short name such as 'w'.");

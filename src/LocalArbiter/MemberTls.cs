@@ -4,7 +4,7 @@ using DotNext.Net.Security;
 
 namespace ActiveActive.LocalArbiter;
 
-/// <summary>Mutual TLS between members: both ends must show a certificate of the configured authority, and nothing else counts.</summary>
+/// <summary>Mutual TLS between members: both ends must present a certificate from the configured CA; nothing else counts.</summary>
 internal static class MemberTls
 {
     public static SslOptions Create(ArbiterMemberOptions options)

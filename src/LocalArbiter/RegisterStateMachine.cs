@@ -8,8 +8,8 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 namespace ActiveActive.LocalArbiter;
 
 /// <summary>
-/// The register that the Raft log builds up: every entry is a command of <see cref="EmbeddedArbiterProtocol"/>. Reads stand in the log too;
-/// they change nothing, and their place in the log is what makes them linearizable without trusting any leader's clock.
+/// The register built from the Raft log: every entry is a command of <see cref="EmbeddedArbiterProtocol"/>. Reads go through the log too:
+/// they change nothing, but their log position makes them linearizable without trusting a leader's clock.
 /// </summary>
 internal sealed class RegisterStateMachine(DirectoryInfo location, int snapshotEvery) : SimpleStateMachine(location)
 {
@@ -123,7 +123,7 @@ internal sealed class LoggedCommand : TaskCompletionSource<EmbeddedArbiterAnswer
     /// <summary>What the log is given.</summary>
     public byte[] Entry { get; }
 
-    /// <summary>Completes the waiter when a command is applied at the index that this one was appended at.</summary>
+    /// <summary>Completes the waiter when any command is applied at this command's index.</summary>
     public void Settle(EmbeddedArbiterCommand applied, EmbeddedArbiterAnswer answer)
     {
         if (applied.Name == _name) TrySetResult(answer);

@@ -46,7 +46,7 @@ internal static partial class BrokerCommand
     private static readonly Option<string[]> Sasl = new("--sasl")
     { Description = "user:passwordfile. Every connection must then log in. Repeatable." };
 
-    /// <summary>The parser would take the number of a policy for its name.</summary>
+    /// <summary>The parser would accept a policy's number in place of its name.</summary>
     static BrokerCommand() =>
         Fsync.AcceptOnlyFromAmong(StringComparer.OrdinalIgnoreCase, [.. Enum.GetNames<FsyncPolicy>().Select(n => n.ToLowerInvariant())]);
 
@@ -67,9 +67,9 @@ internal static partial class BrokerCommand
 
     private static async Task<int> ServeAsync(ParseResult parsed, TextWriter output, TextWriter errors)
     {
-        // Flushes and file reads block their threads; the pool must not make the sockets wait until it has grown.
+        // Flushes and file reads block their threads; sockets must not have to wait for the pool to grow.
         ThreadPool.SetMinThreads(BlockingThreads, BlockingThreads);
-        // The host listens for signals only once it is there, and a long log is read before that.
+        // The host handles signals only once it is running, and a long log is read before that.
         using var stop = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
@@ -94,7 +94,7 @@ internal static partial class BrokerCommand
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Told to end while it started.
+            // Stopped during startup.
         }
         catch (Exception failure)
             when (failure is FormatException or IOException or UnauthorizedAccessException or InvalidDataException or SocketException)
@@ -154,7 +154,7 @@ internal static partial class BrokerCommand
 
     private static string ReadPassword(string[] user)
     {
-        // The value may be the password itself instead of a path: neither it nor the error of reading it is shown.
+        // The value may be the password itself instead of a path: show neither it nor the read error.
         if (user.Length < 2) throw new FormatException("--sasl: user:passwordfile is expected");
         if (!File.Exists(user[1]))
             throw new FormatException($"--sasl {user[0]}: there is no such file; name the file that holds the password");

@@ -3,7 +3,7 @@ using ActiveActive.LocalBroker.Log;
 
 namespace ActiveActive.LocalBroker;
 
-/// <summary>What the command line sets, and the bounds of everything a client can make grow.</summary>
+/// <summary>The command-line settings, and limits on everything a client can grow.</summary>
 internal sealed record BrokerOptions
 {
     /// <summary>Folder with everything the broker keeps; created when missing.</summary>
@@ -15,13 +15,13 @@ internal sealed record BrokerOptions
     /// <summary>Where to listen for clients of Azure Event Hubs; null for none.</summary>
     public IPEndPoint? AmqpListener { get; init; }
 
-    /// <summary>Consumer groups of every hub beside <c>$Default</c>, for those clients.</summary>
+    /// <summary>Every hub's consumer groups besides <c>$Default</c>, for those clients.</summary>
     public IReadOnlyList<string> ConsumerGroups { get; init; } = [];
 
     /// <summary>The address advertised to clients behind a relay; null for the address they connected to.</summary>
     public DnsEndPoint? Advertised { get; init; }
 
-    /// <summary>Topics made at start when they do not exist.</summary>
+    /// <summary>Topics created at startup if missing.</summary>
     public IReadOnlyList<TopicRequest> Topics { get; init; } = [];
 
     /// <summary>Settings of topics that have none of their own.</summary>
@@ -41,10 +41,10 @@ internal sealed record BrokerOptions
 
     public int MaxBatchBytes { get; init; } = 4 << 20;
 
-    /// <summary>Largest message of a client of Azure Event Hubs, as the standard tier has it.</summary>
+    /// <summary>Largest message from an Azure Event Hubs client, as in the standard tier.</summary>
     public int MaxMessageBytes { get; init; } = 1 << 20;
 
-    /// <summary>How many regions it tells those clients that it is replicated to.</summary>
+    /// <summary>The number of replica regions reported to those clients.</summary>
     public int Regions { get; init; } = 1;
 
     /// <summary>Upper bound of one fetch response (beyond a single larger batch).</summary>
@@ -54,7 +54,7 @@ internal sealed record BrokerOptions
 
     public int MaxProducersPerPartition { get; init; } = 1024;
 
-    /// <summary>A connection that sends nothing for this long is closed; before its log-in, a tenth of it.</summary>
+    /// <summary>A connection idle for this long is closed; before login, after a tenth of it.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>A topic asked for on the command line.</summary>

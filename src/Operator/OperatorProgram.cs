@@ -10,7 +10,7 @@ public static class OperatorProgram
     /// <summary>Runs one command line; exit codes as those of <see cref="ClientProgram"/>.</summary>
     /// <param name="args">The arguments.</param>
     /// <param name="output">Where results go.</param>
-    /// <param name="error">Where reasons of failure go.</param>
+    /// <param name="error">Where errors go.</param>
     /// <param name="environment">Looks up an environment variable.</param>
     /// <param name="cancellationToken">Ends the command.</param>
     public static Task<int> RunAsync(

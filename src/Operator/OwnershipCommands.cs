@@ -20,7 +20,7 @@ internal sealed class OwnershipCommands
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a question waits for an arbiter that is choosing a leader.</summary>
+    /// <summary>How long a request waits for the arbiter to elect a leader.</summary>
     internal static readonly TimeSpan Election = TimeSpan.FromSeconds(10);
 
     private readonly CommonOptions _common;
@@ -147,7 +147,7 @@ internal sealed class OwnershipCommands
         return command;
     }
 
-    /// <summary>Members that have just started elect a leader first; until then they refuse. What is done here may be done again.</summary>
+    /// <summary>Members that have just started reject requests until they have elected a leader. The action is safe to retry.</summary>
     internal static async Task<T> PatientlyAsync<T>(Func<Task<T>> act, TimeSpan patience, CancellationToken cancellationToken)
     {
         var began = TimeProvider.System.GetTimestamp();
@@ -293,7 +293,7 @@ internal sealed class OwnershipCommands
         World = _common.World(parsed),
     };
 
-    /// <summary>The arbiter for the length of a command.</summary>
+    /// <summary>The arbiter for the duration of a command.</summary>
     private sealed class OpenArbiter(IArbiter arbiter) : IDisposable
     {
         public IArbiter Client => arbiter;

@@ -4,11 +4,11 @@ using ActiveActive.Drills.Runs;
 
 namespace ActiveActive.Drills.Anomalies;
 
-/// <summary>Plants one anomaly in a recorded run: what remains is the record of a run in which it happened.</summary>
+/// <summary>Injects one anomaly into a recorded run, so the record looks as if it had happened.</summary>
 public static class AnomalyPlanter
 {
-    /// <summary>Plants.</summary>
-    /// <returns>The run with the anomaly; null when the run offers no place for it, because too little happened.</returns>
+    /// <summary>Injects it.</summary>
+    /// <returns>The run with the anomaly; null if too little happened in the run to place it.</returns>
     public static RecordedRun? Plant(RecordedRun run, Anomaly anomaly)
     {
         ArgumentNullException.ThrowIfNull(run);
@@ -48,7 +48,7 @@ public static class AnomalyPlanter
         return removed is null ? null : WithSet(run, removed.Key, items => items.Add(removed.Item));
     }
 
-    /// <summary>Where unknown operations do not explain the second effect as well.</summary>
+    /// <summary>Picks a place where unknown operations cannot explain the second effect.</summary>
     private static RecordedRun? CountTwice(RecordedRun run)
     {
         foreach (var key in CountersExact.Keys(run.Replicated))
@@ -70,7 +70,7 @@ public static class AnomalyPlanter
     }
 
     /// <summary>
-    /// A value that one write alone can have written, then a write that lay wholly between it and the read: no order explains the read.
+    /// Needs a value with only one possible writer, and a write entirely between that one and the read: no order explains the read.
     /// </summary>
     private static RecordedRun? ReadStale(RecordedRun run)
     {
@@ -147,13 +147,13 @@ public static class AnomalyPlanter
     };
 }
 
-/// <summary>Something that must not happen, to be planted in a recorded run so that a check can be seen to find it.</summary>
+/// <summary>A violation to inject into a recorded run, to show that a check detects it.</summary>
 public enum Anomaly
 {
     /// <summary>An acknowledged addition that nobody can have removed is missing at every site.</summary>
     LostAdd = 0,
 
-    /// <summary>An element that was surely removed is there at every site.</summary>
+    /// <summary>An element that was definitely removed is present at every site.</summary>
     Resurrected = 1,
 
     /// <summary>An acknowledged addition to a counter took effect twice at every site.</summary>
@@ -162,13 +162,13 @@ public enum Anomaly
     /// <summary>A read of a register returned a value that had been overwritten before the read began.</summary>
     StaleRead = 3,
 
-    /// <summary>One site holds other bytes than the other.</summary>
+    /// <summary>The two sites hold different bytes.</summary>
     Diverged = 4,
 
     /// <summary>After healing one silo answers without an element that its site's store holds.</summary>
     StaleAnswer = 5,
 
-    /// <summary>While clients work a silo answers without an element that its site had acknowledged long before.</summary>
+    /// <summary>Under load, a silo answers without an element that its site acknowledged long before.</summary>
     OldMemory = 6,
 
     /// <summary>Two transactions each overwrite what the other one has read.</summary>
@@ -180,10 +180,10 @@ public enum Anomaly
     /// <summary>Two transactions read the same value, and both overwrite it.</summary>
     LostUpdate = 9,
 
-    /// <summary>A write is read whose transaction was said not to be applied.</summary>
+    /// <summary>A read sees a write from a transaction reported as not applied.</summary>
     AbortedRead = 10,
 
-    /// <summary>An acknowledged transfer has left one account, and not reached the other.</summary>
+    /// <summary>An acknowledged transfer debited one account but did not credit the other.</summary>
     HalfTransfer = 11,
 
     /// <summary>An acknowledged transfer took effect twice.</summary>

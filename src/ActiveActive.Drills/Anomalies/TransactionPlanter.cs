@@ -4,7 +4,7 @@ using ActiveActive.Drills.Runs;
 
 namespace ActiveActive.Drills.Anomalies;
 
-/// <summary>The anomalies of transactions. Each method returns null when the run offers no place for its anomaly.</summary>
+/// <summary>Injects transaction anomalies. Each method returns null if the run has no place for its anomaly.</summary>
 internal static class TransactionPlanter
 {
     /// <summary>Two concurrent transactions at the end, each of which overwrites one of two values that both have read.</summary>
@@ -29,24 +29,24 @@ internal static class TransactionPlanter
          orderby read.Reader.Writes.ContainsKey(read.Key)
          select Replace(run, read.Reader, Before(read))).FirstOrDefault();
 
-    /// <summary>A writer finds what the writer before it had found.</summary>
+    /// <summary>A writer reads the same value as the previous writer.</summary>
     public static RecordedRun? LoseUpdate(RecordedRun run) =>
         (from read in Reads(run)
          where read.Writer.Reads.ContainsKey(read.Key) && read.Reader.Writes.ContainsKey(read.Key)
          select Replace(run, read.Reader, Before(read))).FirstOrDefault();
 
-    /// <summary>A transaction whose write was read is said not to be applied.</summary>
+    /// <summary>A transaction whose write was read is reported as not applied.</summary>
     public static RecordedRun? ReadAborted(RecordedRun run) =>
         Reads(run).Select(read => Replace(run, read.Writer, read.Writer with { Outcome = RecordedOutcome.NotApplied })).FirstOrDefault();
 
-    /// <summary>In the end an acknowledged transfer has not arrived.</summary>
+    /// <summary>An acknowledged transfer is missing its credit at the end.</summary>
     public static RecordedRun? HalveTransfer(RecordedRun run) => ChangeEnd(run, (transfer, account) => account == transfer.To ? -1 : 0);
 
-    /// <summary>In the end an acknowledged transfer has been made twice.</summary>
+    /// <summary>An acknowledged transfer has been applied twice at the end.</summary>
     public static RecordedRun? DoubleTransfer(RecordedRun run) =>
         ChangeEnd(run, (transfer, account) => account == transfer.To ? 1 : account == transfer.From ? -1 : 0);
 
-    /// <summary>Where transfers of unknown outcome do not explain the change as well.</summary>
+    /// <summary>Picks a place where transfers of unknown outcome cannot explain the change.</summary>
     private static RecordedRun? ChangeEnd(RecordedRun run, Func<RecordedTransfer, string, int> times) =>
         (from ledger in run.Ledgers
          from transfer in ledger.Transfers.Where(t => t.Told.Outcome == RecordedOutcome.Applied).Take(10)
@@ -76,7 +76,7 @@ internal static class TransactionPlanter
 
     private static bool Saw(RecordedTransaction reader, string key, long value) => reader.Reads.GetValueOrDefault(key) == value;
 
-    /// <summary>The reader, had it found what the writer found.</summary>
+    /// <summary>The reader, as if it had read what the writer read.</summary>
     private static RecordedTransaction Before(Read read) =>
         read.Reader with { Reads = new Dictionary<string, long?>(read.Reader.Reads) { [read.Key] = read.Writer.Reads[read.Key] } };
 

@@ -3,14 +3,14 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// G8 at rest: whoever is asked, a gateway or any silo of the site, answers what the site's store holds. The sites may hold the same bytes
-/// while one of them goes on answering old values from the memory of a grain, which no comparison of stores can see.
+/// G8 at rest: a site's gateways and silos all return what its store holds. The sites may hold the same bytes while one of them keeps
+/// serving stale values from a grain's memory, which comparing stores cannot detect.
 /// </summary>
 public static class AnswersStored
 {
     /// <summary>Checks.</summary>
-    /// <param name="answers">All sources' answers, read longer after the last change than memory may be trusted.</param>
-    /// <returns>One sentence per answer that differs or did not come; empty when all is well.</returns>
+    /// <param name="answers">The answers of all sources, read once memory from before the last change has expired.</param>
+    /// <returns>One sentence per differing or missing answer; empty if the check passes.</returns>
     public static IReadOnlyList<string> Check(IReadOnlyCollection<SiteAnswer> answers)
     {
         ArgumentNullException.ThrowIfNull(answers);

@@ -6,22 +6,22 @@ using ActiveActive.World;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// T6: callers of a site whose store hangs, or takes nothing more, are served by the other site. Held against the writes that any site could
-/// take, once the site has had time to notice.
+/// T6: when a site's store hangs or accepts no more writes, the other site serves its callers. Checked against writes that either site
+/// could accept, once the site has had time to detect the fault.
 /// </summary>
 public static class CallersServed
 {
-    /// <summary>What a site may take to notice, with room for a busy machine.</summary>
+    /// <summary>Time allowed for detection, with slack for a busy machine.</summary>
     private static readonly TimeSpan Noticed = TimeSpan.FromSeconds(5);
 
     /// <summary>How much longer the fault has to last to be judged: a write takes milliseconds.</summary>
     private static readonly TimeSpan Judged = TimeSpan.FromSeconds(3);
 
-    /// <summary>Fewest writes that have to have been tried: what was hardly tried proves nothing.</summary>
+    /// <summary>Minimum number of attempted writes: fewer prove nothing.</summary>
     private const int Tried = 2;
 
     /// <summary>Checks.</summary>
-    /// <returns>One sentence per fault during which nobody was served; empty when all is well.</returns>
+    /// <returns>One sentence per fault during which nobody was served; empty if the check passes.</returns>
     public static IReadOnlyList<string> Check(RecordedRun run)
     {
         ArgumentNullException.ThrowIfNull(run);
@@ -47,8 +47,8 @@ public static class CallersServed
             || (fault.Kind == FaultKinds.Pause && fault.Target.StartsWith("store", StringComparison.Ordinal)));
 
     /// <summary>
-    /// Whether another fault keeps the other site from serving, or callers from it: those of silos there and of gateways, and of all that the
-    /// sites share.
+    /// Whether another fault stops the other site from serving, or callers from reaching it: faults of its silos, of gateways, or of
+    /// anything the sites share.
     /// </summary>
     private static bool IsInTheWay(RecordedFault other, RecordedFault fault) =>
         other.Withheld is null && !ReferenceEquals(other, fault) && other.Site is not null && other.BeganAt < fault.EndsAt

@@ -3,16 +3,16 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// Cheap check over a whole run, for counters whose histories are too long for the search: acknowledged additions are in the final value,
-/// and nothing else is but unknown ones, each at most once.
+/// A cheap whole-run check for counters whose histories are too long to search: the final value includes all acknowledged additions and
+/// otherwise only unknown ones, each at most once.
 /// </summary>
 public static class CounterBounds
 {
     /// <summary>Checks the final values.</summary>
     /// <param name="history">Every operation of the run; additions of positive summands and reads.</param>
-    /// <param name="final">The value of each key after everything has come to rest.</param>
-    /// <returns>One sentence per violation; empty when all is well.</returns>
-    /// <exception cref="ArgumentException">A summand is not positive, so that no bounds follow.</exception>
+    /// <param name="final">Each key's value once the system is at rest.</param>
+    /// <returns>One sentence per violation; empty if the check passes.</returns>
+    /// <exception cref="ArgumentException">A summand is not positive, so no bounds can be derived.</exception>
     public static IReadOnlyList<string> Check(IEnumerable<RecordedOperation> history, IReadOnlyDictionary<string, long> final)
     {
         var violations = new List<string>();

@@ -3,12 +3,12 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// G3, G4: a counter is the sum of what was acknowledged and of some of what is unknown, each at most once. Summands may have either sign,
-/// so that all sums that are possible are computed and not only their bounds.
+/// G3, G4: a counter is the sum of all acknowledged and some unknown additions, each at most once. Summands may have either sign, so all
+/// possible sums are computed, not just their bounds.
 /// </summary>
 public static class CountersExact
 {
-    /// <summary>Possible sums per key beyond which nothing is decided, which is reported.</summary>
+    /// <summary>With more possible sums per key than this, the check is reported as undecided.</summary>
     public const int MostSums = 1_000_000;
 
     /// <inheritdoc cref="AddsKept.Check"/>

@@ -3,10 +3,9 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// The search over one key. Operations are numbered: those that returned first, by invocation, then those of unknown outcome, by
-/// invocation. Their calls and returns stand in one list in order of time; linearizing an operation takes its events out, undoing puts them
-/// back. Those of unknown outcome are tried only where the others lead no further: there they explain something, and anywhere else each
-/// would double the configurations.
+/// The search for one key. Operations are numbered by invocation: first those that returned, then those of unknown outcome. Their calls and
+/// returns form one time-ordered list; linearizing an operation removes its events, and backtracking restores them. Unknown operations are
+/// tried only at dead ends: there they explain something, while anywhere else each would double the configurations.
 /// </summary>
 internal sealed class LinearizabilitySearch<TState> where TState : IEquatable<TState>
 {
@@ -74,7 +73,7 @@ internal sealed class LinearizabilitySearch<TState> where TState : IEquatable<TS
                 continue;
             }
 
-            // An operation has returned that could not be placed before its return, or nothing is left to try: step back.
+            // An operation could not be placed before its return, or nothing is left to try: backtrack.
             NoteDeadEnd(current, state);
             if (!_path.TryPop(out var step)) return Report(LinearizabilityVerdict.NotLinearizable, Explain());
             _events.Restore(step.Operation);
@@ -91,9 +90,9 @@ internal sealed class LinearizabilitySearch<TState> where TState : IEquatable<TS
         || (operation.Outcome == RecordedOutcome.Unknown && operation.Kind != OperationKind.Read);
 
     /// <summary>
-    /// Of unknown operations that ask for the same, the one invoked earlier is always available when the later one is, and neither has a
-    /// return to respect: using them in order of invocation loses no explanation and spares trying every subset. Writes of values that no
-    /// answer knows of ask for the same, too: that something else is there.
+    /// Among equivalent unknown operations, the earlier one is available whenever the later one is, and neither has a return to respect:
+    /// using them in invocation order loses no explanation and avoids trying every subset. Writes of values that no response mentions are
+    /// equivalent too: they only replace the value.
     /// </summary>
     private int[] FindTwins()
     {
@@ -145,7 +144,7 @@ internal sealed class LinearizabilitySearch<TState> where TState : IEquatable<TS
         new(_key, verdict, _operations.Length, _seen.Count, explanation);
 }
 
-/// <summary>A set of linearized operations and the state they lead to: reached again, it need not be searched again.</summary>
+/// <summary>A set of linearized operations and the resulting state; each is searched only once.</summary>
 internal readonly struct Configuration<TState>(
     ulong[] done, TState state) : IEquatable<Configuration<TState>> where TState : IEquatable<TState>
 {
@@ -165,10 +164,10 @@ internal readonly struct Configuration<TState>(
     }
 }
 
-/// <summary>What can be said about a history.</summary>
+/// <summary>The verdict on a history.</summary>
 public enum LinearizabilityVerdict
 {
-    /// <summary>The budget ended before an answer: this is a failure to decide and no answer at all.</summary>
+    /// <summary>The budget ran out: this says nothing about the history either way.</summary>
     Undecided = 0,
 
     /// <summary>There is an order of the operations that explains every answer.</summary>
@@ -179,8 +178,8 @@ public enum LinearizabilityVerdict
 }
 
 /// <summary>
-/// Which operations are linearized. Those that returned are done up to some point and then with gaps no wider than the clients'
-/// concurrency, so that a snapshot needs only the gaps: a history of 20,000 operations costs a few words per configuration.
+/// Which operations are linearized. Returned operations form a done prefix, followed by gaps no wider than the clients' concurrency, so a
+/// snapshot needs only the gaps: a history of 20,000 operations costs a few words per configuration.
 /// </summary>
 internal sealed class DoneSet(int returned, int all)
 {
@@ -208,7 +207,7 @@ internal sealed class DoneSet(int returned, int all)
     }
 
     /// <summary>
-    /// The set as numbers: the first operation not done, the bits behind it up to the last one done, the bits of the unknown ones.
+    /// The set as numbers: the first operation not done, the bits from there to the last one done, the bits of the unknown ones.
     /// </summary>
     public ulong[] Snapshot()
     {
@@ -230,7 +229,7 @@ internal sealed class DoneSet(int returned, int all)
 }
 
 /// <summary>
-/// Calls and returns in order of time, as a doubly linked list over arrays: an operation leaves and comes back in constant time.
+/// Calls and returns in time order, as a doubly linked list over arrays: removing and restoring an operation take constant time.
 /// </summary>
 internal sealed class EventList
 {
@@ -261,7 +260,7 @@ internal sealed class EventList
         Link(last, End);
     }
 
-    /// <summary>The place behind the last event and before the first.</summary>
+    /// <summary>The sentinel after the last event and before the first.</summary>
     public int End { get; }
 
     public int First => _next[End];
@@ -280,7 +279,7 @@ internal sealed class EventList
         if (operation < _returned) Unlink(_operations + operation);
     }
 
-    /// <summary>Puts back the operation that was removed last among those not yet put back.</summary>
+    /// <summary>Restores the most recently removed operation that is still missing.</summary>
     public void Restore(int operation)
     {
         if (operation < _returned) Relink(_operations + operation);

@@ -2,17 +2,15 @@ using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Checkers;
 
-/// <summary>
-/// Money is neither made nor lost: every audit of all accounts finds the sum of the beginning, and transfers explain every balance.
-/// </summary>
+/// <summary>Money is conserved: every audit of all accounts finds the initial total, and transfers explain every balance.</summary>
 /// <remarks>A transfer of unknown outcome may take effect at any time after it began, or never. No false alarm is raised.</remarks>
 internal static class MoneyKept
 {
-    /// <summary>Up to so many transfers that may or may not show in a balance are tried in every choice; of more, their bounds.</summary>
+    /// <summary>Up to this many in-doubt transfers per balance, every subset is tried; above it, only their bounds.</summary>
     private const int MostOpen = 12;
 
     /// <summary>Checks.</summary>
-    /// <returns>One sentence per violation; empty when all is well.</returns>
+    /// <returns>One sentence per violation; empty if the check passes.</returns>
     public static IReadOnlyList<string> Check(RecordedLedger ledger)
     {
         var changes = ledger.Transfers.SelectMany(Change.Of).Where(c => c.Answer.Outcome != RecordedOutcome.NotApplied)
@@ -53,7 +51,7 @@ internal static class MoneyKept
            select $"{Who(audit)} found {balance.Key} below zero: {balance.Value}.",
     ];
 
-    /// <summary>A balance has all that was acknowledged before it was asked for, and any choice of what was under way.</summary>
+    /// <summary>A balance includes everything acknowledged before the read began, and any subset of what was in flight.</summary>
     private static IEnumerable<string> Unexplained(string account, long sure, IEnumerable<Change> changes, RecordedAudit[] audits)
     {
         var (waiting, begun) = (new Queue<Change>(changes.OrderBy(c => c.Transfer.InvokedAt)), new List<Change>());
@@ -81,8 +79,8 @@ internal static class MoneyKept
     }
 
     /// <summary>
-    /// Where every transfer is settled and names the versions that it made, each account's story is known step by step. Versions are
-    /// then values that are written once, so that the order of transfers and audits can be judged as that of any transactions.
+    /// If every transfer is settled and reports the versions it created, each account's full history is known. Versions are then write-once
+    /// values, so transfers and audits can be checked for order like any other transactions.
     /// </summary>
     private static IReadOnlyList<string> Versions(RecordedLedger ledger, ILookup<string, Change> changes)
     {

@@ -1,12 +1,12 @@
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// What must precede what. The first nodes are transactions. The others are junctions, through which many precede many without an edge
-/// for each pair; they form no cycle among themselves, and do not count in the length of one.
+/// The precedence graph. The first nodes are transactions. The rest are junctions, which order many before many without an edge per pair;
+/// they form no cycles among themselves and do not count toward a cycle's length.
 /// </summary>
 internal sealed class PrecedenceGraph
 {
-    /// <summary>From how many transactions of a knot a cycle is looked for: each search may visit all of it.</summary>
+    /// <summary>Maximum start nodes per knot for the cycle search: each search may visit the whole knot.</summary>
     private const int MostSearches = 32;
 
     private readonly List<long> _times;
@@ -29,12 +29,12 @@ internal sealed class PrecedenceGraph
         return _edges.Count - 1;
     }
 
-    /// <summary>Adds an edge. One that leaves a transaction has a reason, one that leaves a junction has none.</summary>
+    /// <summary>Adds an edge. Edges from a transaction have a reason; edges from a junction do not.</summary>
     public void Add(int from, int to, Reason? why) => _edges[from].Add((to, why));
 
     /// <summary>
-    /// One cycle of each knot (strongly connected component), as its transactions, each with why it precedes the next. It is a shortest
-    /// one; in a large knot, of those through the transactions whose edges lead farthest back in time.
+    /// One cycle per knot (strongly connected component): its transactions, each with why it precedes the next. The cycle is a shortest
+    /// one; in a large knot, the shortest through the transactions whose edges lead farthest back in time.
     /// </summary>
     public IEnumerable<IReadOnlyList<(int Node, Reason Why)>> ShortCycles() =>
         from knot in Knots()
@@ -42,7 +42,7 @@ internal sealed class PrecedenceGraph
             .OrderBy(node => _edges[node].Where(e => knot.Contains(e.To)).Min(e => (double)_times[e.To] - _times[node]))
             .Take(MostSearches).Select(node => CycleThrough(node, knot)).MinBy(cycle => cycle.Count);
 
-    /// <summary>Tarjan (1972), with a stack of its own: paths are as long as the history.</summary>
+    /// <summary>Tarjan (1972), with an explicit stack: paths are as long as the history.</summary>
     private IEnumerable<HashSet<int>> Knots()
     {
         var (order, low, isOpen) = (new int[_edges.Count], new int[_edges.Count], new bool[_edges.Count]);
@@ -82,7 +82,7 @@ internal sealed class PrecedenceGraph
 
     private List<(int Node, Reason Why)> CycleThrough(int start, HashSet<int> knot)
     {
-        // A step costs by the node that it leaves, so the first way to a node that is found is a shortest one.
+        // A step's cost depends on its source node, so the first path found to a node is a shortest one.
         var cameFrom = new Dictionary<int, (int Node, Reason? Why)>();
         var queue = new PriorityQueue<int, int>([(start, 1)]);
         while (!cameFrom.ContainsKey(start) && queue.TryDequeue(out var node, out var length))
@@ -103,8 +103,8 @@ internal sealed class PrecedenceGraph
 }
 
 /// <summary>Why one transaction precedes another.</summary>
-/// <param name="Kind">In which way.</param>
-/// <param name="About">The value that the first one wrote or read; null when it is a matter of time.</param>
+/// <param name="Kind">The kind of edge.</param>
+/// <param name="About">The value that the first one wrote or read; null for a real-time edge.</param>
 internal sealed record Reason(Precedence Kind, object? About);
 
 /// <summary>Ways in which one transaction precedes another.</summary>

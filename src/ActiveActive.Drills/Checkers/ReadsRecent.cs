@@ -3,16 +3,17 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// G8 while clients work: whichever silo answers, a site's answer reflects what that site had acknowledged longer ago than a grain's memory
-/// may be trusted. Held against the elements that nobody can have removed, and against the highest version the site had named, which covers
-/// counters, removals and what came from the other site.
+/// G8 under load: whichever silo answers, the answer reflects everything its site acknowledged longer ago than a grain's memory may be
+/// trusted. Checked against elements nobody can have removed, and against the highest version the site had reported, which covers counters,
+/// removals and changes from the other site.
 /// </summary>
 public static class ReadsRecent
 {
     /// <summary>Checks.</summary>
     /// <param name="history">Every attempt of the run.</param>
-    /// <param name="trusted">How long memory may be trusted, in units of the history's clock; counted back from the call of a read.</param>
-    /// <returns>One sentence per read that is too old; empty when all is well.</returns>
+    /// <param name="trusted">How long memory may be trusted, in units of the history's clock; counted back from a read's
+    /// invocation.</param>
+    /// <returns>One sentence per stale read; empty if the check passes.</returns>
     public static IReadOnlyList<string> Check(IReadOnlyCollection<ReplicatedOperation> history, long trusted)
     {
         ArgumentNullException.ThrowIfNull(history);
@@ -30,8 +31,7 @@ public static class ReadsRecent
     }
 
     /// <summary>
-    /// Whether a read must show an addition: its site had acknowledged it long before, and no removal that was asked for by then can have
-    /// seen it.
+    /// Whether a read must show an addition: its site acknowledged it long before, and no removal invoked by then can have seen it.
     /// </summary>
     internal static bool MustShow(ReplicatedOperation read, SetEvidence.Element element, ReplicatedEffect add, long trusted) =>
         add.First.Site == read.Site && add.IsAcknowledged && add.AcknowledgedAt < read.InvokedAt - trusted
@@ -48,7 +48,7 @@ public static class ReadsRecent
             ? null : $"without '{lacking.First.Item}', which the site had acknowledged to {lacking.First.Client} long before";
     }
 
-    /// <summary>The versions a site named of one object: the highest one by the time it was told.</summary>
+    /// <summary>The highest version a site had reported for one object, over time.</summary>
     private sealed class ToldVersions
     {
         private readonly long[] _times;
@@ -66,7 +66,7 @@ public static class ReadsRecent
         {
             var before = Array.BinarySearch(_times, read.InvokedAt - trusted);
             if (before < 0) before = ~before;
-            // What was told at that very moment does not count yet.
+            // A version reported at exactly that instant does not count yet.
             while (before > 0 && _times[before - 1] == read.InvokedAt - trusted) before--;
             return before > 0 && read.Version < _highest[before - 1]
                 ? $"at version {read.Version}; the site had named {_highest[before - 1]} long before" : null;

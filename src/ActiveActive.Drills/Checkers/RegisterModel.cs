@@ -31,7 +31,7 @@ public sealed class RegisterModel(long? initial = null) : ISequentialModel<Regis
     }
 }
 
-/// <summary>What an object does when it is used by one caller at a time: the specification a history is held against.</summary>
+/// <summary>An object's sequential specification, against which a history is checked.</summary>
 /// <typeparam name="TState">Its state; compared by value.</typeparam>
 public interface ISequentialModel<TState> where TState : IEquatable<TState>
 {

@@ -3,8 +3,7 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// An operation with all its attempts: takes effect at most once, at the time of an attempt that was applied or of an earlier one of
-/// unknown outcome.
+/// An operation with all its attempts. It takes effect at most once: during an applied attempt, or an earlier one of unknown outcome.
 /// </summary>
 internal sealed class ReplicatedEffect
 {
@@ -32,7 +31,7 @@ internal sealed class ReplicatedEffect
 
     public long LastInvokedAt { get; }
 
-    /// <summary>When it had taken effect at the latest; never, when nobody said so.</summary>
+    /// <summary>The latest time it can have taken effect; never, if unacknowledged.</summary>
     public long AcknowledgedAt { get; }
 
     public static IEnumerable<ReplicatedEffect> Of(IEnumerable<ReplicatedOperation> history) => history

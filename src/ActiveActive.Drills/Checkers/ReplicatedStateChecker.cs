@@ -2,13 +2,13 @@ using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Checkers;
 
-/// <summary>Holds a history of replicated state against what the sites hold at rest: all checks of it in one call.</summary>
+/// <summary>Runs all checks of a replicated-state history against what the sites hold at rest.</summary>
 public static class ReplicatedStateChecker
 {
     /// <summary>Checks.</summary>
     /// <param name="history">Every attempt of the run, in any order.</param>
     /// <param name="sites">Each site at rest.</param>
-    /// <returns>Violations by the name of the check; empty when all is well.</returns>
+    /// <returns>Violations by the name of the check; empty if the check passes.</returns>
     public static IReadOnlyList<string> Check(IReadOnlyCollection<ReplicatedOperation> history, IReadOnlyList<SiteState> sites)
     {
         ArgumentNullException.ThrowIfNull(sites);
@@ -33,7 +33,7 @@ public static class ReplicatedStateChecker
 public static class StatesIdentical
 {
     /// <summary>Compares two sites.</summary>
-    /// <returns>One sentence per object that differs; empty when all is well.</returns>
+    /// <returns>One sentence per object that differs; empty if the check passes.</returns>
     public static IReadOnlyList<string> Check(SiteState one, SiteState other)
     {
         ArgumentNullException.ThrowIfNull(one);
@@ -63,15 +63,15 @@ public static class StatesIdentical
 }
 
 /// <summary>
-/// G3: an acknowledged addition to an add-wins set that no removal can have seen is in the set at the end. A removal that was over before
-/// the addition began cannot have seen it; any other one may have, whatever its site.
+/// G3: an acknowledged addition to an add-wins set is in the final set unless a removal may have seen it. A removal that finished before
+/// the addition began cannot have seen it; any other may have, at either site.
 /// </summary>
 public static class AddsKept
 {
     /// <summary>Checks one site.</summary>
     /// <param name="history">Every attempt of the run.</param>
     /// <param name="final">The site at rest.</param>
-    /// <returns>One sentence per violation; empty when all is well.</returns>
+    /// <returns>One sentence per violation; empty if the check passes.</returns>
     public static IReadOnlyList<string> Check(IReadOnlyCollection<ReplicatedOperation> history, SiteState final)
     {
         ArgumentNullException.ThrowIfNull(final);
@@ -87,9 +87,8 @@ public static class AddsKept
 }
 
 /// <summary>
-/// G3: an element all of whose additions were seen by acknowledged removals is not in the set at the end. A removal has seen an addition
-/// that its own site had acknowledged before, and one whose element, added but once, its site had shown to a reader before; of any other
-/// one nothing can be said.
+/// G3: an element is not in the final set if acknowledged removals saw all its additions. A removal has seen an addition if its site had
+/// already acknowledged it, or had already shown the element to a reader and the element was added only once. Otherwise nothing is known.
 /// </summary>
 public static class RemovalsStay
 {
@@ -110,7 +109,9 @@ public static class RemovalsStay
     }
 }
 
-/// <summary>A set holds only what somebody added: neither what nobody asked for, nor what a client was told had not been applied.</summary>
+/// <summary>
+/// A set holds only elements that were added: none that nobody requested, and none whose addition was reported as not applied.
+/// </summary>
 public static class NothingInvented
 {
     /// <inheritdoc cref="AddsKept.Check"/>
@@ -129,9 +130,8 @@ public static class NothingInvented
 }
 
 /// <summary>
-/// S5 within one site: an operation that was sent more than once under one id took effect once. Found where a second effect shows: a
-/// counter that only a repeated operation explains, and an element that came back with the repetition of its only addition after its
-/// removal.
+/// S5 within one site: an operation retried under one id took effect once. Detected where a second effect is visible: a counter that only a
+/// duplicate explains, or a removed element that reappeared when its only addition was retried.
 /// </summary>
 public static class AppliedOnce
 {

@@ -26,15 +26,15 @@ internal sealed class SetEvidence
     public IReadOnlyList<Element> Elements { get; }
 
     /// <summary>
-    /// Whether an acknowledged removal had surely seen the addition: the same site had acknowledged it before, or had shown an element that
-    /// was added but once.
+    /// Whether an acknowledged removal definitely saw the addition: its site had already acknowledged it, or had shown an element added
+    /// only once.
     /// </summary>
     public bool IsSurelyRemoved(Element element, ReplicatedEffect add) => element.Removals.Any(removal => removal.IsAcknowledged && (
         (add.IsAcknowledged && add.First.Site == removal.First.Site && add.AcknowledgedAt < removal.InvokedAt)
         || (element.Adds.Count(a => a.IsPossible) == 1
             && _seen.TryGetValue((removal.First.Site, element.Key, element.Item), out var seenAt) && seenAt < removal.InvokedAt)));
 
-    /// <summary>Whether any removal may have seen the addition: all but those that were over before it began.</summary>
+    /// <summary>Whether any removal may have seen the addition: any that did not finish before it began.</summary>
     public static bool IsPossiblyRemoved(Element element, ReplicatedEffect add) =>
         element.Removals.Any(removal => removal.IsPossible && !(removal.IsAcknowledged && removal.AcknowledgedAt < add.InvokedAt));
 

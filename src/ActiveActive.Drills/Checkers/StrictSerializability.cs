@@ -4,12 +4,12 @@ using static ActiveActive.Drills.Histories.RecordedTransaction;
 namespace ActiveActive.Drills.Checkers;
 
 /// <summary>
-/// Looks for proof that no order of whole transactions, in which each lies between its call and its answer, explains a history. In the
-/// manner of Elle (Kingsbury and Alvaro 2020): it derives what must precede what (Adya 1999), and a cycle is such a proof.
+/// Looks for proof that a history is not strictly serializable. Like Elle (Kingsbury and Alvaro 2020), it derives a precedence graph (Adya
+/// 1999), in which a cycle is such a proof.
 /// </summary>
 /// <remarks>
-/// <para>It raises no false alarm: every edge holds in every order that explains the history. It misses nothing where every writer is
-/// answered and has read what it writes, since the order of each register's values is then known. Of other writers it knows less.</para>
+/// <para>No false positives: every edge holds in every order that explains the history. No false negatives if every writer got a response
+/// and read what it writes, since each register's version order is then known. It infers less about other writers.</para>
 /// <para>A transaction of unknown outcome counts only when one of its values was read, and never returns. Equal timestamps count as
 /// overlapping. Time is O(n log n) in the reads and writes.</para>
 /// </remarks>
@@ -20,7 +20,7 @@ internal sealed class StrictSerializability
     private readonly Dictionary<(string Key, long? Value), Version> _versions = [];
     private readonly List<string> _violations = [];
 
-    /// <summary>By when each transaction has surely taken effect; null when it may never have.</summary>
+    /// <summary>When each transaction has definitely taken effect; null if it may never have.</summary>
     private readonly long?[] _doneBy;
 
     private StrictSerializability(RecordedTransaction[] all) => (_all, _graph, _doneBy) = (
@@ -29,7 +29,7 @@ internal sealed class StrictSerializability
 
     /// <summary>Checks.</summary>
     /// <param name="history">Transactions in any order.</param>
-    /// <returns>One explanation per anomaly, and per knot of cycles; empty when all is well.</returns>
+    /// <returns>One explanation per anomaly, and per knot of cycles; empty if the check passes.</returns>
     /// <exception cref="ArgumentException">Two transactions write the same value to one register.</exception>
     public static IReadOnlyList<string> Check(IEnumerable<RecordedTransaction> history)
     {
@@ -84,8 +84,8 @@ internal sealed class StrictSerializability
     }
 
     /// <summary>
-    /// A value and the one that was written by who read it have nothing between them. So a register's values fall into chains, each of
-    /// which begins with its absence or with a write that is not known to have read it, and whole chains follow each other.
+    /// If a writer read the value it replaced, the two values are adjacent. So a register's values form chains, each starting at its
+    /// absence or at a write not known to have read the register, and chains do not interleave.
     /// </summary>
     private void Order(IEnumerable<Version> register)
     {
@@ -96,8 +96,8 @@ internal sealed class StrictSerializability
         if (first is not null)
             foreach (var chain in others) _graph.Add(first.End, chain.Head.Writer!.Value, null);
 
-        // A chain precedes another if one of its transactions was done before one of the other's began. Of all that do, the one that
-        // was used last is enough for a cycle where two precede each other, and keeps the edges linear.
+        // A chain precedes another if one of its transactions finished before one of the other's began. Of all such chains, the last used
+        // is enough to yield a cycle where two precede each other, and keeps the edge count linear.
         var (next, latest, second) = (0, (Chain?)null, (Chain?)null);
         foreach (var chain in others.OrderBy(c => c.LastInvoked))
         {
@@ -123,7 +123,7 @@ internal sealed class StrictSerializability
         }
     }
 
-    /// <summary>Through a line of junctions, one for each answer: an edge for each pair would be quadratic.</summary>
+    /// <summary>Uses a chain of junctions, one per response: an edge per pair would be quadratic.</summary>
     private void OrderByTime()
     {
         var answered = _all.Index().Where(t => t.Item.Outcome == RecordedOutcome.Applied).OrderBy(t => t.Item.ReturnedAt).ToArray();
@@ -159,7 +159,7 @@ internal sealed class StrictSerializability
             + $"{string.Join("; ", cycle.Select((step, i) => $"T{i + 1} is {_all[step.Node]}"))}.";
     }
 
-    /// <summary>One value of one register; without a writer, its absence at the beginning.</summary>
+    /// <summary>One value of one register; without a writer, its initial absence.</summary>
     private sealed class Version(string key, long? value, int? writer)
     {
         public string Key => key;
@@ -168,10 +168,10 @@ internal sealed class StrictSerializability
 
         public List<int> Readers { get; } = [];
 
-        /// <summary>What was written by who read this.</summary>
+        /// <summary>The value written by this one's reader.</summary>
         public Version? Next { get; set; }
 
-        /// <summary>Whether it is known what its writer found.</summary>
+        /// <summary>Whether its writer's read is known.</summary>
         public bool Follows { get; set; }
 
         public override string ToString() => Show(key, value);
@@ -179,8 +179,8 @@ internal sealed class StrictSerializability
 
     /// <summary>Values of a register that follow each other directly.</summary>
     /// <param name="Head">The first.</param>
-    /// <param name="End">A junction that all who wrote or read them precede.</param>
-    /// <param name="FirstDone">When the first of those had surely taken effect.</param>
+    /// <param name="End">A junction preceded by all their writers and readers.</param>
+    /// <param name="FirstDone">When the first of those had definitely taken effect.</param>
     /// <param name="LastInvoked">When the last of them began.</param>
     private sealed record Chain(Version Head, int End, long FirstDone, long LastInvoked);
 }

@@ -3,13 +3,13 @@ using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Clients;
 
-/// <summary>Sends a call that takes effect once however often it comes, as a careful caller would. One per client.</summary>
+/// <summary>Sends an idempotent call with retries, as a careful caller would. One per client.</summary>
 /// <param name="caller">Makes each attempt.</param>
 /// <param name="pace">Pauses between them.</param>
 /// <param name="time">The clock of the history.</param>
 internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
 {
-    /// <summary>So many refusals of a kind that does not pass show that a route is not served.</summary>
+    /// <summary>This many non-transient refusals show that a route is not served.</summary>
     private const int MostRefusals = 3;
 
     /// <summary>The client's pace.</summary>
@@ -22,10 +22,10 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
     public Task<TestAnswer> OnceAsync(GatewayCall call, CancellationToken abort) =>
         caller.SendAsync(call.Method, call.Path, call.Body, call.IdempotencyKey, null, abort);
 
-    /// <summary>Makes one attempt, and more while its outcome is in doubt.</summary>
+    /// <summary>Makes one attempt, and retries while the outcome is in doubt.</summary>
     /// <param name="call">The call.</param>
-    /// <param name="most">Most attempts.</param>
-    /// <param name="stop">No attempt is begun after it but the first.</param>
+    /// <param name="most">Attempt limit.</param>
+    /// <param name="stop">No retry starts after it; the first attempt does.</param>
     /// <param name="abort">Ends the run.</param>
     public async Task<Attempted> WhileInDoubtAsync(GatewayCall call, int most, CancellationToken stop, CancellationToken abort)
     {
@@ -36,14 +36,14 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
             if (answer.Outcome == RecordedOutcome.Applied)
                 return new(RecordedOutcome.Applied, answer.IsSuccess ? answer.Body : null);
             isDoubtful |= answer.Outcome == RecordedOutcome.Unknown;
-            // That this attempt was not applied says nothing about an earlier one.
+            // This attempt was not applied, but an earlier one may have been.
             if (!isDoubtful) return new(RecordedOutcome.NotApplied, null);
             if (attempt == most || answer.IsConflict || stop.IsCancellationRequested) return new(RecordedOutcome.Unknown, null);
             await pace.WaitAsync(false, stop);
         }
     }
 
-    /// <summary>Repeats a call until it succeeds, the time is over, or it is plain that gateways or silos do not know it.</summary>
+    /// <summary>Retries a call until it succeeds, times out, or is clearly unsupported by the gateways or silos.</summary>
     /// <returns>The last answer.</returns>
     public async Task<TestAnswer> WhereServedAsync(GatewayCall call, TimeSpan within, CancellationToken abort)
     {
@@ -54,7 +54,7 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
         return answer!;
     }
 
-    /// <summary>Tries something until it says that it is done, or the time is over; at least once.</summary>
+    /// <summary>Retries an action until it reports success or times out; runs it at least once.</summary>
     /// <returns>Whether it is done.</returns>
     public async Task<bool> UntilAsync(Func<Task<bool>> isDone, TimeSpan within, CancellationToken abort)
     {
@@ -70,7 +70,7 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
     }
 }
 
-/// <summary>What all attempts of a call came to.</summary>
+/// <summary>The result of all attempts of a call.</summary>
 /// <param name="Outcome">What is known of its effect.</param>
-/// <param name="Body">Of the answer; null unless it was a success.</param>
+/// <param name="Body">The response body; null unless it succeeded.</param>
 internal sealed record Attempted(RecordedOutcome Outcome, JsonNode? Body);

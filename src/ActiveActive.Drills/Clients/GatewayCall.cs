@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 
 namespace ActiveActive.Drills.Clients;
 
-/// <summary>One call of the HTTP contract, as its caller means it.</summary>
+/// <summary>One call of the HTTP contract, as the caller intends it.</summary>
 internal sealed record GatewayCall
 {
     /// <summary>HTTP method.</summary>
@@ -17,13 +17,13 @@ internal sealed record GatewayCall
     /// <summary>JSON body; null for none.</summary>
     public JsonObject? Body { get; init; }
 
-    /// <summary>Names the intended change; null for a read.</summary>
+    /// <summary>Identifies the intended change; null for a read.</summary>
     public string? IdempotencyKey { get; init; }
 
-    /// <summary>The site the caller would like; null for the gateway's own.</summary>
+    /// <summary>The preferred site; null for the gateway's own.</summary>
     public string? PreferSite { get; init; }
 
-    /// <summary>Whether a write may be made in the preferred site only, be it later.</summary>
+    /// <summary>Whether a write is restricted to the preferred site, even if that delays it.</summary>
     public bool IsPinned { get; init; }
 
     /// <summary>The token that came with an earlier answer; null for none.</summary>
@@ -54,10 +54,10 @@ internal sealed record GatewayCall
     }
 
     /// <summary>Makes one attempt. A broken connection or a timeout is a reply with status 0, not an exception.</summary>
-    /// <param name="http">The connections.</param>
+    /// <param name="http">The HTTP client.</param>
     /// <param name="gateway">Where to send it.</param>
     /// <param name="patience">How long to wait for the answer.</param>
-    /// <param name="cancellationToken">Gives up, with an exception.</param>
+    /// <param name="cancellationToken">Cancels it with an exception.</param>
     public async Task<GatewayReply> SendAsync(HttpClient http, string gateway, TimeSpan patience, CancellationToken cancellationToken)
     {
         using var request = ToRequest(gateway);
@@ -76,18 +76,18 @@ internal sealed record GatewayCall
     }
 }
 
-/// <summary>One answer of a gateway, whatever it says.</summary>
+/// <summary>A gateway's response, successful or not.</summary>
 /// <param name="Status">HTTP status; 0 when no answer came.</param>
-/// <param name="Site">Site that executed the call; empty when nobody says.</param>
+/// <param name="Site">Site that executed the call; empty if not reported.</param>
 /// <param name="Reason">Why that site.</param>
 /// <param name="Session">The session's token; null when none came.</param>
-/// <param name="Body">Its body; null when there is none or it is no JSON.</param>
+/// <param name="Body">Its body; null if missing or not JSON.</param>
 internal readonly record struct GatewayReply(int Status, string Site, string Reason, string? Session, JsonNode? Body)
 {
     /// <summary>Why no answer came; null when one did.</summary>
     public Exception? Error { get; init; }
 
-    /// <summary>True when it was done.</summary>
+    /// <summary>True on success.</summary>
     public bool IsSuccess => Status is >= 200 and < 300;
 
     /// <summary>Reads an answer.</summary>

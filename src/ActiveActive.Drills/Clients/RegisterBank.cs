@@ -6,18 +6,18 @@ using ActiveActive.Drills.Runs;
 namespace ActiveActive.Drills.Clients;
 
 /// <summary>
-/// Registers as accounts, which begin absent and may go below zero. Clients move amounts between them, and read all of them at once.
+/// Uses registers as accounts, which start absent and may go negative. Clients transfer amounts between them and read all of them at once.
 /// </summary>
-/// <param name="prefix">What the names of its accounts and operations begin with: new to the installation.</param>
-/// <remarks>Safe for concurrent use.</remarks>
+/// <param name="prefix">Prefix of its account and operation names; must be new to the installation.</param>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class RegisterBank(string prefix)
 {
     private const int Accounts = 4;
 
-    /// <summary>Amounts differ widely, so that transfers of unknown outcome hardly explain another one that is lost or doubled.</summary>
+    /// <summary>Amounts vary widely, so transfers of unknown outcome are unlikely to mask a lost or duplicated one.</summary>
     private const int MostAmount = 1_000_000;
 
-    /// <summary>Nothing but a repeat tells what became of a transfer, so there are enough to outlast most faults.</summary>
+    /// <summary>Only a retry reveals a transfer's outcome, so allow enough to outlast most faults.</summary>
     private const int MostAttempts = 20;
 
     private readonly string[] _accounts = [.. Enumerable.Range(0, Accounts).Select(n => $"{prefix}{n}")];
@@ -25,18 +25,18 @@ internal sealed class RegisterBank(string prefix)
     private readonly ConcurrentQueue<RecordedAudit> _audits = new();
     private int _count;
 
-    /// <summary>What the clients were told.</summary>
+    /// <summary>What the clients observed.</summary>
     public RecordedLedger Ledger => new("registers", _accounts.ToDictionary(a => a, _ => new Balance(0)), [.. _transfers], [.. _audits])
     {
         MayOverdraw = true,
     };
 
-    /// <summary>Finds out whether transactions are served: gateways and silos of an earlier release have none.</summary>
+    /// <summary>Checks whether transactions are supported: gateways and silos of an earlier release lack them.</summary>
     /// <returns>The last answer.</returns>
     public Task<TestAnswer> OpenAsync(Attempts attempts, TimeSpan within, CancellationToken abort) =>
         attempts.WhereServedAsync(TransactionClient.Reading(_accounts), within, abort);
 
-    /// <summary>Lets one client work until it is stopped; the call under way is finished.</summary>
+    /// <summary>Runs one client until stopped; the call in flight completes.</summary>
     public async Task RunAsync(string client, Attempts attempts, CancellationToken stop, CancellationToken abort)
     {
         while (!stop.IsCancellationRequested)
@@ -49,7 +49,7 @@ internal sealed class RegisterBank(string prefix)
         }
     }
 
-    /// <summary>Reads all accounts when everything is at rest, until there is an answer or the time is over.</summary>
+    /// <summary>Reads all accounts once the system is at rest, retrying until it succeeds or times out.</summary>
     public Task CloseAsync(string site, Attempts attempts, TimeSpan within, CancellationToken abort) =>
         attempts.UntilAsync(() => AuditAsync(RecordedRun.FinalReader(site), attempts, abort), within, abort);
 
@@ -74,7 +74,7 @@ internal sealed class RegisterBank(string prefix)
         var invokedAt = attempts.Now;
         var told = await attempts.WhileInDoubtAsync(call, MostAttempts, stop, abort);
         _transfers.Enqueue(new RecordedTransfer(id, from, to, amount, invokedAt, new TransferAnswer(told.Outcome, attempts.Now)));
-        // As if the answer had been lost: the audits show whether it counts again.
+        // Retry as if the response was lost: the audits show whether it counts twice.
         if (told.Outcome == RecordedOutcome.Applied && random.Next(10) == 0) await attempts.OnceAsync(call, abort);
         return told.Outcome == RecordedOutcome.Applied;
     }

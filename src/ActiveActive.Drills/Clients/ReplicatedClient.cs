@@ -4,20 +4,19 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Clients;
 
 /// <summary>
-/// Works on replicated sets and counters, one call after the other, and records each attempt by itself. A write is repeated only where an
-/// earlier attempt may have been taken. Most elements are new in the whole run, so that what becomes of each is certain; some are shared by
-/// all clients, so that additions and removals of both sites meet.
+/// Makes sequential calls on replicated sets and counters, and records each attempt separately. A write is retried only at the site that
+/// may have accepted an earlier attempt. Most elements are unique in the run, so each one's fate is certain; some are shared by all
+/// clients, so additions and removals from both sites collide.
 /// </summary>
 /// <param name="name">Its name, unique in the run.</param>
-/// <param name="caller">Calls for it.</param>
+/// <param name="caller">Makes its calls.</param>
 /// <param name="recorder">Records every attempt.</param>
-/// <param name="turns">One is taken for each change or read, with all its attempts: who takes them all keeps the site's clients
-/// back.</param>
+/// <param name="turns">One is held per write or read, across all its attempts: taking them all pauses the site's clients.</param>
 /// <param name="sets">Keys of sets.</param>
 /// <param name="counters">Keys of counters.</param>
-/// <param name="pace">Its speed and its chance.</param>
-/// <param name="staysHome">Whether it has every write made in its own site, however long that is away, so that it can repeat one that got
-/// no answer. Else any site may take the first attempt, and it repeats what was answered.</param>
+/// <param name="pace">Its speed and randomness.</param>
+/// <param name="staysHome">Whether it pins every write to its own site, however long that is down, so it can retry an unanswered one.
+/// Otherwise any site may take the first attempt, and it repeats only answered writes.</param>
 internal sealed class ReplicatedClient(
     string name, TestCaller caller, ReplicatedRecorder recorder, SemaphoreSlim turns, KeyWindow sets, KeyWindow counters, Pace pace,
     bool staysHome)
@@ -27,7 +26,7 @@ internal sealed class ReplicatedClient(
     private readonly Dictionary<string, IReadOnlyList<string>> _seen = [];
     private int _count;
 
-    /// <summary>Works until it is stopped; the call under way is finished.</summary>
+    /// <summary>Runs until stopped; the call in flight completes.</summary>
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {
         while (!stop.IsCancellationRequested)
@@ -115,11 +114,11 @@ internal sealed class ReplicatedClient(
         return caller.SendAsync(method, path, body, intent.Operation, staysHome || intent.IsRead ? intent.Site : null, abort, session);
     }
 
-    /// <summary>Path of what an operation is about.</summary>
+    /// <summary>Path of an operation's target.</summary>
     public static string PathOf(ReplicatedOperation operation) =>
         operation.Action is ReplicatedAction.AddNumber or ReplicatedAction.ReadNumber ? CounterPath(operation.Key) : SetPath(operation.Key);
 
-    /// <summary>An operation with what its client was told.</summary>
+    /// <summary>An operation with the response it got.</summary>
     public static ReplicatedOperation ToldBy(TestAnswer answer, ReplicatedOperation intent)
     {
         if (!answer.IsSuccess)
@@ -138,12 +137,12 @@ internal sealed class ReplicatedClient(
         };
     }
 
-    /// <summary>Elements of an answered set.</summary>
+    /// <summary>The set's elements in a response.</summary>
     public static IReadOnlyList<string> ItemsOf(TestAnswer answer) => [.. answer.Body!["items"]!.AsArray().Select(i => (string)i!)];
 
-    /// <summary>Value of an answered counter.</summary>
+    /// <summary>The counter's value in a response.</summary>
     public static long NumberOf(TestAnswer answer) => (long)answer.Body!["value"]!;
 
-    /// <summary>Version of an answered set or counter.</summary>
+    /// <summary>The set's or counter's version in a response.</summary>
     public static long VersionOf(TestAnswer answer) => (long)answer.Body!["version"]!;
 }

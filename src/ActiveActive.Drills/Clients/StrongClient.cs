@@ -6,8 +6,8 @@ using ActiveActive.Drills.Runs;
 namespace ActiveActive.Drills.Clients;
 
 /// <summary>
-/// Reads, writes and swaps registers, one call after the other. Every value it writes is new in the whole run, so that a read names the
-/// write it saw. An unknown write is repeated under its id a few times, as any careful caller would: all attempts are one operation.
+/// Reads, writes and swaps registers sequentially. Every written value is unique in the run, so a read identifies the write it saw. A write
+/// of unknown outcome is retried a few times under its id, as any careful caller would: all attempts are one operation.
 /// </summary>
 internal sealed class StrongClient(
     string name, TestCaller caller, HistoryRecorder recorder, Func<string> nextKey, Func<long> nextValue, Pace pace)
@@ -16,7 +16,7 @@ internal sealed class StrongClient(
     private readonly Dictionary<string, long?> _seen = [];
     private int _count;
 
-    /// <summary>Works until it is stopped; the call under way is finished.</summary>
+    /// <summary>Runs until stopped; the call in flight completes.</summary>
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {
         while (!stop.IsCancellationRequested)
@@ -34,9 +34,9 @@ internal sealed class StrongClient(
 
     /// <summary>Reads every register of a history through every site, and adds the reads to the history.</summary>
     /// <param name="history">The history, once its clients have ended.</param>
-    /// <param name="callers">By site, who reads.</param>
-    /// <param name="atOnce">Most reads at a time.</param>
-    /// <param name="polling">Repeats a read that is not answered.</param>
+    /// <param name="callers">The caller for each site.</param>
+    /// <param name="atOnce">Maximum concurrent reads.</param>
+    /// <param name="polling">Retries unanswered reads.</param>
     /// <param name="cancellationToken">Ends the run.</param>
     public static Task ReadAllAsync(
         HistoryRecorder history, IReadOnlyDictionary<string, TestCaller> callers, int atOnce, Polling polling,
@@ -98,7 +98,7 @@ internal sealed class StrongClient(
                 return intent with { Outcome = RecordedOutcome.Applied, Succeeded = false };
             if (answer.Outcome == RecordedOutcome.Applied) return intent with { Outcome = RecordedOutcome.Applied };
             doubtful |= answer.Outcome == RecordedOutcome.Unknown;
-            // That this attempt was not applied says nothing about an earlier one.
+            // This attempt was not applied, but an earlier one may have been.
             if (!doubtful || attempt == MostAttempts || stop.IsCancellationRequested)
                 return intent with { Outcome = doubtful ? RecordedOutcome.Unknown : RecordedOutcome.NotApplied };
             await pace.WaitAsync(false, stop);

@@ -5,13 +5,13 @@ using ActiveActive.Drills.Histories;
 namespace ActiveActive.Drills.Clients;
 
 /// <summary>
-/// Reads and writes several registers at once, and now and then one of them by its plain routes. A transaction reads all that it writes,
-/// so that the order of each register's values is on record, and often more, which is where write skew would show.
+/// Reads and writes several registers at once, and occasionally a single one through its plain routes. A transaction reads every register
+/// it writes, which records each register's version order, and often others too, which would expose write skew.
 /// </summary>
-/// <param name="name">Names the client and its operations: no other client of the same world has had it.</param>
+/// <param name="name">Names the client and its operations; unique in the world's lifetime.</param>
 /// <param name="attempts">Makes the calls.</param>
-/// <param name="nextKey">Draws a register.</param>
-/// <param name="nextValue">Gives a value that is new in the whole run.</param>
+/// <param name="nextKey">Picks a register.</param>
+/// <param name="nextValue">Returns a value that is unique in the run.</param>
 internal sealed class TransactionClient(string name, Attempts attempts, Func<string> nextKey, Func<long> nextValue)
 {
     /// <summary>Where transactions are sent.</summary>
@@ -23,14 +23,14 @@ internal sealed class TransactionClient(string name, Attempts attempts, Func<str
     private readonly Dictionary<string, long?> _seen = [];
     private int _count;
 
-    /// <summary>What it was told. May be read while it works.</summary>
+    /// <summary>What it observed. May be read while it runs.</summary>
     public IReadOnlyList<RecordedTransaction> History => [.. _history];
 
-    /// <summary>A transaction that only reads.</summary>
+    /// <summary>A read-only transaction.</summary>
     public static GatewayCall Reading(IEnumerable<string> keys) =>
         new() { Method = HttpMethod.Post, Path = Path, Body = new JsonObject { ["reads"] = List(keys) } };
 
-    /// <summary>Works until it is stopped; the call under way is finished.</summary>
+    /// <summary>Runs until stopped; the call in flight completes.</summary>
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {
         while (!stop.IsCancellationRequested)
@@ -49,9 +49,7 @@ internal sealed class TransactionClient(string name, Attempts attempts, Func<str
         }
     }
 
-    /// <summary>
-    /// Reads and writes all registers when everything is healed: it shows what they hold, and that no transaction still holds them.
-    /// </summary>
+    /// <summary>Reads and writes all registers after healing, to show their values and that no transaction still locks them.</summary>
     public async Task VisitAsync(IEnumerable<string> keys, TimeSpan within, CancellationToken abort)
     {
         foreach (var some in keys.Chunk(KeysAtTheEnd))
@@ -63,7 +61,7 @@ internal sealed class TransactionClient(string name, Attempts attempts, Func<str
     private Task<bool> GetAsync(string key, CancellationToken abort) =>
         RecordAsync(GatewayCall.Get(StrongClient.PathOf(key)), [], body => new() { [key] = (long?)body["value"] }, abort, abort);
 
-    /// <summary>A swap that was made has read what it expected. One that was refused says too little to be of use.</summary>
+    /// <summary>A successful swap has read its expected value. A failed one reveals too little to be useful.</summary>
     private Task<bool> SetAsync(string key, bool isSwap, CancellationToken stop, CancellationToken abort)
     {
         var (path, expected, value) = (StrongClient.PathOf(key), _seen.GetValueOrDefault(key), nextValue());

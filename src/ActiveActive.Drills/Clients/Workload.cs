@@ -5,10 +5,10 @@ using ActiveActive.Drills.Runs;
 namespace ActiveActive.Drills.Clients;
 
 /// <summary>
-/// Clients of strong and of replicated state that share their keys and one history. Chaos runs, backup drills and an operator's drills
-/// all put this load on; they differ in where the clients call, and in what breaks meanwhile.
+/// Clients of strong and replicated state that share keys and one history. Chaos runs, backup drills and operator drills all use this load;
+/// they differ in where the clients call and in what breaks meanwhile.
 /// </summary>
-/// <param name="prefix">What all keys begin with: new to the installation.</param>
+/// <param name="prefix">Prefix of all keys; must be new to the installation.</param>
 /// <param name="registers">How many registers are in use at a time.</param>
 /// <param name="sets">How many sets.</param>
 /// <param name="counters">How many counters.</param>
@@ -25,19 +25,19 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
     /// <summary>Keys of counters.</summary>
     public KeyWindow Counters { get; } = new($"{prefix}c", counters);
 
-    /// <summary>What clients of strong state were told.</summary>
+    /// <summary>What clients of strong state observed.</summary>
     public HistoryRecorder Strong { get; } = new(time);
 
-    /// <summary>What clients of replicated state were told.</summary>
+    /// <summary>What clients of replicated state observed.</summary>
     public ReplicatedRecorder Replicated { get; } = new(time);
 
     /// <summary>Starts one client of strong state and one of replicated state.</summary>
     /// <param name="name">Makes their names, from <c>s</c> for the first and <c>r</c> for the second.</param>
-    /// <param name="caller">Calls for both.</param>
+    /// <param name="caller">Makes their calls.</param>
     /// <param name="seed">Decides what they do.</param>
     /// <param name="turns">As in <see cref="ReplicatedClient"/>.</param>
     /// <param name="staysHome">As in <see cref="ReplicatedClient"/>.</param>
-    /// <param name="stop">Ends them; calls under way are finished.</param>
+    /// <param name="stop">Stops them; calls in flight complete.</param>
     /// <param name="abort">Ends them at once.</param>
     public Task[] StartPair(
         Func<char, string> name, TestCaller caller, int seed, SemaphoreSlim turns, bool staysHome, CancellationToken stop,
@@ -56,9 +56,9 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
     /// <summary>Starts pairs in every site. Every second pair writes replicated state in its own site only.</summary>
     /// <param name="sites">The sites, each with the turns of its clients.</param>
     /// <param name="pairs">How many in each site.</param>
-    /// <param name="callerAt">Gives a pair in a site its caller.</param>
-    /// <param name="seed">Of the run.</param>
-    /// <param name="stop">Ends them; calls under way are finished.</param>
+    /// <param name="callerAt">Returns the caller for a pair in a site.</param>
+    /// <param name="seed">The run's seed.</param>
+    /// <param name="stop">Stops them; calls in flight complete.</param>
     /// <param name="abort">Ends them at once.</param>
     public Task[] StartInSites(
         IEnumerable<(string Site, SemaphoreSlim Turns)> sites, int pairs, Func<string, TestCaller> callerAt, int seed,
@@ -79,14 +79,14 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
 }
 
 /// <summary>
-/// Which keys clients use when. New ones every <see cref="Period"/>, so that the history of each stays short enough to be judged whatever
-/// the length of the run; now and then an old one, which may have been at rest through several changes of its owner.
+/// Chooses the keys clients use. They rotate every <see cref="Period"/>, so each key's history stays short enough to check however long the
+/// run is. Occasionally it picks an old key, which may have been idle through several ownership changes.
 /// </summary>
-/// <param name="prefix">What their names begin with.</param>
-/// <param name="width">How many are new at a time.</param>
+/// <param name="prefix">Prefix of their names.</param>
+/// <param name="width">How many are current at a time.</param>
 internal sealed class KeyWindow(string prefix, int width)
 {
-    /// <summary>How long keys are new.</summary>
+    /// <summary>How long keys are current.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(20);
 
     private const int OneInOld = 10;
@@ -100,10 +100,10 @@ internal sealed class KeyWindow(string prefix, int width)
     }
 }
 
-/// <summary>How fast a client works, and its chance. One per client.</summary>
-/// <param name="random">Its chance.</param>
+/// <summary>A client's speed and randomness. One per client.</summary>
+/// <param name="random">Its randomness.</param>
 /// <param name="time">The clock.</param>
-/// <param name="busyFor">How long it works at full speed: afterwards the processes that faults have ended are to have the machine.</param>
+/// <param name="busyFor">How long it runs at full speed; after that it leaves the machine to the processes that faults killed.</param>
 internal sealed class Pace(Random random, TimeProvider time, TimeSpan busyFor)
 {
     private const int Least = 20;
@@ -112,15 +112,15 @@ internal sealed class Pace(Random random, TimeProvider time, TimeSpan busyFor)
     private const int TimesSlower = 8;
     private readonly long _began = time.GetTimestamp();
 
-    /// <summary>The client's chance.</summary>
+    /// <summary>The client's randomness.</summary>
     public Random Random => random;
 
     /// <summary>Since the client began.</summary>
     public TimeSpan Elapsed => time.GetElapsedTime(_began);
 
-    /// <summary>Waits before the next call; not at all once stopped.</summary>
-    /// <param name="went">Whether the last call succeeded: after one that did not a client takes a breath.</param>
-    /// <param name="stop">Ends the waiting.</param>
+    /// <summary>Waits before the next call; returns at once if stopped.</summary>
+    /// <param name="went">Whether the last call succeeded: a client backs off after a failure.</param>
+    /// <param name="stop">Ends the wait.</param>
     public async Task WaitAsync(bool went, CancellationToken stop) =>
         await Task.Delay(
             TimeSpan.FromMilliseconds((random.Next(Least, Most) * (Elapsed > busyFor ? TimesSlower : 1)) + (went ? 0 : AfterTrouble)), time,

@@ -1,10 +1,10 @@
 using ActiveActive;
 using Orleans.Concurrency;
 
-// Released under this name, which clients and silos of several versions know it by.
+// Released under this name; clients and silos of several versions rely on it.
 namespace Shop.Contracts;
 
-/// <summary>A register of an ordinary Orleans grain, which knows of no other site: what the other registers are measured against.</summary>
+/// <summary>A register in an ordinary, single-site Orleans grain: the baseline for the other registers.</summary>
 [Alias("test.IPlainRegisterGrain")]
 public interface IPlainRegisterGrain : IGrainWithStringKey
 {

@@ -1,14 +1,14 @@
 namespace ActiveActive.Drills.Grains;
 
-/// <summary>Transactions over the strong registers, for black-box tests. Keeps nothing: any key will do.</summary>
+/// <summary>Transactions over the strong registers, for black-box tests. Stateless: any key will do.</summary>
 [Alias("test.IRegisterTransactionsGrain")]
 internal interface IRegisterTransactionsGrain : IGrainWithIntegerKey
 {
     /// <summary>Runs one transaction.</summary>
     /// <param name="steps">What it does, in this order; each register once.</param>
-    /// <param name="operation">Same id and steps: same effect once, at either site, within 24 h.</param>
-    /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
-    /// <returns>For each step what the register held before it.</returns>
+    /// <param name="operation">The same id and steps take effect once, at either site, within 24 h.</param>
+    /// <param name="cancellationToken">Stops waiting; the change may still happen.</param>
+    /// <returns>For each step, the register's previous value.</returns>
     [Alias("Run")]
     Task<long?[]> Run(RegisterStep[] steps, OperationId operation = default, CancellationToken cancellationToken = default);
 }

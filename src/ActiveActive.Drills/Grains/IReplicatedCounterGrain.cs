@@ -1,12 +1,10 @@
 using ActiveActive;
 using Orleans.Concurrency;
 
-// Released under this name, which clients and silos of several versions know it by.
+// Released under this name; clients and silos of several versions rely on it.
 namespace Shop.Contracts;
 
-/// <summary>
-/// A counter for black-box tests. Consistency: replicated, changes of both sites add up. Uses what the shop uses and nothing else.
-/// </summary>
+/// <summary>A counter for black-box tests. Consistency: replicated; changes from both sites add up. Uses only what the shop uses.</summary>
 [Alias("test.IReplicatedCounterGrain")]
 public interface IReplicatedCounterGrain : IGrainWithStringKey
 {
@@ -15,9 +13,9 @@ public interface IReplicatedCounterGrain : IGrainWithStringKey
     Task<ReplicatedCounter> Get(CancellationToken cancellationToken = default);
 
     /// <summary>Adds.</summary>
-    /// <param name="delta">-1,000,000,000 to 1,000,000,000; negative takes.</param>
+    /// <param name="delta">-1,000,000,000 to 1,000,000,000; negative subtracts.</param>
     /// <param name="operation">Deduplicates a retry within this site; the default value does not.</param>
-    /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
+    /// <param name="cancellationToken">Stops waiting; the change may still happen.</param>
     /// <exception cref="InvalidRequestException">The amount is out of range.</exception>
     [Alias("Add")]
     Task<ReplicatedCounter> Add(long delta, OperationId operation = default, CancellationToken cancellationToken = default);

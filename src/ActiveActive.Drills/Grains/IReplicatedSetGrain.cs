@@ -1,12 +1,11 @@
 using ActiveActive;
 using Orleans.Concurrency;
 
-// Released under this name, which clients and silos of several versions know it by.
+// Released under this name; clients and silos of several versions rely on it.
 namespace Shop.Contracts;
 
 /// <summary>
-/// A set of texts for black-box tests. Consistency: replicated, a concurrent addition wins over a removal. Uses what the shop uses and
-/// nothing else.
+/// A set of strings for black-box tests. Consistency: replicated; a concurrent addition wins over a removal. Uses only what the shop uses.
 /// </summary>
 [Alias("test.IReplicatedSetGrain")]
 public interface IReplicatedSetGrain : IGrainWithStringKey
@@ -15,16 +14,16 @@ public interface IReplicatedSetGrain : IGrainWithStringKey
     [ReadOnly, Alias("Get")]
     Task<ReplicatedSet> Get(CancellationToken cancellationToken = default);
 
-    /// <summary>Adds an element; one that is there is added again, and so survives a removal made elsewhere meanwhile.</summary>
+    /// <summary>Adds an element. An existing one is added again, so it survives a concurrent removal elsewhere.</summary>
     /// <param name="item">1 to 200 bytes of UTF-8.</param>
     /// <param name="operation">Deduplicates a retry within this site; the default value does not.</param>
-    /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
-    /// <exception cref="InvalidRequestException">The element is not legal.</exception>
+    /// <param name="cancellationToken">Stops waiting; the change may still happen.</param>
+    /// <exception cref="InvalidRequestException">The element is invalid.</exception>
     /// <exception cref="ConflictException">The set is full.</exception>
     [Alias("Add")]
     Task<ReplicatedSet> Add(string item, OperationId operation = default, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes an element as far as this site has seen its additions; removing what is not there changes nothing.</summary>
+    /// <summary>Removes the additions of an element that this site has seen; removing an absent element is a no-op.</summary>
     [Alias("Remove")]
     Task<ReplicatedSet> Remove(string item, OperationId operation = default, CancellationToken cancellationToken = default);
 }

@@ -1,7 +1,7 @@
 using ActiveActive;
 using Orleans.Concurrency;
 
-// Released under this name, which clients and silos of several versions know it by.
+// Released under this name; clients and silos of several versions rely on it.
 namespace Shop.Contracts;
 
 /// <summary>A register for black-box tests. Consistency: strong, linearizable. Uses what the shop uses and nothing else.</summary>
@@ -14,18 +14,18 @@ public interface IStrongRegisterGrain : IGrainWithStringKey
 
     /// <summary>Writes.</summary>
     /// <param name="value">Any integer.</param>
-    /// <param name="operation">Same id and value: same effect once, at either site, within 24 h.</param>
-    /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
+    /// <param name="operation">The same id and value take effect once, at either site, within 24 h.</param>
+    /// <param name="cancellationToken">Stops waiting; the change may still happen.</param>
     /// <exception cref="ConflictException">The operation id was used for another change.</exception>
     [Alias("Set")]
     Task<StrongRegister> Set(long value, OperationId operation = default, CancellationToken cancellationToken = default);
 
-    /// <summary>Writes if the register has the value that is expected.</summary>
+    /// <summary>Writes if the register has the expected value.</summary>
     /// <param name="from">The expected value; null expects a register that was never written.</param>
     /// <param name="to">The new value.</param>
-    /// <param name="operation">Same id and values: same effect once, at either site, within 24 h.</param>
-    /// <param name="cancellationToken">Gives up waiting; the change may still happen.</param>
-    /// <exception cref="ConflictException">It has another value, or the operation id was used for another change.</exception>
+    /// <param name="operation">The same id and values take effect once, at either site, within 24 h.</param>
+    /// <param name="cancellationToken">Stops waiting; the change may still happen.</param>
+    /// <exception cref="ConflictException">The value differs, or the operation id was used for another change.</exception>
     [Alias("CompareAndSet")]
     Task<StrongRegister> CompareAndSet(long? from, long to, OperationId operation = default, CancellationToken cancellationToken = default);
 }

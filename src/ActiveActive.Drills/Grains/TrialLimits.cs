@@ -1,9 +1,9 @@
 namespace ActiveActive.Drills.Grains;
 
-/// <summary>Bounds of the grains that drills and tests work on.</summary>
+/// <summary>Limits of the grains used by drills and tests.</summary>
 internal static class TrialLimits
 {
-    /// <summary>Most elements of a set.</summary>
+    /// <summary>Maximum size of a set.</summary>
     public const int SetItems = 10_000;
 
     /// <summary>Largest change of a counter, either way.</summary>

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActiveActive.Drills.Histories;
 
-/// <summary>A history as a file: one JSON object per line, so that a run that dies leaves all but the last line readable.</summary>
+/// <summary>A history as a file: one JSON object per line, so a crash leaves all but the last line readable.</summary>
 public static class HistoryFile
 {
     /// <summary>Writes a history, replacing the file.</summary>
@@ -16,7 +16,7 @@ public static class HistoryFile
         WriteAsync(path, operations, HistoryJson.Default.ReplicatedOperation, cancellationToken);
 
     /// <summary>Reads a history.</summary>
-    /// <exception cref="JsonException">A line is no operation; the message says which.</exception>
+    /// <exception cref="JsonException">A line is not an operation; the message says which.</exception>
     public static Task<IReadOnlyList<RecordedOperation>> ReadAsync(string path, CancellationToken cancellationToken) =>
         ReadAsync(path, HistoryJson.Default.RecordedOperation, cancellationToken);
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ActiveActive.Drills.Histories;
 
-/// <summary>Records what clients do and see while a fault is on. May be used concurrently.</summary>
+/// <summary>Records what clients do and see during faults. Thread-safe.</summary>
 /// <param name="time">Its timestamp is the clock of the history; all recorders of one history must share it.</param>
 public sealed class HistoryRecorder(TimeProvider time)
 {
@@ -11,12 +11,12 @@ public sealed class HistoryRecorder(TimeProvider time)
     /// <summary>Everything recorded so far, in order of completion.</summary>
     public IReadOnlyList<RecordedOperation> Operations => [.. _operations];
 
-    /// <summary>Takes what was recorded before.</summary>
+    /// <summary>Adds a previously recorded operation.</summary>
     internal void Take(RecordedOperation operation) => _operations.Enqueue(operation);
 
-    /// <summary>Runs a call and records it. An exception from the call is recorded as unknown and passed on.</summary>
+    /// <summary>Runs a call and records it. If the call throws, records it as unknown and rethrows.</summary>
     /// <param name="intent">Client, key, kind and arguments; outcome and times are filled in here.</param>
-    /// <param name="call">Makes the call and returns what the client was told: the intent with outcome and result.</param>
+    /// <param name="call">Makes the call and returns what the client observed: the intent with outcome and result.</param>
     public async Task<RecordedOperation> RecordAsync(RecordedOperation intent, Func<RecordedOperation, Task<RecordedOperation>> call)
     {
         var invokedAt = time.GetTimestamp();
@@ -33,7 +33,7 @@ public sealed class HistoryRecorder(TimeProvider time)
     }
 }
 
-/// <summary>Records what clients of replicated state do and see while a fault is on. May be used concurrently.</summary>
+/// <summary>Records what clients of replicated state do and see during faults. Thread-safe.</summary>
 /// <param name="time">Its timestamp is the clock of the history.</param>
 public sealed class ReplicatedRecorder(TimeProvider time)
 {
@@ -42,9 +42,9 @@ public sealed class ReplicatedRecorder(TimeProvider time)
     /// <summary>Everything recorded so far, in order of completion.</summary>
     public IReadOnlyList<ReplicatedOperation> Operations => [.. _operations];
 
-    /// <summary>Runs an attempt and records it. An exception from the call is recorded as unknown and passed on.</summary>
-    /// <param name="intent">What is asked of whom; outcome and times are filled in here.</param>
-    /// <param name="call">Makes the call and returns what the client was told: the intent with outcome and what was read.</param>
+    /// <summary>Runs an attempt and records it. If the call throws, records it as unknown and rethrows.</summary>
+    /// <param name="intent">The request and its target; outcome and times are filled in here.</param>
+    /// <param name="call">Makes the call and returns what the client observed: the intent with outcome and what was read.</param>
     public async Task<ReplicatedOperation> RecordAsync(
         ReplicatedOperation intent, Func<ReplicatedOperation, Task<ReplicatedOperation>> call)
     {

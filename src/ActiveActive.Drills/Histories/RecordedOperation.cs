@@ -3,10 +3,10 @@ namespace ActiveActive.Drills.Histories;
 /// <summary>One operation as its client saw it.</summary>
 public sealed record RecordedOperation
 {
-    /// <summary>Who called; for people.</summary>
+    /// <summary>The caller, for display.</summary>
     public required string Client { get; init; }
 
-    /// <summary>The object. Linearizability is judged per key, which loses nothing (Herlihy and Wing 1990, locality).</summary>
+    /// <summary>The object. Linearizability is checked per key, which suffices (Herlihy and Wing 1990, locality).</summary>
     public required string Key { get; init; }
 
     /// <summary>What was asked for.</summary>
@@ -24,13 +24,13 @@ public sealed record RecordedOperation
     /// <summary>Whether a compare-and-swap swapped. True for everything else.</summary>
     public bool Succeeded { get; init; } = true;
 
-    /// <summary>What the client was told.</summary>
+    /// <summary>The outcome the client saw.</summary>
     public required RecordedOutcome Outcome { get; init; }
 
-    /// <summary>When the call was made, on one monotonic clock for the whole history; unit of no importance.</summary>
+    /// <summary>When the call was made, on one monotonic clock for the whole history; any unit.</summary>
     public required long InvokedAt { get; init; }
 
-    /// <summary>When the answer came, on the same clock. Of no meaning when the outcome is unknown.</summary>
+    /// <summary>When the response arrived, on the same clock. Meaningless if the outcome is unknown.</summary>
     public required long ReturnedAt { get; init; }
 
     /// <inheritdoc/>
@@ -77,12 +77,10 @@ public enum OperationKind
     Add = 3,
 }
 
-/// <summary>What the client was told.</summary>
+/// <summary>The outcome the client saw.</summary>
 public enum RecordedOutcome
 {
-    /// <summary>
-    /// Nothing, or that nobody knows: it may have taken effect at any time after it was invoked, or may yet do so, or never.
-    /// </summary>
+    /// <summary>No response, or an unknown outcome: it may take effect at any time after its invocation, or never.</summary>
     Unknown = 0,
 
     /// <summary>It took effect between invocation and return, with the recorded result.</summary>

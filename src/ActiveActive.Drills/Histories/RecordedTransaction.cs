@@ -4,27 +4,27 @@ using System.Globalization;
 namespace ActiveActive.Drills.Histories;
 
 /// <summary>
-/// One transaction over registers, as its client saw it; all attempts under one id are one. A plain read or write of one register is a
-/// transaction, too. Registers begin absent, and no value is written to one twice, so that a read names the write it saw.
+/// One transaction over registers as its client saw it, covering all attempts under one id. A plain read or write of one register is a
+/// transaction too. Registers start absent and never get the same value twice, so a read identifies the write it saw.
 /// </summary>
 internal sealed record RecordedTransaction
 {
-    /// <summary>Who called; for people.</summary>
+    /// <summary>The caller, for display.</summary>
     public required string Client { get; init; }
 
-    /// <summary>What it found, before its own writes; null: absent. Of no meaning unless it was applied.</summary>
+    /// <summary>What it read, before its own writes; null: absent. Meaningless unless it was applied.</summary>
     public IReadOnlyDictionary<string, long?> Reads { get; init; } = ReadOnlyDictionary<string, long?>.Empty;
 
-    /// <summary>What it was to write.</summary>
+    /// <summary>What it tried to write.</summary>
     public IReadOnlyDictionary<string, long> Writes { get; init; } = ReadOnlyDictionary<string, long>.Empty;
 
-    /// <summary>What the client was told.</summary>
+    /// <summary>The outcome the client saw.</summary>
     public required RecordedOutcome Outcome { get; init; }
 
     /// <summary>When the first attempt was made, on one monotonic clock for the whole history.</summary>
     public required long InvokedAt { get; init; }
 
-    /// <summary>When the last answer came, on the same clock. Of no meaning when the outcome is unknown.</summary>
+    /// <summary>When the last response arrived, on the same clock. Meaningless if the outcome is unknown.</summary>
     public required long ReturnedAt { get; init; }
 
     /// <inheritdoc/>
@@ -41,6 +41,6 @@ internal sealed record RecordedTransaction
         return $"{Client} {{{string.Join(", ", steps)}}} [{InvokedAt}, {end}";
     }
 
-    /// <summary>A register with a value, for people.</summary>
+    /// <summary>A register and its value, for display.</summary>
     public static string Show(string key, long? value) => $"{key}={value?.ToString(CultureInfo.InvariantCulture) ?? "absent"}";
 }

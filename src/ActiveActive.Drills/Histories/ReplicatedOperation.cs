@@ -7,7 +7,7 @@ namespace ActiveActive.Drills.Histories;
 /// </summary>
 public sealed record ReplicatedOperation
 {
-    /// <summary>Who called; for people.</summary>
+    /// <summary>The caller, for display.</summary>
     public required string Client { get; init; }
 
     /// <summary>The site that was called.</summary>
@@ -25,7 +25,7 @@ public sealed record ReplicatedOperation
     /// <summary>The summand of a counter.</summary>
     public long Delta { get; init; }
 
-    /// <summary>Name under which the site deduplicates the operation; null: it does not.</summary>
+    /// <summary>The id by which the site deduplicates the operation; null for no deduplication.</summary>
     public string? Operation { get; init; }
 
     /// <summary>What a read of a set returned; null for others.</summary>
@@ -35,15 +35,15 @@ public sealed record ReplicatedOperation
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Number { get; init; }
 
-    /// <summary>The version that the answer named: it grows with every change that the site has seen. Null when it named none.</summary>
+    /// <summary>The version in the response, which grows with every change the site has seen. Null if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Version { get; init; }
 
-    /// <summary>The silo that was asked itself; null when a gateway was.</summary>
+    /// <summary>The silo that was called directly; null for a gateway.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Silo { get; init; }
 
-    /// <summary>Whether any site could take it, and not the caller's own alone.</summary>
+    /// <summary>Whether any site could accept it, not just the caller's own.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AnySite { get; init; }
 
@@ -51,13 +51,13 @@ public sealed record ReplicatedOperation
     [JsonIgnore]
     public bool IsRead => Action is ReplicatedAction.ReadSet or ReplicatedAction.ReadNumber;
 
-    /// <summary>What the client was told.</summary>
+    /// <summary>The outcome the client saw.</summary>
     public required RecordedOutcome Outcome { get; init; }
 
-    /// <summary>When the call was made, on one monotonic clock for the whole history; unit of no importance.</summary>
+    /// <summary>When the call was made, on one monotonic clock for the whole history; any unit.</summary>
     public required long InvokedAt { get; init; }
 
-    /// <summary>When the answer came, on the same clock. Of no meaning when the outcome is unknown.</summary>
+    /// <summary>When the response arrived, on the same clock. Meaningless if the outcome is unknown.</summary>
     public required long ReturnedAt { get; init; }
 }
 
@@ -70,7 +70,7 @@ public enum ReplicatedAction
     /// <summary>Add <see cref="ReplicatedOperation.Item"/> to a set.</summary>
     AddItem = 1,
 
-    /// <summary>Remove <see cref="ReplicatedOperation.Item"/> from a set, as far as the site has seen its additions.</summary>
+    /// <summary>Remove the additions of <see cref="ReplicatedOperation.Item"/> that the site has seen from a set.</summary>
     RemoveItem = 2,
 
     /// <summary>Add <see cref="ReplicatedOperation.Delta"/> to a counter.</summary>

@@ -1,15 +1,15 @@
 namespace ActiveActive.Drills.Histories;
 
-/// <summary>What a site holds after everything has come to rest.</summary>
+/// <summary>What a site holds once the system is at rest.</summary>
 /// <param name="Site">The site.</param>
-/// <param name="Sets">Elements by key of set; a set that nobody could read is missing.</param>
+/// <param name="Sets">Elements by set key; a set that could not be read is omitted.</param>
 /// <param name="Counters">Values by key of counter.</param>
 /// <param name="Stored">The canonical bytes of every object in the site's store, by its name there, in any text form.</param>
 public sealed record SiteState(
     string Site, IReadOnlyDictionary<string, IReadOnlySet<string>> Sets, IReadOnlyDictionary<string, long> Counters,
     IReadOnlyDictionary<string, string> Stored);
 
-/// <summary>What one source said of one object at rest.</summary>
+/// <summary>One source's answer about one object at rest.</summary>
 /// <param name="Site">The site whose object it is.</param>
 /// <param name="Source">Who was asked: the site's store itself (<see cref="Store"/>), a gateway, or one of the site's silos, by
 /// name.</param>
@@ -19,6 +19,6 @@ public sealed record SiteState(
 /// <param name="Version">As in <see cref="ReplicatedOperation.Version"/>.</param>
 public sealed record SiteAnswer(string Site, string Source, string Key, IReadOnlyList<string>? Items, long? Number, long Version)
 {
-    /// <summary>Name of the source that is the store's content, read past every grain.</summary>
+    /// <summary>The source name for the store's content, read directly rather than via a grain.</summary>
     public const string Store = "store";
 }

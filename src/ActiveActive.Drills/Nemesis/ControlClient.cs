@@ -11,9 +11,9 @@ namespace ActiveActive.Drills.Nemesis;
 
 /// <summary>The control endpoint of a local world. The launcher serves it, so it answers while gateways are down.</summary>
 /// <param name="url">The endpoint.</param>
-/// <param name="key">Gives its key for each call.</param>
+/// <param name="key">Supplies the key for each call.</param>
 /// <param name="timeout">How long a call may take.</param>
-/// <remarks>Answers are bounded in size and time. Safe for concurrent use.</remarks>
+/// <remarks>Answers are bounded in size and time. Thread-safe.</remarks>
 internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout) : IDisposable
 {
     private const int MaxAnswerBytes = 4 * 1024 * 1024;
@@ -40,13 +40,13 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
     public Task<IReadOnlyList<FaultStatus>> GetFaultsAsync(CancellationToken cancellationToken) =>
         ListAsync("faults", WorldJson.Default.IReadOnlyListFaultStatus, cancellationToken);
 
-    /// <summary>Processes that have ended by themselves.</summary>
+    /// <summary>Processes that exited on their own.</summary>
     /// <exception cref="JsonException">The endpoint answered something else.</exception>
     public Task<IReadOnlyList<EndedProcess>> GetEndedAsync(CancellationToken cancellationToken) =>
         ListAsync("ended", EndedJson.Default.IReadOnlyListEndedProcess, cancellationToken);
 
     /// <summary>Begins a fault.</summary>
-    /// <returns>Why it could not begin; null when it has.</returns>
+    /// <returns>Why it could not start; null if it started.</returns>
     public async Task<string?> InjectAsync(FaultRequest fault, CancellationToken cancellationToken)
     {
         var answer = await SendAsync(HttpMethod.Post, "faults", fault, cancellationToken);
@@ -64,7 +64,7 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
                 throw new HttpRequestException($"the control endpoint answered {(int)refused.Status} to the end of fault {fault.Id}.");
     }
 
-    /// <summary>Sends a command and returns the answer as it is.</summary>
+    /// <summary>Sends a command and returns the raw response.</summary>
     /// <exception cref="SiteUnavailableException">The endpoint could not be reached: nothing was sent.</exception>
     /// <exception cref="OutcomeUnknownException">The command was sent and not answered.</exception>
     public async Task<ControlAnswer> SendAsync(HttpMethod method, string path, FaultRequest? body, CancellationToken cancellationToken)

@@ -4,8 +4,8 @@ using ActiveActive.World;
 namespace ActiveActive.Drills.Nemesis;
 
 /// <summary>
-/// Draws a schedule of faults: a pure function of seed, length and targets. Kinds come out of a bag that is refilled when it is empty, so
-/// that a run of moderate length has seen each of them; faults overlap as far as <see cref="FaultBudget"/> allows.
+/// Generates a fault schedule: a pure function of seed, length and targets. Kinds are drawn from a bag that is refilled when empty, so a
+/// run of moderate length sees all of them; faults overlap as far as <see cref="FaultBudget"/> allows.
 /// </summary>
 public static class FaultSchedule
 {
@@ -13,7 +13,7 @@ public static class FaultSchedule
     private static readonly TimeSpan ShortestGap = TimeSpan.FromMilliseconds(700);
     private static readonly TimeSpan LongestGap = TimeSpan.FromMilliseconds(3500);
 
-    /// <summary>Runs below it have no time to see what they hurt come back: that is waited for after their end.</summary>
+    /// <summary>Shorter runs have no time for their targets to recover: recovery is awaited after the run.</summary>
     private static readonly TimeSpan LongRun = TimeSpan.FromSeconds(30);
 
     private static readonly Recipe[] Recipes =
@@ -25,7 +25,7 @@ public static class FaultSchedule
         new(FaultArea.Hub, FaultKinds.Kill, 0, 0, 4),
         new(FaultArea.Hub, FaultKinds.Pause, 1, 6, 2),
         new(FaultArea.Store, FaultKinds.Kill, 0, 0, 4),
-        // Up to so long that callers are better served by the other site, and that somebody has to notice.
+        // Can last long enough that the other site serves callers better, and that it must be detected.
         new(FaultArea.Store, FaultKinds.Pause, 0.5, 15, 3) { Either = "useless store" },
         new(FaultArea.Link, FaultKinds.Cut, 2, 9, 2),
         new(FaultArea.Link, FaultKinds.Cut, 2, 9, 2) { OneWay = true },
@@ -35,7 +35,7 @@ public static class FaultSchedule
         new(FaultArea.Site, FaultKinds.Kill, 4, 9, 12),
         new(FaultArea.Disorder, FaultKinds.Disorder, 3, 9, 1),
         new(FaultArea.HubData, FaultKinds.Erase, 0, 0, 4),
-        // Next to nothing else can be made while a store gets its data back.
+        // Almost no other fault can run while a store recovers its data.
         new(FaultArea.StoreData, FaultKinds.Erase, 0, 0, 10) { Either = "store that lacks something" },
         new(FaultArea.StoreRole, DrillFaultKinds.Demote, 0.5, 2, 4) { Either = "store that lacks something" },
         new(FaultArea.SiloRow, FaultKinds.Pause, 2, 12, 12),
@@ -46,12 +46,12 @@ public static class FaultSchedule
         new(FaultArea.Activation, FaultKinds.Hold, 3, 9, 1) { Either = "unfit grains" },
     ];
 
-    /// <summary>Draws.</summary>
-    /// <param name="seed">Names the schedule: equal arguments, equal schedule.</param>
-    /// <param name="length">How long faults may begin and last; at least 5 s.</param>
-    /// <param name="targets">What there is to hurt.</param>
-    /// <param name="areas">What of it may be hurt; null: everything.</param>
-    /// <returns>The faults in order of their beginning.</returns>
+    /// <summary>Generates it.</summary>
+    /// <param name="seed">Determines the schedule: same arguments, same schedule.</param>
+    /// <param name="length">The window in which faults start and end; at least 5 s.</param>
+    /// <param name="targets">The available targets.</param>
+    /// <param name="areas">The areas to target; null for all.</param>
+    /// <returns>The faults in start order.</returns>
     public static IReadOnlyList<PlannedFault> Draw(
         int seed, TimeSpan length, NemesisTargets targets, IReadOnlyCollection<FaultArea>? areas = null)
     {
@@ -67,13 +67,13 @@ public static class FaultSchedule
             var standing = planned.Where(f => f.Ends + f.Recovery > at).ToArray();
             foreach (var recipe in bag)
             {
-                // What it hurt is to be back before the end, as far as can be planned: afterwards there is only to be waited.
+                // Plan for the target to recover before the end, where possible: recovery after that is just waiting.
                 var left = length - at - (length < LongRun ? TimeSpan.Zero : TimeSpan.FromSeconds(recipe.Recovery));
                 if (left < TimeSpan.FromSeconds(recipe.Least)) continue;
                 var faults = recipe.At(planned.Count, at, left, random, targets);
                 if (FaultBudget.Refusal(standing, faults[0]) is not null)
                 {
-                    // Some go with next to nothing else: were the others not kept back when their turn has come, it would never come.
+                    // Some faults combine with almost nothing: unless the others are held back when one is due, it would starve.
                     if (recipe.Area is FaultArea.Site or FaultArea.StoreData or FaultArea.StoreRole && length >= LongRun) break;
                     continue;
                 }
@@ -97,7 +97,7 @@ public static class FaultSchedule
         return shuffled;
     }
 
-    /// <summary>One kind of fault: what it hurts, and how long, in seconds.</summary>
+    /// <summary>One kind of fault: its target area and its duration in seconds.</summary>
     private sealed record Recipe(FaultArea Area, string Kind, double Least, double Most, double Recovery)
     {
         private const int LeastDelay = 50;
@@ -105,7 +105,7 @@ public static class FaultSchedule
 
         public bool OneWay { get; init; }
 
-        /// <summary>What it comes to: one of the ways to it will do in a round. Null where there is no other way.</summary>
+        /// <summary>Its effect: one of the recipes with that effect is enough per round. Null if no other has it.</summary>
         public string? Either { get; init; }
 
         public IReadOnlyList<(string Target, string Site)> TargetsIn(NemesisTargets targets) => Area switch
@@ -125,11 +125,11 @@ public static class FaultSchedule
                 select ($"link:{one.Site}{(OneWay ? '>' : '-')}{other.Site}", "")],
         };
 
-        /// <param name="row">Names the row, should it be one.</param>
+        /// <param name="row">The row's id, if it is a row.</param>
         /// <param name="at">When it begins.</param>
-        /// <param name="left">Until when, counted from then, it may last.</param>
-        /// <param name="random">Chance.</param>
-        /// <param name="targets">What there is to hurt.</param>
+        /// <param name="left">The longest it may last from then.</param>
+        /// <param name="random">Randomness.</param>
+        /// <param name="targets">The available targets.</param>
         public PlannedFault[] At(int row, TimeSpan at, TimeSpan left, Random random, NemesisTargets targets)
         {
             var choices = TargetsIn(targets);
@@ -188,7 +188,7 @@ public static class FaultSchedule
     }
 }
 
-/// <summary>What part of a world a fault hurts.</summary>
+/// <summary>The part of a world that a fault targets.</summary>
 public enum FaultArea
 {
     /// <summary>One silo: killed, paused, or cut off from the others of its cluster.</summary>
@@ -200,10 +200,10 @@ public enum FaultArea
     /// <summary>The event log of a site: killed or paused.</summary>
     Hub = 2,
 
-    /// <summary>The store of a site: killed or paused. It is durable, so that it comes back with everything it has acknowledged.</summary>
+    /// <summary>The store of a site: killed or paused. It is durable, so it restarts with everything it acknowledged.</summary>
     Store = 3,
 
-    /// <summary>The site link: cut in one or both directions, or late.</summary>
+    /// <summary>The site link: cut in one or both directions, or delayed.</summary>
     Link = 4,
 
     /// <summary>A member of the arbiter: killed or paused.</summary>
@@ -212,48 +212,48 @@ public enum FaultArea
     /// <summary>All processes of a site, killed and kept down for a while.</summary>
     Site = 6,
 
-    /// <summary>The order of events: those a hub has delivered come again, several times and shuffled.</summary>
+    /// <summary>Event order: events a hub has delivered are redelivered, several times and shuffled.</summary>
     Disorder = 7,
 
-    /// <summary>What a hub keeps: erased. Events that were not delivered are gone with it, but not the states they were about.</summary>
+    /// <summary>A hub's data: erased. Undelivered events are lost, but not the states they describe.</summary>
     HubData = 8,
 
     /// <summary>
-    /// What a store keeps: erased. All of it must be in the other site's, and is there alone until the store has it again.
+    /// A store's data: erased. The other site's store must have all of it, and is the only copy until this one is refilled.
     /// </summary>
     StoreData = 9,
 
-    /// <summary>Several silos of one site, killed or paused one after the other: none of them is back when the next one goes.</summary>
+    /// <summary>Several silos of one site, killed or paused in a row: none is back before the next goes down.</summary>
     SiloRow = 10,
 
     /// <summary>A silo that is paused while it starts, or while it stops.</summary>
     SiloRestart = 11,
 
-    /// <summary>The role of a store: it is a replica for a while and is promoted then, as at a fail-over within the site.</summary>
+    /// <summary>A store's role: it is demoted to a replica for a while and then promoted, as in a failover within the site.</summary>
     StoreRole = 12,
 
-    /// <summary>The room of a store: it refuses whatever would need more memory, and answers everything else.</summary>
+    /// <summary>A store's memory: it rejects commands that need more, and serves all others.</summary>
     StoreFull = 13,
 
-    /// <summary>The activations of some grains in one site: they fail, or do not end.</summary>
+    /// <summary>The activations of some grains in one site: they fail or hang.</summary>
     Activation = 14,
 }
 
 /// <summary>
-/// Kinds of faults that a local world knows beside <see cref="World.FaultKinds"/>: no operator has a use for them. Never renamed.
+/// Fault kinds that a local world supports besides <see cref="World.FaultKinds"/>; of no use to operators. Never renamed.
 /// </summary>
 public static class DrillFaultKinds
 {
-    /// <summary>The process is asked to end, as at a planned restart, and started again when it has.</summary>
+    /// <summary>The process is stopped gracefully, as in a planned restart, and restarted once it exits.</summary>
     public const string Stop = "stop";
 
     /// <summary>
-    /// The store is a replica, which refuses writes, until the fault ends; then it is promoted. It keeps everything, and cannot prove it:
-    /// whoever finds a promoted replica has to take it for one that lacks what its master acknowledged last. Redis only.
+    /// The store is a replica, which rejects writes, until the fault ends; then it is promoted. It keeps all data but cannot prove that: a
+    /// promoted replica must be assumed to lack its master's last acknowledged writes. Redis only.
     /// </summary>
     public const string Demote = "demote";
 
-    /// <summary>What the keys of the grains end with that <see cref="FaultKinds.Abort"/> and <see cref="FaultKinds.Hold"/> are about.</summary>
+    /// <summary>Key suffix of the grains targeted by <see cref="FaultKinds.Abort"/> and <see cref="FaultKinds.Hold"/>.</summary>
     internal const string UnfitKeys = "-1";
 }
 
@@ -263,10 +263,10 @@ public sealed record PlannedFault
     /// <summary>Its place in the schedule, from 1.</summary>
     public required int Number { get; init; }
 
-    /// <summary>When it begins, counted from the beginning of the run.</summary>
+    /// <summary>When it starts, relative to the start of the run.</summary>
     public required TimeSpan At { get; init; }
 
-    /// <summary>What it hurts.</summary>
+    /// <summary>What it targets.</summary>
     public required FaultArea Area { get; init; }
 
     /// <summary>One of <see cref="World.FaultKinds"/>.</summary>
@@ -275,21 +275,20 @@ public sealed record PlannedFault
     /// <summary>As in <see cref="World.FaultRequest.Target"/>.</summary>
     public required string Target { get; init; }
 
-    /// <summary>The site it hurts; empty for the link and for the arbiter's witness.</summary>
+    /// <summary>The affected site; empty for the link and for the arbiter's witness.</summary>
     public required string Site { get; init; }
 
     /// <summary>How long it lasts; zero for the kill of a process, which is replaced at once.</summary>
     public required TimeSpan Lasts { get; init; }
 
-    /// <summary>By how much the link is late; null for everything else.</summary>
+    /// <summary>The link's added delay; null for everything else.</summary>
     public TimeSpan? Delay { get; init; }
 
-    /// <summary>How long what it hurt is expected to need afterwards. A plan counts it as hurt until then.</summary>
+    /// <summary>The target's expected recovery time. A plan counts it as affected until then.</summary>
     public required TimeSpan Recovery { get; init; }
 
     /// <summary>
-    /// Names the row of faults that it belongs to: they are made together or not at all, and none keeps another back. Null when it stands
-    /// for itself.
+    /// The row of faults it belongs to: they are injected all or none, and do not hold each other back. Null for a standalone fault.
     /// </summary>
     public int? Row { get; init; }
 
@@ -302,16 +301,16 @@ public sealed record PlannedFault
         $"#{Number} {Kind} {Target}{(Lasts > TimeSpan.Zero ? $" for {Lasts.TotalSeconds:0.0} s" : "")}{(Delay is { } late ? $" by {late.TotalMilliseconds:0} ms" : "")}");
 }
 
-/// <summary>What a nemesis may hurt.</summary>
+/// <summary>What a nemesis may target.</summary>
 /// <param name="Sites">The sites; two of them.</param>
 /// <param name="Arbiters">Members of the arbiter with their sites; the witness has the empty one.</param>
 public sealed record NemesisTargets(IReadOnlyList<NemesisSite> Sites, IReadOnlyList<(string Name, string Site)> Arbiters)
 {
-    /// <summary>Fewest silos of a site of which one may be frozen: of two, neither can tell whether it or the other is cut off.</summary>
+    /// <summary>Minimum silos in a site for one to be frozen: with two, neither can tell which of them is cut off.</summary>
     public const int FewestToFreeze = 3;
 }
 
-/// <summary>The processes of one site that a nemesis may hurt one by one.</summary>
+/// <summary>The processes of one site that a nemesis may target individually.</summary>
 /// <param name="Site">The site.</param>
 /// <param name="Silos">Its silos.</param>
 /// <param name="Gateways">Its gateways.</param>
@@ -320,6 +319,6 @@ public sealed record NemesisTargets(IReadOnlyList<NemesisSite> Sites, IReadOnlyL
 public sealed record NemesisSite(
     string Site, IReadOnlyList<string> Silos, IReadOnlyList<string> Gateways, IReadOnlyList<string> Stores, IReadOnlyList<string> Hubs)
 {
-    /// <summary>Those of its stores that can be made replicas, or full, for a while.</summary>
+    /// <summary>The stores that can be temporarily demoted or made full.</summary>
     public IReadOnlyList<string> Demotable { get; init; } = [];
 }

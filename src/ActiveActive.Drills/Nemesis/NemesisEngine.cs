@@ -1,24 +1,23 @@
 namespace ActiveActive.Drills.Nemesis;
 
 /// <summary>
-/// Says when which fault of a schedule begins. What the schedule takes for recovered may not be, on a busy machine: a fault that would
-/// exceed <see cref="FaultBudget"/> at its time is withheld, so that a run with fewer faults is the worst that becomes of it. Not for
-/// concurrent use.
+/// Decides when each fault of a schedule starts. On a busy machine, recovery may take longer than planned: a fault that would exceed
+/// <see cref="FaultBudget"/> when due is withheld, so at worst the run has fewer faults. Not thread-safe.
 /// </summary>
-/// <param name="schedule">The faults in order of their beginning.</param>
+/// <param name="schedule">The faults in start order.</param>
 public sealed class NemesisEngine(IReadOnlyList<PlannedFault> schedule)
 {
     private readonly List<PlannedFault> _standing = [];
     private readonly HashSet<int?> _begunRows = [];
     private int _next;
 
-    /// <summary>When there is something to decide; null when the schedule is over.</summary>
+    /// <summary>When the next decision is due; null when the schedule is over.</summary>
     public TimeSpan? NextAt => _next < schedule.Count ? schedule[_next].At : null;
 
     /// <summary>Decides what is due.</summary>
     /// <param name="now">Since the beginning of the run.</param>
-    /// <param name="isRecovered">Whether everything that a fault hurt works again.</param>
-    /// <param name="isWhole">Whether what a fault is aimed at works now.</param>
+    /// <param name="isRecovered">Whether everything a fault affected has recovered.</param>
+    /// <param name="isWhole">Whether a fault's target is healthy now.</param>
     public IReadOnlyList<NemesisOrder> Step(TimeSpan now, Func<PlannedFault, bool> isRecovered, Func<PlannedFault, bool> isWhole)
     {
         ArgumentNullException.ThrowIfNull(isRecovered);
@@ -41,22 +40,22 @@ public sealed class NemesisEngine(IReadOnlyList<PlannedFault> schedule)
     }
 }
 
-/// <summary>What becomes of a planned fault.</summary>
+/// <summary>The decision on a planned fault.</summary>
 /// <param name="Fault">The fault.</param>
 /// <param name="Withheld">Why it does not begin; null when it does.</param>
 public sealed record NemesisOrder(PlannedFault Fault, string? Withheld);
 
 /// <summary>
-/// How much may be broken at once. Within it every promise about data holds, so that a violation is a bug; beyond it some are not given:
-/// with both stores or two members of the arbiter away nothing can be acknowledged, and a run would show that and nothing else.
+/// How much may be broken at once. Within the budget every data guarantee holds, so a violation is a bug. Beyond it some do not: with both
+/// stores or two arbiter members down nothing can be acknowledged, and a run would show nothing else.
 /// </summary>
 public static class FaultBudget
 {
-    /// <summary>Most faults that stand at once.</summary>
+    /// <summary>Maximum concurrent faults.</summary>
     public const int MostAtOnce = 4;
 
     /// <summary>Says whether one more fault is within the budget.</summary>
-    /// <param name="standing">Faults that have begun and whose effect is not over.</param>
+    /// <param name="standing">Faults that have started and are still in effect.</param>
     /// <param name="next">The fault that would begin.</param>
     /// <returns>Why not; null when it is.</returns>
     public static string? Refusal(IReadOnlyCollection<PlannedFault> standing, PlannedFault next)
@@ -72,7 +71,7 @@ public static class FaultBudget
 
     private static string? Conflict(PlannedFault other, PlannedFault next) => (other.Area, next.Area) switch
     {
-        // A row leaves its site next to no silo: the other site has to be there.
+        // A row leaves its site almost no silos: the other site must be up.
         (FaultArea.SiloRow, FaultArea.SiloRow or FaultArea.Site) or (FaultArea.Site, FaultArea.SiloRow) => $"{other} stands",
         _ => Conflict(other, Like(other.Area), Like(next.Area), next.Site),
     };
@@ -80,7 +79,7 @@ public static class FaultBudget
     private static FaultArea Like(FaultArea area) => area switch
     {
         FaultArea.SiloRow or FaultArea.SiloRestart => FaultArea.Silo,
-        // A promoted replica counts as a store that lacks something.
+        // A promoted replica counts as a store that lost data.
         FaultArea.StoreRole => FaultArea.StoreData,
         FaultArea.StoreFull => FaultArea.Store,
         _ => area,
@@ -89,16 +88,15 @@ public static class FaultBudget
     private static string? Conflict(PlannedFault other, FaultArea otherArea, FaultArea nextArea, string nextSite) =>
         (otherArea, nextArea) switch
         {
-            // Some grains are not served for a while, and nothing is lost by that.
+            // Some grains are unavailable for a while, but nothing is lost.
             (FaultArea.Activation, FaultArea.Activation) => $"{other} stands",
             (FaultArea.Site, FaultArea.Activation) => other.Site == nextSite ? $"{other} has taken it" : null,
             (FaultArea.Activation, _) or (_, FaultArea.Activation) => null,
-            // A site that is away takes its store, its member of the arbiter and the link with it: only a silo of the other site may go as
-            // well.
+            // A downed site takes its store, its arbiter member and the link with it: only a silo of the other site may fail as well.
             (FaultArea.Site, FaultArea.Silo) => other.Site == nextSite ? $"{other} has taken it" : null,
             (FaultArea.Silo, FaultArea.Site) => null,
             (FaultArea.Site, _) or (_, FaultArea.Site) => $"{other} stands",
-            // What a store has lost is in the other site's only: nothing may take that, or keep anybody from it.
+            // The lost data exists only in the other site's store: no fault may destroy it or block access to it.
             (FaultArea.StoreData, FaultArea.Gateway) or (FaultArea.Gateway, FaultArea.StoreData) => null,
             (FaultArea.StoreData, _) or (_, FaultArea.StoreData) => $"{other} stands",
             (FaultArea.Hub, FaultArea.HubData) or (FaultArea.HubData, FaultArea.Hub) => $"{other} stands",

@@ -1,17 +1,17 @@
 namespace ActiveActive.Drills.Pacing;
 
 /// <summary>
-/// Begins operations when they are due, not when earlier ones are done. An outage then shows as calls that wait, not as calls that were
-/// never made (no coordinated omission).
+/// Starts operations when they are due, not when earlier ones finish. An outage then shows as waiting calls, not as calls never made (no
+/// coordinated omission).
 /// </summary>
 internal static class OpenLoop
 {
     /// <summary>Runs until all operations have begun, or until it is stopped.</summary>
     /// <param name="time">The clock.</param>
     /// <param name="startedAt">Timestamp at which the first operation is due.</param>
-    /// <param name="rate">Operations a second.</param>
+    /// <param name="rate">Operations per second.</param>
     /// <param name="total">How many in all.</param>
-    /// <param name="begin">Gets the number of an operation and the timestamp at which it was due. Must not wait.</param>
+    /// <param name="begin">Receives an operation's number and due timestamp. Must not block.</param>
     /// <param name="stop">Ends it without an exception.</param>
     public static async Task RunAsync(
         TimeProvider time, long startedAt, double rate, long total, Action<long, long> begin, CancellationToken stop)

@@ -1,10 +1,10 @@
 namespace ActiveActive.Drills.Pacing;
 
-/// <summary>Asks again and again until the answer is right or a deadline has passed. Every question is asked at least once.</summary>
+/// <summary>Polls until the result is acceptable or a deadline passes. Every poll runs at least once.</summary>
 /// <param name="time">The clock.</param>
-/// <param name="within">The deadline, counted from now. All questions share it.</param>
+/// <param name="within">The deadline, counted from now. All polls share it.</param>
 /// <param name="pause">Between two attempts.</param>
-/// <remarks>Safe for concurrent use.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class Polling(TimeProvider time, TimeSpan within, TimeSpan pause)
 {
     private readonly long _began = time.GetTimestamp();
@@ -12,7 +12,7 @@ internal sealed class Polling(TimeProvider time, TimeSpan within, TimeSpan pause
     /// <summary>Time since it was created.</summary>
     public TimeSpan Elapsed => time.GetElapsedTime(_began);
 
-    /// <summary>Returns the first answer that is right; after the deadline, the last one.</summary>
+    /// <summary>Returns the first acceptable result; after the deadline, the last one.</summary>
     public async Task<T> UntilAsync<T>(Func<Task<T>> ask, Func<T, bool> isRight, CancellationToken cancellationToken)
     {
         while (true)

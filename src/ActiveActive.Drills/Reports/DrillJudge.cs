@@ -13,16 +13,13 @@ internal static class DrillJudge
     /// <summary>Name of the figure that counts doubled writes.</summary>
     public const string Doubled = "writes that count twice";
 
-    /// <summary>What the names of the figures begin with that say how long callers could not write.</summary>
+    /// <summary>Name prefix of the figures for how long callers could not write.</summary>
     public const string Pause = "longest pause";
 
     private const int MostCases = 5;
     private const int MostSlices = 180;
 
-    /// <summary>
-    /// Checks that say whether data are right. The others of a run are about its faults, or about what only a local world lets itself be
-    /// asked.
-    /// </summary>
+    /// <summary>The data correctness checks. A run's other checks concern its faults, or things only a local world exposes.</summary>
     private static readonly string[] OfData =
     [
         "StatesIdentical", "AddsKept", "RemovalsStay", "NothingInvented", "CountersExact", "AppliedOnce", "RegistersAnswer", "Linearizability",
@@ -30,14 +27,14 @@ internal static class DrillJudge
     ];
 
     /// <summary>Judges.</summary>
-    /// <param name="run">What its callers were told, and what the sites held at the end.</param>
+    /// <param name="run">What its callers observed, and what the sites held at the end.</param>
     /// <param name="objectives">What had to hold.</param>
-    /// <param name="noticed">From the first fault until the installation noticed; null when it did not, or there was none.</param>
-    /// <param name="whole">From the end of the last fault until nothing was missing; null when there was no fault.</param>
+    /// <param name="noticed">From the first fault until it was detected; null if it was not, or there was no fault.</param>
+    /// <param name="whole">From the end of the last fault until full recovery; null if there was no fault.</param>
     public static (IReadOnlyList<DrillFigure> Figures, IReadOnlyList<DrillVerdict> Verdicts) Judge(
         RecordedRun run, DrillObjectives objectives, TimeSpan? noticed, TimeSpan? whole)
     {
-        // What nobody could read proves nothing, neither that it is there nor that it is lost.
+        // An unreadable object proves nothing: it may be intact or lost.
         var unread = run.Replicated.Select(o => o.Key).Distinct(StringComparer.Ordinal)
             .Where(key => run.States.Any(s => !s.Sets.ContainsKey(key) && !s.Counters.ContainsKey(key))).ToHashSet(StringComparer.Ordinal);
         var known = unread.Count == 0 ? run : run with
@@ -56,7 +53,7 @@ internal static class DrillJudge
         int Broken(string name) =>
             verdicts.Single(v => v.Name == name).Violations.Count(v => !v.Contains("undecided", StringComparison.OrdinalIgnoreCase));
         var doubled = Broken("AppliedOnce");
-        // A counter that only a repeated operation explains is wrong, and has lost nothing.
+        // A counter that only a duplicate explains is wrong, but not a lost write.
         var lost = Broken("AddsKept") + Broken("Linearizability") + Math.Max(0, Broken("CountersExact") - doubled);
         var calls = Outcomes(run).ToArray();
         var figures = new List<DrillFigure>
@@ -93,7 +90,7 @@ internal static class DrillJudge
             name, Math.Round(RunFigures.LongestPause(run, writes).TotalSeconds, 1), "s", objectives.LongestPause?.TotalSeconds);
     }
 
-    /// <summary>Calls by when they ended: so many succeeded, so many did not.</summary>
+    /// <summary>Successful and failed calls, by completion time.</summary>
     public static (double Seconds, IReadOnlyList<int[]> Slices) CallsOverTime(RecordedRun run)
     {
         var (units, length) = (run.Header.UnitsPerSecond, Math.Max(1, run.Header.StoppedAt - run.Header.BeganAt));
@@ -108,12 +105,12 @@ internal static class DrillJudge
         return (seconds, slices);
     }
 
-    /// <summary>When each call of the drill's callers ended, and whether it was served. What is read at the end is none.</summary>
+    /// <summary>When each call of the drill's callers ended, and whether it was served. The final reads are excluded.</summary>
     public static IEnumerable<(long At, bool IsServed)> Outcomes(RecordedRun run) =>
         run.Strong.Where(o => o.InvokedAt <= run.Header.StoppedAt).Select(o => (o.ReturnedAt, o.Outcome == RecordedOutcome.Applied))
         .Concat(run.Replicated.Select(o => (o.ReturnedAt, o.Outcome == RecordedOutcome.Applied)));
 
-    /// <summary>Site of a drill's caller, whose name begins with it and a slash.</summary>
+    /// <summary>The site of a drill's caller: its name up to the slash.</summary>
     private static string SiteOf(string client) => client.Split('/')[0];
 
     private static int Acknowledged(RecordedRun run) =>
@@ -121,9 +118,8 @@ internal static class DrillJudge
         + run.Replicated.Where(o => o is { IsRead: false, Outcome: RecordedOutcome.Applied }).DistinctBy(o => (o.Client, o.Operation)).Count();
 }
 
-/// <summary>What has to hold. That no acknowledged write is lost or counts twice is an objective of every drill.</summary>
-/// <param name="LongestPause">Longest time in which the callers of a site may have no write acknowledged; null: it is told, and that is
-/// all.</param>
-/// <param name="WholeAgain">How long it may take from the end of the last fault until nothing is missing; null as above.</param>
-/// <param name="FailedPercent">Most calls that may fail, in percent; null as above.</param>
+/// <summary>What must hold. Every drill also requires that no acknowledged write is lost or applied twice.</summary>
+/// <param name="LongestPause">Longest time a site's callers may go without an acknowledged write; null to only report it.</param>
+/// <param name="WholeAgain">Maximum time from the end of the last fault until full recovery; null as above.</param>
+/// <param name="FailedPercent">Maximum percentage of failed calls; null as above.</param>
 internal sealed record DrillObjectives(TimeSpan? LongestPause = null, TimeSpan? WholeAgain = null, double? FailedPercent = null);

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace ActiveActive.Drills.Reports;
 
-/// <summary>What became of a drill. Members are settable, so that a document that leaves some out keeps their defaults.</summary>
+/// <summary>The result of a drill. Members are settable, so those missing from a document keep their defaults.</summary>
 internal sealed record DrillReport
 {
     /// <summary>Its id.</summary>
@@ -20,16 +20,16 @@ internal sealed record DrillReport
     /// <summary>The gateway that ran it.</summary>
     public string Gateway { get; set; } = "";
 
-    /// <summary>Whether everything was done but the faults.</summary>
+    /// <summary>Whether it was a dry run without the faults.</summary>
     public bool IsPractice { get; set; }
 
     /// <summary>When it began, UTC.</summary>
     public DateTimeOffset BeganAt { get; set; }
 
-    /// <summary>When the world was put back, UTC.</summary>
+    /// <summary>When the world was restored, UTC.</summary>
     public DateTimeOffset EndedAt { get; set; }
 
-    /// <summary>What became of it.</summary>
+    /// <summary>Its outcome.</summary>
     public DrillOutcome Outcome { get; set; }
 
     /// <summary>Why it did not pass; empty when it did.</summary>
@@ -41,26 +41,26 @@ internal sealed record DrillReport
     /// <summary>What was measured.</summary>
     public IReadOnlyList<DrillFigure> Figures { get; set; } = [];
 
-    /// <summary>What was held against the data.</summary>
+    /// <summary>The results of the data checks.</summary>
     public IReadOnlyList<DrillVerdict> Verdicts { get; set; } = [];
 
-    /// <summary>Calls over time: for each slice of <see cref="SliceSeconds"/> those that succeeded, and those that did not.</summary>
+    /// <summary>Calls over time: successes and failures per slice of <see cref="SliceSeconds"/>.</summary>
     public IReadOnlyList<int[]> Calls { get; set; } = [];
 
     /// <summary>Length of a slice.</summary>
     public double SliceSeconds { get; set; } = 1;
 }
 
-/// <summary>What became of a drill.</summary>
+/// <summary>The outcome of a drill.</summary>
 internal enum DrillOutcome
 {
     /// <summary>Every objective was met, and nothing was lost.</summary>
     Passed,
 
-    /// <summary>An objective was missed, a condition did not come, or data were lost.</summary>
+    /// <summary>An objective was missed, an awaited condition never held, or data was lost.</summary>
     Failed,
 
-    /// <summary>It was given up before its end, and the world was put back.</summary>
+    /// <summary>It was aborted early, and the world was restored.</summary>
     Aborted,
 }
 
@@ -70,7 +70,7 @@ internal enum DrillOutcome
 /// <param name="Text">In words.</param>
 internal sealed record DrillEvent(double Seconds, DrillEventKind Kind, string Text);
 
-/// <summary>Kinds of them.</summary>
+/// <summary>Kinds of drill events.</summary>
 internal enum DrillEventKind
 {
     /// <summary>A step of the drill.</summary>
@@ -89,8 +89,8 @@ internal enum DrillEventKind
 /// <summary>Something that was measured.</summary>
 /// <param name="Name">What it is.</param>
 /// <param name="Value">How much.</param>
-/// <param name="Unit">Of what, e.g. <c>s</c>.</param>
-/// <param name="Objective">The most that is allowed; null when nothing was asked for.</param>
+/// <param name="Unit">Its unit, e.g. <c>s</c>.</param>
+/// <param name="Objective">The allowed maximum; null if there is no objective.</param>
 internal sealed record DrillFigure(string Name, double Value, string Unit, double? Objective = null)
 {
     /// <summary>Whether it is within its objective.</summary>
@@ -99,7 +99,7 @@ internal sealed record DrillFigure(string Name, double Value, string Unit, doubl
 }
 
 /// <summary>What one check says about the data.</summary>
-/// <param name="Promise">What was held against them.</param>
+/// <param name="Promise">The guarantee checked.</param>
 /// <param name="Violations">How often it was broken.</param>
 /// <param name="First">The first few cases, in words.</param>
 internal sealed record DrillVerdict(string Promise, int Violations, IReadOnlyList<string> First);

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace ActiveActive.Drills.Reports;
 
-/// <summary>A report as one page that needs nothing else: it opens from disk, and prints.</summary>
+/// <summary>A report as one self-contained page that opens from disk and prints.</summary>
 internal static class HtmlReport
 {
     private const int Width = 900;

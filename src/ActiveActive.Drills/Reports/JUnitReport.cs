@@ -3,7 +3,7 @@ using System.Xml.Linq;
 
 namespace ActiveActive.Drills.Reports;
 
-/// <summary>A report as test results that build servers show: a case for each objective and each check.</summary>
+/// <summary>A report as test results for build servers: one case per objective and per check.</summary>
 internal static class JUnitReport
 {
     /// <summary>Writes it.</summary>
@@ -15,7 +15,7 @@ internal static class JUnitReport
             f.Name, f.IsMet ? null : string.Create(CultureInfo.InvariantCulture, $"{f.Value} {f.Unit}, at most {f.Objective} {f.Unit} is allowed"))));
         cases.AddRange(report.Verdicts.Select(v => Case(v.Promise, v.Violations == 0 ? null : Or(string.Join('\n', v.First)))));
         var failures = cases.Count(c => c.HasElements);
-        // A drill can fail by a condition that did not come, which is in no case of its own.
+        // A drill can fail because a condition never held, which has no test case of its own.
         if (failures == 0 && report.Outcome == DrillOutcome.Failed) (cases[0], failures) = (Case("the drill was carried through", Or(report.Why)), 1);
         return new XDocument(new XElement(
             "testsuite", new XAttribute("name", $"{kind} {report.Drill}"), new XAttribute("tests", cases.Count),
@@ -29,6 +29,6 @@ internal static class JUnitReport
 
     private static string Or(string text) => text.Length > 0 ? text : "no reason was given";
 
-    /// <summary>XML takes no control characters.</summary>
+    /// <summary>XML forbids control characters.</summary>
     private static string Legal(string text) => string.Concat(text.Where(c => !char.IsControl(c) || c == '\n'));
 }

@@ -4,13 +4,13 @@ using System.Text.Json.Serialization;
 namespace ActiveActive.Drills.Runs;
 
 /// <summary>
-/// A process of a local world that has ended by itself, and has not served since: an item of the launcher's <c>GET /ended</c>.
+/// A process of a local world that exited on its own and has not served since: an item of the launcher's <c>GET /ended</c>.
 /// </summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Since">When it ended first.</param>
-/// <param name="Why">How it ended last, or why it was given up.</param>
-/// <param name="IsGivenUp">Whether it is started again only on command.</param>
-/// <param name="Log">The file of its log.</param>
+/// <param name="Since">When it first exited.</param>
+/// <param name="Why">How it last exited, or why restarts stopped.</param>
+/// <param name="IsGivenUp">Whether it is restarted only on command.</param>
+/// <param name="Log">Its log file.</param>
 /// <param name="LastWords">The last lines that it wrote before it ended, oldest first.</param>
 internal sealed record EndedProcess(
     string Name, DateTimeOffset Since, string Why, bool IsGivenUp, string Log, IReadOnlyList<string> LastWords);

@@ -2,19 +2,19 @@ using ActiveActive.World;
 
 namespace ActiveActive.Drills.Runs;
 
-/// <summary>Tells what an installation lacks that serves and is not whole: another loss now would cost more than it should.</summary>
+/// <summary>Reports what a serving but degraded installation lacks: another failure now would cost more than it should.</summary>
 internal static class MissingParts
 {
     /// <summary>
-    /// Null when every process that is known is up, all sites have all replicated state, and every group of strong state has an owner and
-    /// the store of each site; else what is not so.
+    /// Null if all known processes are up, all sites have all replicated state, and every group of strong state has an owner and each
+    /// site's store; otherwise what is missing.
     /// </summary>
     public static string? First(WorldDocument world, ReplicationDocument replication, OwnershipDocument ownership)
     {
         if (Down(world) is { } down) return $"{down.Name} is {down.Status}";
         foreach (var site in replication.Sites)
         {
-            // Before it is complete nobody has counted what is still to be received.
+            // Until it is complete, the inbound backlog has not been counted.
             if (site.Report is not { SilentSilos.Count: 0, LostIfDied.IsComplete: true } report)
                 return $"site {site.Site} does not know yet how its replicated state stands{(site.Unknown is { } why ? $": {why}" : "")}";
             if (report.Received.Sum(r => r.StatePending) is > 0 and var partitions)
@@ -28,8 +28,8 @@ internal static class MissingParts
             : null;
     }
 
-    /// <summary>Whether a process is missing that somebody knows; one of which nobody has said anything is not.</summary>
-    /// <remarks>Without a supervisor silos are known from their cluster's list, in which those that were removed stay for a while.</remarks>
+    /// <summary>Whether a known process is missing; one that was never reported does not count.</summary>
+    /// <remarks>Without a supervisor, silos are known from cluster membership, which keeps removed ones for a while.</remarks>
     public static bool IsMissing(WorldProcess process, WorldDocument world) =>
         process.Status is not (WorldStatus.Up or WorldStatus.Unknown)
         && !(process.Kind == "silo" && process.Status == WorldStatus.Down && world.Stores.Count == 0);

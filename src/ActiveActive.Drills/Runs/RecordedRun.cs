@@ -2,9 +2,9 @@ using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Runs;
 
-/// <summary>Everything a run under a nemesis left behind: all that its verdicts depend on.</summary>
+/// <summary>The record of a run under a nemesis: everything its verdicts depend on.</summary>
 /// <param name="Header">The circumstances.</param>
-/// <param name="Strong">Every operation on the registers, the reads after everything was healed among them.</param>
+/// <param name="Strong">Every operation on the registers, including the reads after healing.</param>
 /// <param name="Replicated">Every attempt on replicated state.</param>
 /// <param name="States">What each site held at rest.</param>
 /// <param name="Faults">The faults.</param>
@@ -13,27 +13,23 @@ public sealed record RecordedRun(
     IReadOnlyList<SiteState> States,
     IReadOnlyList<RecordedFault> Faults)
 {
-    /// <summary>
-    /// What every gateway and every silo answered at rest, beside what the stores hold; empty in a record of before such were kept.
-    /// </summary>
+    /// <summary>What every gateway and silo answered at rest, plus what the stores hold; empty in older records.</summary>
     public IReadOnlyList<SiteAnswer> Answers { get; init; } = [];
 
-    /// <summary>
-    /// What was recorded of grains of another application in the same silos, under the same faults; null when there was none.
-    /// </summary>
+    /// <summary>The record of another application's grains in the same silos, under the same faults; null if there was none.</summary>
     public RecordedRun? Application { get; init; }
 
-    /// <summary>Every transaction over registers of their own; empty when none were made.</summary>
+    /// <summary>Every transaction (they use separate registers); empty if there were none.</summary>
     internal IReadOnlyList<RecordedTransaction> Transactions { get; init; } = [];
 
     /// <summary>Accounts with their transfers; empty when there were none.</summary>
     internal IReadOnlyList<RecordedLedger> Ledgers { get; init; } = [];
 
-    /// <summary>Client of the reads after everything was healed, at a site.</summary>
+    /// <summary>The client name for a site's reads after healing.</summary>
     public static string FinalReader(string site) => $"final-{site}";
 }
 
-/// <summary>A fault as it was made.</summary>
+/// <summary>A fault as it was injected.</summary>
 public sealed record RecordedFault
 {
     /// <summary>Its number in the schedule.</summary>
@@ -45,7 +41,7 @@ public sealed record RecordedFault
     /// <summary>As in <see cref="World.FaultRequest.Target"/>.</summary>
     public required string Target { get; init; }
 
-    /// <summary>The site it hurt; empty for the link and for the arbiter's witness, null in a record of before it was kept.</summary>
+    /// <summary>The affected site; empty for the link and for the arbiter's witness, null in older records.</summary>
     public string? Site { get; init; }
 
     /// <summary>When it began, on the clock of the history.</summary>
@@ -54,17 +50,17 @@ public sealed record RecordedFault
     /// <summary>When it was to end, on the same clock.</summary>
     public required long EndsAt { get; init; }
 
-    /// <summary>Why it was not made; null when it was.</summary>
+    /// <summary>Why it was withheld; null if injected.</summary>
     public string? Withheld { get; init; }
 }
 
-/// <summary>Under which circumstances a run was made.</summary>
+/// <summary>The circumstances of a run.</summary>
 public sealed record RunHeader
 {
     /// <summary>Seed of the fault schedule.</summary>
     public required int Seed { get; init; }
 
-    /// <summary>How long faults were made.</summary>
+    /// <summary>How long faults were injected.</summary>
     public required double Seconds { get; init; }
 
     /// <summary>Profile of the world.</summary>
@@ -79,23 +75,19 @@ public sealed record RunHeader
     /// <summary>When the clients ended, on the same clock: every fault was healed and every process was back.</summary>
     public required long StoppedAt { get; init; }
 
-    /// <summary>Units of that clock in a second.</summary>
+    /// <summary>Units of that clock per second.</summary>
     public required long UnitsPerSecond { get; init; }
 
-    /// <summary>
-    /// How long it took from the healing of all faults until every process was back and every gateway brought answers of every site.
-    /// </summary>
+    /// <summary>Time from healing all faults until every process was back and every gateway got responses from every site.</summary>
     public required double WholeAfterSeconds { get; init; }
 
-    /// <summary>
-    /// How long the sites took from the end of the clients to the same bytes; null when they did not come to have them in the time given.
-    /// </summary>
+    /// <summary>Time from stopping the clients until the sites held the same bytes; null if they did not converge in time.</summary>
     public double? ConvergedAfterSeconds { get; init; }
 
-    /// <summary>Events that hubs were made to deliver again.</summary>
+    /// <summary>Events that hubs were made to redeliver.</summary>
     public long EventsRepeated { get; init; }
 
-    /// <summary>What was still not shipped to the other site when the time given was over; null when everything was.</summary>
+    /// <summary>What was still not shipped to the other site at the deadline; null if everything was.</summary>
     public string? Unshipped { get; init; }
 
     /// <summary>
@@ -103,11 +95,11 @@ public sealed record RunHeader
     /// </summary>
     public string? HeldUp { get; init; }
 
-    /// <summary>Names of all silos; null in a record of before they were asked themselves.</summary>
+    /// <summary>Names of all silos; null in records from before silos were queried directly.</summary>
     public IReadOnlyList<string>? Silos { get; init; }
 
     /// <summary>
-    /// For how long sites trusted the memory of their grains (<c>Replication:MaxMemoryAge</c>), in seconds; null: the default of 5.
+    /// How long sites trusted their grains' memory (<c>Replication:MaxMemoryAge</c>), in seconds; null for the default of 5.
     /// </summary>
     public double? MaxMemoryAgeSeconds { get; init; }
 

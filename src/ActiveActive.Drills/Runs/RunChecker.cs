@@ -4,7 +4,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.Drills.Runs;
 
-/// <summary>Holds a recorded run against everything that was promised. Needs no world.</summary>
+/// <summary>Checks a recorded run against all guarantees. Needs no world.</summary>
 public static class RunChecker
 {
     /// <summary>Checks.</summary>
@@ -97,7 +97,7 @@ public static class RunChecker
 
 /// <summary>What one check says about a run.</summary>
 /// <param name="Name">Name of the check.</param>
-/// <param name="Promise">What it holds the run against, in one line.</param>
+/// <param name="Promise">The guarantee it checks, in one line.</param>
 /// <param name="Violations">One sentence per violation; empty when the promise was kept.</param>
 public sealed record CheckVerdict(string Name, string Promise, IReadOnlyList<string> Violations)
 {

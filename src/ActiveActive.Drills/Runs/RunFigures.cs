@@ -2,7 +2,7 @@ using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Runs;
 
-/// <summary>What a run came to in numbers.</summary>
+/// <summary>A run's results in numbers.</summary>
 public static class RunFigures
 {
     /// <summary>How long after the end of a fault a gap in the writes still counts as its effect.</summary>
@@ -24,9 +24,9 @@ public static class RunFigures
     }
 
     /// <summary>
-    /// The longest time without an acknowledged write that a fault, or its aftermath, falls into. Faults that overlap share their gaps.
+    /// The longest gap between acknowledged writes that overlaps a fault or its aftermath. Overlapping faults share their gaps.
     /// </summary>
-    /// <param name="run">The run; beginning and end of its clients bound every gap.</param>
+    /// <param name="run">The run; its clients' start and stop times bound every gap.</param>
     /// <param name="fault">The fault.</param>
     /// <param name="writes">When writes were acknowledged, in order.</param>
     public static TimeSpan LongestGap(RecordedRun run, RecordedFault fault, IReadOnlyList<long> writes)
@@ -48,7 +48,7 @@ public static class RunFigures
     }
 
     /// <summary>The longest time without an acknowledged write while the clients worked.</summary>
-    /// <param name="run">The run; beginning and end of its clients bound every gap.</param>
+    /// <param name="run">The run; its clients' start and stop times bound every gap.</param>
     /// <param name="writes">When writes were acknowledged, in order.</param>
     public static TimeSpan LongestPause(RecordedRun run, IReadOnlyList<long> writes)
     {
@@ -58,7 +58,7 @@ public static class RunFigures
         return TimeSpan.FromSeconds((double)times.Zip(times.Skip(1)).Max(pair => pair.Second - pair.First) / run.Header.UnitsPerSecond);
     }
 
-    /// <summary>Operations by what their clients were told, e.g. of all that were recorded.</summary>
+    /// <summary>Counts operations by outcome, e.g. all recorded ones.</summary>
     public static IReadOnlyDictionary<RecordedOutcome, int> ByOutcome(IEnumerable<RecordedOutcome> outcomes)
     {
         var counted = outcomes.CountBy(o => o).ToDictionary();

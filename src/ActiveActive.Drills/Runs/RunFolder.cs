@@ -18,7 +18,7 @@ public static class RunFolder
     private const string Ledgers = "ledgers.jsonl";
     private const string Application = "application";
 
-    /// <summary>Writes a run, replacing what the folder has of an earlier one. The header comes last: a folder with one is whole.</summary>
+    /// <summary>Writes a run, replacing any earlier one in the folder. The header is written last, so it marks a complete folder.</summary>
     public static async Task WriteAsync(string folder, RecordedRun run, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(run);
@@ -48,7 +48,7 @@ public static class RunFolder
 
     /// <summary>Reads a run.</summary>
     /// <exception cref="IOException">A file is missing.</exception>
-    /// <exception cref="JsonException">A file holds something else.</exception>
+    /// <exception cref="JsonException">A file has unexpected content.</exception>
     public static async Task<RecordedRun> ReadAsync(string folder, CancellationToken cancellationToken)
     {
         var header = JsonSerializer.Deserialize(
@@ -71,7 +71,7 @@ public static class RunFolder
                 ? await ReadAsync(Path.Combine(folder, Application), cancellationToken).ConfigureAwait(false) : null,
         };
 
-        // A record of before they were kept has no such file.
+        // Older records have no such file.
         async Task<IReadOnlyList<T>> IfKeptAsync<T>(string name, JsonTypeInfo<T> type) => File.Exists(Path.Combine(folder, name))
             ? await HistoryFile.ReadAsync(Path.Combine(folder, name), type, cancellationToken).ConfigureAwait(false) : [];
     }
@@ -82,7 +82,7 @@ public static class RunFolder
 /// <param name="Key">The object.</param>
 /// <param name="Items">Elements of a set; null for anything else.</param>
 /// <param name="Number">Value of a counter; null for anything else.</param>
-/// <param name="Stored">Text form of stored bytes; null for what was read from callers' side.</param>
+/// <param name="Stored">Text form of the stored bytes; null for values read as a caller.</param>
 internal sealed record HeldObject(string Site, string Key, IReadOnlyList<string>? Items, long? Number, string? Stored)
 {
     public static IEnumerable<HeldObject> Of(SiteState state) =>

@@ -3,7 +3,7 @@ using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Runs;
 
-/// <summary>The verdicts over the transactions of a run. A run without any, such as one of an earlier release, has none.</summary>
+/// <summary>The verdicts on a run's transactions. A run without transactions, e.g. from an earlier release, has none.</summary>
 internal static class TransactionChecks
 {
     /// <summary>Name of the check that everything could be read in the end.</summary>
@@ -25,7 +25,7 @@ internal static class TransactionChecks
             yield return new(Answer, "S11: after healing no transaction is left in the way of another", [.. Unanswered(run)]);
     }
 
-    /// <summary>What did not happen that the verdicts need. Any site will do: a short run may hurt one all along.</summary>
+    /// <summary>What the verdicts need but never happened. Any site will do: a short run may keep one faulty throughout.</summary>
     public static IEnumerable<string> NotSeen(RecordedRun run)
     {
         if (run.Transactions.Count > 0 && !run.Transactions.Any(t => HasWrittenSeveral(t) && t.InvokedAt <= run.Header.StoppedAt))

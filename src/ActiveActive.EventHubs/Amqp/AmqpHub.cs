@@ -8,7 +8,7 @@ using Azure.Messaging.EventHubs;
 
 namespace ActiveActive.EventHubs.Amqp;
 
-/// <summary>Where a hub of Azure Event Hubs is and how to log in, for Microsoft's own client.</summary>
+/// <summary>Address and credentials of an Azure event hub, for Microsoft's client.</summary>
 internal sealed class AmqpHub
 {
     private readonly EventHubStreamOptions _options;
@@ -19,7 +19,7 @@ internal sealed class AmqpHub
     /// <summary>Its name.</summary>
     public string Hub { get; }
 
-    /// <exception cref="FormatException">The options do not say where the hub is, or mean another protocol.</exception>
+    /// <exception cref="FormatException">The options give no address, or select another protocol.</exception>
     public static AmqpHub From(EventHubStreamOptions options)
     {
         if (options.BootstrapServers is not null)
@@ -44,7 +44,7 @@ internal sealed class AmqpHub
         return new AmqpHub(options, hub, entity is not null);
     }
 
-    /// <summary>Makes a connection, which is opened with its first use and made anew by itself.</summary>
+    /// <summary>Creates a connection, which opens on first use and reconnects automatically.</summary>
     public EventHubConnection Connect()
     {
         var how = new EventHubConnectionOptions
@@ -57,9 +57,9 @@ internal sealed class AmqpHub
             : new EventHubConnection(text, Hub, how);
     }
 
-    /// <summary>Refuses a hub that could not be read on after a restart.</summary>
-    /// <exception cref="NotSupportedException">Its namespace is geo-replicated: positions there are texts that mean something only together
-    /// with the region that gave them, and a checkpoint is a number.</exception>
+    /// <summary>Rejects a hub where reading could not resume after a restart.</summary>
+    /// <exception cref="NotSupportedException">Its namespace is geo-replicated: positions there are strings, valid only together with the
+    /// region that issued them, while a checkpoint is a number.</exception>
     public void RequireReadable(EventHubProperties hub)
     {
         if (hub.IsGeoReplicationEnabled)
@@ -75,8 +75,8 @@ internal sealed class AmqpHub
 }
 
 /// <summary>
-/// How a stream's event lies in an AMQP message: its body is the payload; the properties <c>aa-key</c> and <c>aa-ns</c> are the stream's
-/// key and namespace, a character for each byte; <c>aa-enc</c> is the encoding. Events that came over the Kafka endpoint have bytes there.
+/// The layout of a stream event in an AMQP message: the body is the payload; the properties <c>aa-key</c> and <c>aa-ns</c> are the stream's
+/// key and namespace, one character per byte; <c>aa-enc</c> is the encoding. In events sent via the Kafka endpoint these are bytes.
 /// </summary>
 internal static class AmqpEnvelope
 {

@@ -10,22 +10,22 @@ using AzureReceiver = Azure.Messaging.EventHubs.Primitives.PartitionReceiver;
 namespace ActiveActive.EventHubs.Amqp;
 
 /// <summary>
-/// Reads the partitions that this silo owns, each by a receiver of its own on one connection. An event's sequence number is its offset. A
-/// reader claims its partition under a level that rises with time, so that the service cuts off the one before it.
+/// Reads the partitions this silo owns, with one receiver each on a shared connection. An event's sequence number is its offset. A reader
+/// claims its partition with an owner level that rises over time, so the service disconnects the previous one.
 /// </summary>
 internal sealed partial class AmqpReader : IHubReader
 {
     private const int MostTogether = 256;
 
-    /// <summary>How long a receiver waits for the next event before it looks whether it is to stop.</summary>
+    /// <summary>How long a receiver waits for the next event before checking whether to stop.</summary>
     private static readonly TimeSpan IdleWait = TimeSpan.FromSeconds(5);
 
-    /// <summary>The client connects anew by itself, and would read on in another life of the hub without a word.</summary>
+    /// <summary>The client reconnects automatically and would silently continue in a recreated hub.</summary>
     private static readonly TimeSpan IdentityPeriod = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// One that was cut off leaves its partition alone for so long, and twice as long each further time: it may be a silo that its cluster
-    /// has given up, and learns of it last.
+    /// A disconnected reader backs off this long, doubling each time: its cluster may have declared the silo dead, and the silo is the last
+    /// to know.
     /// </summary>
     private static readonly TimeSpan Superseded = TimeSpan.FromSeconds(5);
 
@@ -51,7 +51,7 @@ internal sealed partial class AmqpReader : IHubReader
     {
         (_hub, _options, _time, _logger) = (hub, options, time, logger);
         _connection = hub.Connect();
-        // While it opens a connection the client looks at nothing else: a hub that is silent then would be waited for a minute.
+        // While opening a connection the client ignores everything else, and would wait a minute for a silent hub.
         _retries = new EventHubsRetryOptions { TryTimeout = TimeSpan.FromSeconds(Math.Clamp(options.RequestTimeout.TotalSeconds, 1, 60)) };
         _client = new EventHubConsumerClient(
             options.ConsumerGroup, _connection, new EventHubConsumerClientOptions { RetryOptions = _retries });
@@ -122,7 +122,7 @@ internal sealed partial class AmqpReader : IHubReader
             if (_cutOff.TryGetValue(partition, out var last) && last.Wait - _time.GetElapsedTime(last.At) is var left
                 && left > TimeSpan.Zero)
                 await Task.Delay(left, _time, stop);
-            // Behind the last event, because the service refuses a position that it has not reached yet.
+            // Start after the last event: the service rejects a position it has not reached yet.
             var from = buffer.Next == 0 ? EventPosition.Earliest : EventPosition.FromSequenceNumber(buffer.Next - 1, isInclusive: false);
             await using var receiver = new AzureReceiver(
                 _options.ConsumerGroup, AmqpHub.IdOf(partition), from, _connection, new PartitionReceiverOptions
@@ -132,16 +132,16 @@ internal sealed partial class AmqpReader : IHubReader
                 });
             while (!stop.IsCancellationRequested)
             {
-                // Asked for one event the client answers as soon as it comes; asked for more it waits 20 ms for company.
+                // Asked for one event, the client returns it at once; asked for more, it waits 20 ms to fill the batch.
                 var events = (await receiver.ReceiveBatchAsync(1, IdleWait, stop)).ToList();
                 if (events.Count == 0) continue;
                 events.AddRange(await receiver.ReceiveBatchAsync(MostTogether, TimeSpan.Zero, stop));
                 foreach (var single in events)
                 {
-                    // Also in the middle: a reader that waited for long, or was connected anew, goes on with what is left.
+                    // Gaps also occur midway: after a long wait or a reconnect, a reader resumes with what is left.
                     if (single.SequenceNumber > buffer.Next && (await LogBoundsAsync(partition, stop)).Start > buffer.Next)
                         throw new HubUnavailableException($"the events from {buffer.Next} on are gone");
-                    // What waits to be taken has to be known of first, or nobody would make room.
+                    // Publish the buffered events first, or nobody would drain the buffer.
                     while (buffer.IsFull)
                     {
                         buffer.Publish();
@@ -156,7 +156,7 @@ internal sealed partial class AmqpReader : IHubReader
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Given back.
+            // Released.
         }
         catch (Exception failure)
         {
@@ -168,12 +168,12 @@ internal sealed partial class AmqpReader : IHubReader
         }
     }
 
-    /// <summary>How long to leave a partition alone that was taken away just now.</summary>
+    /// <summary>How long to back off from a partition that was just taken away.</summary>
     private TimeSpan WaitAfter(int partition) =>
         !_cutOff.TryGetValue(partition, out var last) || _time.GetElapsedTime(last.At) > last.Wait + LongestSuperseded ? Superseded
         : last.Wait * 2 < LongestSuperseded ? last.Wait * 2 : LongestSuperseded;
 
-    /// <summary>Ends the readings of a hub that was made anew: each goes on in the new one, from where that was applied.</summary>
+    /// <summary>Ends the readings of a recreated hub: each resumes in the new hub, from that hub's checkpoint.</summary>
     private async Task WatchAsync()
     {
         while (!_stopping.IsCancellationRequested)
@@ -190,7 +190,7 @@ internal sealed partial class AmqpReader : IHubReader
             }
             catch (Exception)
             {
-                // A hub that does not answer is noticed by its readers.
+                // The readers notice an unresponsive hub.
             }
         }
     }
@@ -219,7 +219,7 @@ internal sealed partial class AmqpReader : IHubReader
     /// <summary>One partition while it is read.</summary>
     private sealed class Reading(HubIdentity hub, PartitionBuffer buffer, CancellationTokenSource stop, SemaphoreSlim room)
     {
-        /// <summary>The life of the hub that it was begun in.</summary>
+        /// <summary>The hub incarnation in which it started.</summary>
         public HubIdentity Hub => hub;
 
         public PartitionBuffer Buffer => buffer;

@@ -6,14 +6,14 @@ using Azure.Messaging.EventHubs.Producer;
 namespace ActiveActive.EventHubs.Amqp;
 
 /// <summary>
-/// Writes to the hub, one batch at a time for each partition: several could change places when a connection is lost. What waits meanwhile
-/// is the next batch, so that batches grow with the load. The client repeats a batch whose answer was lost, so events may come twice.
+/// Writes to the hub with one batch in flight per partition: several could be reordered when a connection drops. Events queued meanwhile
+/// form the next batch, so batches grow with load. The client retries a batch whose response was lost, so duplicates are possible.
 /// </summary>
 internal sealed class AmqpSender : IHubSender
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>What an event takes in memory beside its payload.</summary>
+    /// <summary>Memory per event, on top of its payload.</summary>
     private const int EventOverhead = 512;
 
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
@@ -108,7 +108,7 @@ internal sealed class AmqpSender : IHubSender
                 _isRunning = true;
             }
 
-            // Not in the turn of the grain that sends first: all others would wait for it.
+            // Not in the first sender's grain turn: all others would wait for it.
             _ = Task.Run(RunAsync);
         }
 
@@ -147,7 +147,7 @@ internal sealed class AmqpSender : IHubSender
             }
             catch (Exception failure)
             {
-                // Before its first connection the client makes no batch: whoever waits hears of it now, and not one after the other.
+                // The client cannot create a batch until it has connected: fail all waiting calls now, not one by one.
                 if (!isSent) FailAll(failure);
                 var isKnown = failure is EventHubsException
                 {
@@ -157,7 +157,7 @@ internal sealed class AmqpSender : IHubSender
             }
         }
 
-        /// <summary>Fails what has waited for too long; false when nothing else is left.</summary>
+        /// <summary>Fails the calls that timed out; false if none is left.</summary>
         private bool HasAnyInTime()
         {
             lock (_gate)

@@ -39,7 +39,7 @@ internal sealed class AmqpTransport(
         }
     }
 
-    /// <summary>Only somebody who begins to read learns whether a consumer group exists.</summary>
+    /// <summary>The only way to learn whether a consumer group exists is to start reading.</summary>
     private async Task FindConsumerGroupAsync(
         EventHubConnection connection, EventHubsRetryOptions retries, CancellationToken cancellationToken)
     {

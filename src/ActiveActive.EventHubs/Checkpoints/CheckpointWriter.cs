@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.EventHubs.Checkpoints;
 
 /// <summary>
-/// Writes the newest applied offset of each partition to the store, at most once per interval: a checkpoint that lags means repeated events
-/// after a crash, never missing ones. A failed write is tried again at the next interval.
+/// Writes each partition's latest applied offset to the store, at most once per interval: a lagging checkpoint causes duplicates after a
+/// crash, never loss. A failed write is retried at the next interval.
 /// </summary>
 internal sealed partial class CheckpointWriter : IAsyncDisposable
 {
@@ -27,7 +27,7 @@ internal sealed partial class CheckpointWriter : IAsyncDisposable
     public void Advance(HubPartition partition, long appliedOffset) =>
         _progress.GetOrAdd(partition, static _ => new Progress()).Advance(appliedOffset);
 
-    /// <summary>Writes what is known of a partition now: it is about to be read by another silo.</summary>
+    /// <summary>Writes a partition's latest offset now, before another silo takes it over.</summary>
     public async Task FlushAsync(int partition, CancellationToken cancellationToken)
     {
         foreach (var (key, progress) in _progress)

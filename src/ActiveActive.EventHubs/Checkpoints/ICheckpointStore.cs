@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace ActiveActive.EventHubs;
 
 /// <summary>
-/// Keeps, per partition, the offset up to which everything is applied. Shared by all silos of the cluster: the silo that takes a partition
-/// over continues behind it. Called concurrently, also by two silos for one partition while it changes hands.
+/// Stores, per partition, the offset up to which all events are applied. Shared by all silos of the cluster: a silo that takes over a
+/// partition resumes after that offset. Called concurrently, even by two silos for one partition during a handover.
 /// </summary>
 public interface ICheckpointStore
 {
@@ -12,30 +12,30 @@ public interface ICheckpointStore
     ValueTask<long?> ReadAsync(HubPartition partition, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Records that every event up to and including <paramref name="appliedOffset"/> is applied. Must be a compare-and-max: a lower offset
-    /// than the one kept changes nothing, because the reader that lost a partition may report late.
+    /// Records that every event up to and including <paramref name="appliedOffset"/> is applied. Must be a compare-and-max: an offset lower
+    /// than the stored one is ignored, because a reader that lost the partition may report late.
     /// </summary>
     ValueTask AdvanceAsync(HubPartition partition, long appliedOffset, CancellationToken cancellationToken);
 }
 
-/// <summary>Who says that an event is applied.</summary>
+/// <summary>Who marks an event as applied.</summary>
 public enum CheckpointSource
 {
     /// <summary>
-    /// The subscriber, by returning from its handler without an exception. The provider keeps the offset up to which every subscriber of
-    /// every event has done so. Being fetched, cached or sent to a subscriber moves nothing.
+    /// The subscriber, when its handler returns without an exception. The provider stores the offset up to which all subscribers have
+    /// handled all events. Fetching, caching or sending an event does not advance it.
     /// </summary>
     HandlerReturned,
 
     /// <summary>
-    /// The application, which calls <see cref="ICheckpointStore.AdvanceAsync"/> itself, e.g. together with more that belongs to its
-    /// checkpoint. The provider only reads the store.
+    /// The application, which calls <see cref="ICheckpointStore.AdvanceAsync"/> itself, e.g. together with other checkpoint data. The
+    /// provider only reads the store.
     /// </summary>
     Application,
 }
 
 /// <summary>
-/// Keeps checkpoints in memory: gone with the process. For tests, and for readers that want everything again after a restart.
+/// Keeps checkpoints in memory until the process exits. For tests, and for readers that want a full replay after a restart.
 /// </summary>
 public sealed class VolatileCheckpointStore : ICheckpointStore
 {

@@ -11,8 +11,8 @@ namespace ActiveActive.EventHubs.Delivery;
 internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<HubPartition, long> onConsumed) : IQueueCache
 {
     /// <summary>
-    /// How long a container waits for a subscriber while there is none. The agent pins a stream it is about to look up, so this only covers
-    /// subscribers that come while their stream is already flowing.
+    /// How long a container without subscribers waits for one. The agent pins a stream it is about to look up, so this only covers
+    /// subscribers that join a stream already flowing.
     /// </summary>
     private static readonly TimeSpan UnclaimedFor = TimeSpan.FromSeconds(5);
 
@@ -27,7 +27,7 @@ internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<Hu
     /// <summary>Bytes held.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>The share of the most that is cached; from 1 on no more is read.</summary>
+    /// <summary>Cached bytes as a fraction of the limit; reading pauses at 1.</summary>
     public double Fill => (double)Bytes / maxBytes;
 
     /// <summary>Containers the receiver may add at once: none while the cache is full.</summary>
@@ -66,8 +66,8 @@ internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<Hu
     }
 
     /// <summary>
-    /// A cursor at a token, inclusive; without a token behind the newest container. A held container of the stream comes first in any case:
-    /// its subscriber may have been forgotten for inactivity, it may not.
+    /// A cursor at a token, inclusive; without a token, after the newest container. A held container of the stream always comes first: its
+    /// subscriber may have been dropped as inactive, but the container must not be.
     /// </summary>
     public IQueueCacheCursor GetCacheCursor(StreamId streamId, StreamSequenceToken? token)
     {
@@ -82,13 +82,13 @@ internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<Hu
         return cursor;
     }
 
-    /// <summary>The container that begins at a token; null when it is consumed or split meanwhile.</summary>
+    /// <summary>The container that starts at a token; null if it has since been consumed or split.</summary>
     public CachedBatch? Find(StreamId streamId, StreamSequenceToken? token) =>
         token is EventHubSequenceToken known && _lanes.TryGetValue(streamId, out var lane)
             ? lane.Items.FirstOrDefault(batch => batch.Container.First == known.Position)
             : null;
 
-    /// <summary>Replaces a container by one for each of its events, so that only the bad one among them waits.</summary>
+    /// <summary>Splits a container into one per event, so only the bad event is held up.</summary>
     public void Split(CachedBatch batch)
     {
         var lane = _lanes[batch.Container.StreamId];
@@ -97,7 +97,7 @@ internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<Hu
         foreach (var single in batch.Container.Singles().Select(container => new CachedBatch(container, batch.AddedAt)))
         {
             lane.Items.AddBefore(inLane, single);
-            // Containers of other streams may begin between its events, and what is consumed ends where the first open one begins.
+            // Other streams' containers may start between its events, and the consumed range ends at the first open container.
             while (last.Next is { } next && next.Value.Container.First < single.Container.First)
                 last = next;
             last = _inOrder.AddAfter(last, single);
@@ -110,7 +110,7 @@ internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<Hu
         batch.Split = true;
     }
 
-    /// <summary>Lets go of what every subscriber of the stream has consumed.</summary>
+    /// <summary>Releases what all of the stream's subscribers have consumed.</summary>
     internal void Release(StreamLane lane)
     {
         if (lane.Cursors.Count == 0)
@@ -162,8 +162,8 @@ internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<Hu
     }
 
     /// <summary>
-    /// Moves the mark over the containers that are done. Containers of different streams can interleave, so what is consumed ends in front
-    /// of the first event of the first container that is not done, wherever the others end.
+    /// Advances the mark past finished containers. Containers of different streams can interleave, so the consumed range ends before the
+    /// first event of the first unfinished container, wherever the others end.
     /// </summary>
     private void Advance()
     {
@@ -185,7 +185,7 @@ internal sealed class PartitionCache(long maxBytes, TimeProvider time, Action<Hu
     }
 }
 
-/// <summary>A container in the cache and what became of it.</summary>
+/// <summary>A cached container and its delivery state.</summary>
 internal sealed class CachedBatch(EventHubBatchContainer container, long addedAt)
 {
     public EventHubBatchContainer Container => container;
@@ -203,7 +203,7 @@ internal sealed class CachedBatch(EventHubBatchContainer container, long addedAt
     /// <summary>The application parked it: subscribers that rejected it may move on.</summary>
     public bool Parked { get; set; }
 
-    /// <summary>Taken apart into one container per event.</summary>
+    /// <summary>Split into one container per event.</summary>
     public bool Split { get; set; }
 }
 
@@ -218,7 +218,7 @@ internal sealed class StreamLane(StreamId stream)
 
     public bool IsUnclaimed => Cursors.Count == 0 && Items.Count > 0;
 
-    /// <summary>The oldest container that reaches a position. Consumed ones leave, so it is mostly the very first.</summary>
+    /// <summary>The oldest container that reaches a position. Usually the first, as consumed ones are removed.</summary>
     public CachedBatch? FirstFrom(PartitionPosition position)
     {
         foreach (var batch in Items)
@@ -229,9 +229,9 @@ internal sealed class StreamLane(StreamId stream)
 }
 
 /// <summary>
-/// One subscriber's place in a stream. The pulling agent asks for the next container only after the subscriber's handler has returned for
-/// the current one, or after the current one failed, which it records first: so moving on is the proof of consumption, and a failed
-/// container is handed out again until it is parked. The agent alone would go on behind it.
+/// One subscriber's position in a stream. The pulling agent asks for the next container only after the handler has returned for the current
+/// one, or after recording its failure. So advancing proves consumption, and a failed container is redelivered until it is parked. On its
+/// own, the agent would skip it.
 /// </summary>
 internal sealed class PartitionCacheCursor(PartitionCache cache, StreamLane lane, PartitionPosition next) : IQueueCacheCursor
 {

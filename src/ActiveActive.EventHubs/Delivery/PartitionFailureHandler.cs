@@ -5,9 +5,8 @@ using Orleans.Streams;
 namespace ActiveActive.EventHubs.Delivery;
 
 /// <summary>
-/// Hears from the pulling agent that a container was refused for the whole delivery time. A container of several events is taken apart
-/// first, so that only the bad one is asked about. The agent goes on in any case; the cursor does not let it
-/// (<see cref="PartitionCacheCursor"/>).
+/// Called by the pulling agent when a container was rejected for the whole delivery time. A multi-event container is split first, so the
+/// policy sees only the bad event. The agent always tries to move on; the cursor prevents it (<see cref="PartitionCacheCursor"/>).
 /// </summary>
 internal sealed partial class PartitionFailureHandler(
     string provider, int partition, Func<PartitionCache?> cache, IHubFailurePolicy? application, EventHubMetrics metrics, ILogger logger)
@@ -90,7 +89,7 @@ internal sealed partial class PartitionFailureHandler(
     private static partial void SubscriptionFailed(ILogger logger, string provider, StreamId stream, Guid subscription);
 }
 
-/// <summary>How long a refused container waits before it is offered again: 20 ms, doubling up to 5 s.</summary>
+/// <summary>Backoff before a rejected container is redelivered: 20 ms, doubling up to 5 s.</summary>
 internal sealed class RedeliveryBackoff : IMessageDeliveryBackoffProvider
 {
     private static readonly TimeSpan First = TimeSpan.FromMilliseconds(20);

@@ -15,7 +15,7 @@ internal static class EventEnvelope
     private const string NamespaceHeader = "aa-ns";
     private const string EncodingHeader = "aa-enc";
 
-    /// <summary>Written by AMQP clients only, who cannot give an event for a certain partition a key.</summary>
+    /// <summary>Written only by AMQP clients, which cannot set a key on an event sent to a specific partition.</summary>
     private const string KeyHeader = "aa-key";
 
     private const byte SmallText = 0xa1;
@@ -32,8 +32,8 @@ internal static class EventEnvelope
     }
 
     /// <summary>
-    /// The stream a message belongs to. A message without a key, which some other program wrote, belongs to the stream whose key is the
-    /// partition's number. <paramref name="previous"/> is answered again when it is the same, since neighbours mostly are.
+    /// The stream a message belongs to. A message without a key, written by another program, belongs to the stream keyed by the partition
+    /// number. Returns <paramref name="previous"/> if it matches, as it usually does for adjacent messages.
     /// </summary>
     public static StreamId StreamOf(Message<byte[], byte[]> message, int partition, StreamId previous) =>
         StreamOf(Sent(Header(message.Headers, KeyHeader)) ?? message.Key, Sent(Header(message.Headers, NamespaceHeader)), partition,
@@ -56,8 +56,8 @@ internal static class EventEnvelope
     };
 
     /// <summary>
-    /// What an AMQP client wrote reaches the Kafka endpoint as AMQP encodes it: a short text is its code, its length, and UTF-8. No text
-    /// begins with such a code.
+    /// An AMQP client's headers reach the Kafka endpoint AMQP-encoded: a short string is a type code, a length and UTF-8 bytes. No text
+    /// starts with such a code.
     /// </summary>
     private static byte[]? Sent(byte[]? header) => header is [SmallText, var length, ..] && header.Length == length + 2
         ? Encoding.Latin1.GetBytes(Encoding.UTF8.GetString(header.AsSpan(2)))
@@ -76,7 +76,7 @@ internal enum EventEncoding : byte
     /// <summary>Written by the Orleans serializer for a declared type, and read for the same.</summary>
     Orleans = 1,
 
-    /// <summary>Written by something newer than this reader, or not by this provider: no subscriber can read it.</summary>
+    /// <summary>Written by a newer version, or not by this provider: no subscriber can read it.</summary>
     Unknown = 255,
 }
 
@@ -86,8 +86,8 @@ internal readonly record struct HubEvent(
     [property: Id(0)] long Offset, [property: Id(1)] EventEncoding Encoding, [property: Id(2)] byte[] Payload);
 
 /// <summary>
-/// Events of one stream that were fetched together. Carries their bytes; they become objects only where the subscriber is, so that a
-/// container which crosses silos is copied once and never decoded on the way.
+/// Events of one stream that were fetched together. They stay bytes until they reach the subscriber, so a container that crosses silos is
+/// copied once and never decoded on the way.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("aa.EventHubBatch")]
 [SerializationCallbacks(typeof(OnDeserializedCallbacks))]
@@ -116,7 +116,7 @@ internal sealed class EventHubBatchContainer(
 
     public StreamSequenceToken SequenceToken => TokenOf(Events[0]);
 
-    /// <summary>Bytes held in memory on account of this container, with an estimate for the objects around the payloads.</summary>
+    /// <summary>Memory used by this container, including an estimate for the objects around the payloads.</summary>
     public int Bytes => Events.Sum(single => single.Payload.Length + 64) + 128;
 
     public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>()
@@ -125,10 +125,10 @@ internal sealed class EventHubBatchContainer(
             yield return Tuple.Create(Read<T>(single), (StreamSequenceToken)TokenOf(single));
     }
 
-    /// <summary>Nothing travels but the event: a request context would carry type names of whatever the producer put there.</summary>
+    /// <summary>Only the event is sent: a request context would carry the type names of whatever the producer put in it.</summary>
     public bool ImportRequestContext() => false;
 
-    /// <summary>The same events, one container each, so that one which cannot be delivered does not hold the others.</summary>
+    /// <summary>The same events, one container each, so an undeliverable event does not block the others.</summary>
     public IEnumerable<EventHubBatchContainer> Singles() =>
         Events.Select(single => new EventHubBatchContainer(StreamId, Partition, Generation, [single], _serializer));
 

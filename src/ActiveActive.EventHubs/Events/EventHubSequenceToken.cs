@@ -3,8 +3,7 @@ using Orleans.Streams;
 namespace ActiveActive.EventHubs;
 
 /// <summary>
-/// Where an event is: the partition of the hub and the offset in it. Handed to subscribers with each event, so that an application which
-/// keeps its own checkpoint knows what to store.
+/// An event's position: hub partition and offset. Passed to subscribers with each event, for applications that store their own checkpoint.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("aa.EventHubSequenceToken")]
 public sealed class EventHubSequenceToken : StreamSequenceToken
@@ -37,7 +36,7 @@ public sealed class EventHubSequenceToken : StreamSequenceToken
         protected set { }
     }
 
-    /// <summary>How often the reader has met a new life of the hub. Orders tokens within one reader, where offsets begin again.</summary>
+    /// <summary>How often the reader has seen the hub recreated. Orders one reader's tokens when offsets restart.</summary>
     [Id(2)]
     internal int Generation { get; private set; }
 
@@ -54,7 +53,7 @@ public sealed class EventHubSequenceToken : StreamSequenceToken
     public override int GetHashCode() => HashCode.Combine(Partition, SequenceNumber);
 
     /// <inheritdoc/>
-    /// <exception cref="ArgumentException">The other token is of another provider.</exception>
+    /// <exception cref="ArgumentException">The other token is from a different provider.</exception>
     public override int CompareTo(StreamSequenceToken? other) => other switch
     {
         null => 1,
@@ -67,7 +66,7 @@ public sealed class EventHubSequenceToken : StreamSequenceToken
     public override string ToString() => $"{Partition}@{SequenceNumber}";
 }
 
-/// <summary>A place in what one reader has seen of a partition: offsets begin again with each life of the hub.</summary>
+/// <summary>A position in a partition as one reader sees it: offsets restart whenever the hub is recreated.</summary>
 internal readonly record struct PartitionPosition(int Generation, long Offset) : IComparable<PartitionPosition>
 {
     public PartitionPosition Next => this with { Offset = Offset + 1 };

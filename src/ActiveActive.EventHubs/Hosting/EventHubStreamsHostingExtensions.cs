@@ -12,13 +12,12 @@ namespace Orleans.Hosting;
 public static class EventHubStreamsHostingExtensions
 {
     /// <summary>
-    /// The agents' timer only starts a loop that then waits for events itself; it is short because a full cache waits for its next tick.
+    /// The agents' timer only starts a loop that waits for events itself; the period is short because a full cache waits for the next tick.
     /// </summary>
     private static readonly TimeSpan AgentPeriod = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
-    /// Long, because a stream the agent forgets costs its subscribers a look-up; a subscriber that is being retried is not forgotten with
-    /// it.
+    /// Long, because a stream the agent forgets costs its subscribers a lookup; a subscriber being retried is not dropped with it.
     /// </summary>
     private static readonly TimeSpan StreamInactivity = TimeSpan.FromDays(2);
 

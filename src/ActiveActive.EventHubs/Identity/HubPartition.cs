@@ -1,6 +1,6 @@
 namespace ActiveActive.EventHubs;
 
-/// <summary>One partition of one life of a hub: what an offset counts in.</summary>
+/// <summary>One partition of one hub incarnation: the scope of an offset.</summary>
 /// <param name="Hub">The hub.</param>
 /// <param name="Partition">Number of the partition, from 0.</param>
 [GenerateSerializer, Immutable, Alias("aa.HubPartition")]
@@ -11,9 +11,8 @@ public readonly record struct HubPartition([property: Id(0)] HubIdentity Hub, [p
 }
 
 /// <summary>
-/// Names one life of one hub: a hub that is deleted and made again has another identity, so that offsets kept for the first are never used
-/// on the second. Made of the cluster id, the topic's name and the topic's creation id where the broker tells them, else of address and
-/// name.
+/// Identifies one incarnation of a hub: a deleted and recreated hub has a new identity, so old offsets are never used on it. Built from
+/// cluster id, topic name and topic creation id if the broker reports them, otherwise from address and name.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("aa.HubIdentity")]
 public readonly record struct HubIdentity
@@ -21,7 +20,7 @@ public readonly record struct HubIdentity
     [Id(0)]
     private readonly string? _value;
 
-    /// <summary>Wraps an identity that was kept somewhere.</summary>
+    /// <summary>Wraps a stored identity.</summary>
     /// <exception cref="ArgumentException">The text is empty.</exception>
     public HubIdentity(string value)
     {

@@ -5,7 +5,7 @@ using ActiveActive.InMemory;
 
 namespace ActiveActive.EventHubs.InMemory;
 
-/// <summary>A hub in this process that keeps the last of its events in memory: for tests and first steps. Safe for concurrent use.</summary>
+/// <summary>An in-process hub that keeps its latest events in memory, for tests and getting started. Thread-safe.</summary>
 internal sealed class VolatileHub
 {
     private const long KeptOfAPartition = 8 << 20;
@@ -17,8 +17,8 @@ internal sealed class VolatileHub
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isAway;
 
-    /// <param name="partitions">Partitions it has.</param>
-    /// <param name="kept">Bytes of events that it keeps of each, at least.</param>
+    /// <param name="partitions">Partition count.</param>
+    /// <param name="kept">Minimum bytes retained per partition.</param>
     public VolatileHub(int partitions, long kept = KeptOfAPartition)
     {
         _partitions = new VolatileLog[partitions];
@@ -26,17 +26,17 @@ internal sealed class VolatileHub
         Clear();
     }
 
-    /// <summary>Partitions it has.</summary>
+    /// <summary>Partition count.</summary>
     public int Partitions => _partitions.Length;
 
-    /// <summary>Which life of the hub this is.</summary>
-    /// <exception cref="HubUnavailableException">It is away.</exception>
+    /// <summary>The hub's current incarnation.</summary>
+    /// <exception cref="HubUnavailableException">It is down.</exception>
     public HubIdentity Identity => Ask(() => _identity);
 
     /// <summary>Stops answering until <see cref="Start"/>.</summary>
     public void Stop() => Change(() => _isAway = true);
 
-    /// <summary>Answers again, with everything it had.</summary>
+    /// <summary>Resumes answering, with all its data.</summary>
     public void Start() => Change(() => _isAway = false);
 
     /// <summary>Recreates the hub, empty.</summary>
@@ -46,30 +46,30 @@ internal sealed class VolatileHub
         Clear();
     });
 
-    /// <summary>How a provider reaches it.</summary>
-    /// <param name="way">What is between them; null for a provider of the hub's own site.</param>
+    /// <summary>Creates a provider's transport to it.</summary>
+    /// <param name="way">The network between them; null for a provider in the hub's own site.</param>
     /// <param name="options">The provider's settings.</param>
-    /// <param name="metrics">Its figures.</param>
+    /// <param name="metrics">Its metrics.</param>
     /// <param name="time">The clock.</param>
     public IHubTransport Connect(VolatileNetwork? way, EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time) =>
         new VolatileTransport(this, way, options, metrics, time);
 
     /// <summary>Stores events.</summary>
-    /// <exception cref="HubUnavailableException">It is away.</exception>
+    /// <exception cref="HubUnavailableException">It is down.</exception>
     public void Append(int partition, IEnumerable<HubMessage> messages) => Change(() =>
     {
         Require();
         foreach (var message in messages) _partitions[partition].Append(message);
     });
 
-    /// <summary>What a partition has.</summary>
-    /// <exception cref="HubUnavailableException">It is away.</exception>
+    /// <summary>A partition's bounds.</summary>
+    /// <exception cref="HubUnavailableException">It is down.</exception>
     public LogBounds Bounds(int partition) => Ask(() => new LogBounds(_partitions[partition].Start, _partitions[partition].End));
 
     /// <summary>Some events from an offset on; waits until there is one.</summary>
-    /// <param name="of">The life of the hub that the offset is of.</param>
+    /// <param name="of">The hub incarnation the offset belongs to.</param>
     /// <param name="offset">Offset of the first event.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="HubUnavailableException">The hub is down, was recreated, or no longer has the event. A reader that starts over
     /// learns where to resume.</exception>
     public async Task<IReadOnlyList<StoredEvent>> ReadAsync(HubPartition of, long offset, CancellationToken cancellationToken)
@@ -125,8 +125,8 @@ internal sealed class VolatileHub
     }
 }
 
-/// <summary>The events of one partition, of which only the last are kept.</summary>
-/// <param name="most">Bytes that are kept, at least; up to twice as many are.</param>
+/// <summary>The events of one partition; only the latest are kept.</summary>
+/// <param name="most">Minimum bytes retained; up to twice as many may be.</param>
 internal sealed class VolatileLog(long most)
 {
     private const int MaxBatch = 256;
@@ -155,7 +155,7 @@ internal sealed class VolatileLog(long most)
         return first >= _events.Count ? [] : _events.GetRange(first, Math.Min(MaxBatch, _events.Count - first));
     }
 
-    /// <summary>The oldest, many at once: taking one from the front moves all others.</summary>
+    /// <summary>Drops the oldest in bulk: removing one from the front shifts all others.</summary>
     private void Forget()
     {
         var count = 0;

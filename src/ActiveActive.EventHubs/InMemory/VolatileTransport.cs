@@ -5,7 +5,7 @@ using ActiveActive.InMemory;
 
 namespace ActiveActive.EventHubs.InMemory;
 
-/// <summary>The way to a hub in this process.</summary>
+/// <summary>The transport to an in-process hub.</summary>
 internal sealed class VolatileTransport(
     VolatileHub hub, VolatileNetwork? way, EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time) : IHubTransport
 {
@@ -107,7 +107,7 @@ internal sealed class VolatileTransport(
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // Given back.
+                // Released.
             }
             catch (Exception failure) when (failure is HubUnavailableException or OperationCanceledException)
             {

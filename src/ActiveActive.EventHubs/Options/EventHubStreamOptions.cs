@@ -18,9 +18,8 @@ public sealed class EventHubStreamOptions
     private HubProtocol? _protocol;
 
     /// <summary>
-    /// How to speak to the hub. <see cref="HubProtocol.Amqp"/> is for Azure Event Hubs alone: with managed identity, web sockets and
-    /// proxies. Default: AMQP with a <see cref="Namespace"/>, else Kafka. Those who read a hub and those who write to it need not use the
-    /// same.
+    /// The protocol to use. <see cref="HubProtocol.Amqp"/> is for Azure Event Hubs only and supports managed identity, web sockets and
+    /// proxies. Default: AMQP if <see cref="Namespace"/> is set, otherwise Kafka. A hub's readers and writers may use different protocols.
     /// </summary>
     public HubProtocol Protocol
     {
@@ -31,22 +30,22 @@ public sealed class EventHubStreamOptions
     /// <summary>With AMQP, instead of a connection string: <c>{namespace}.servicebus.windows.net</c>.</summary>
     public string? Namespace { get; set; }
 
-    /// <summary>Who logs in to <see cref="Namespace"/>, e.g. a managed identity. Nothing is asked for one unless it is set.</summary>
+    /// <summary>The credential for <see cref="Namespace"/>, e.g. a managed identity. None is looked up if this is unset.</summary>
     public TokenCredential? Credential { get; set; }
 
-    /// <summary>With AMQP: connects through port 443, where others are closed.</summary>
+    /// <summary>With AMQP: connects over port 443, for networks that block others.</summary>
     public bool UseWebSockets { get; set; }
 
-    /// <summary>With <see cref="UseWebSockets"/>: the proxy to go through. Default: that of the machine.</summary>
+    /// <summary>With <see cref="UseWebSockets"/>: the proxy to use. Default: the system proxy.</summary>
     public IWebProxy? Proxy { get; set; }
 
     /// <summary>With AMQP: the consumer group that readers belong to. It must exist.</summary>
     public string ConsumerGroup { get; set; } = "$Default";
 
     /// <summary>
-    /// Connection string of an Event Hubs namespace or hub, as the portal gives it. Sets servers (port 9093), SASL_SSL, user
-    /// <c>$ConnectionString</c> and, from <c>EntityPath</c>, <see cref="Hub"/>; values set beside it win, but for another hub, which is
-    /// refused.
+    /// Connection string of an Event Hubs namespace or hub, as shown in the portal. Sets servers (port 9093), SASL_SSL, user
+    /// <c>$ConnectionString</c> and, from <c>EntityPath</c>, <see cref="Hub"/>. Explicit settings take precedence, but a conflicting hub is
+    /// rejected.
     /// </summary>
     public string? ConnectionString
     {
@@ -64,9 +63,9 @@ public sealed class EventHubStreamOptions
     public string? Hub { get; set; }
 
     /// <summary>
-    /// How to connect. Default: with a connection string or an <see cref="AuthorityFile"/> over TLS (<c>SaslSsl</c>, without a user name
-    /// <c>Ssl</c>), else without it (<c>SaslPlaintext</c>, <c>Plaintext</c>). Set <c>SaslSsl</c> where a password crosses a network and the
-    /// broker's authority is one the machine trusts already.
+    /// How to connect. Default: TLS if a connection string or an <see cref="AuthorityFile"/> is set (<c>SaslSsl</c>, or <c>Ssl</c> without
+    /// a user name), otherwise no TLS (<c>SaslPlaintext</c>, <c>Plaintext</c>). Set <c>SaslSsl</c> if a password crosses a network and the
+    /// machine already trusts the broker's CA.
     /// </summary>
     public SecurityProtocol? SecurityProtocol { get; set; }
 
@@ -84,39 +83,39 @@ public sealed class EventHubStreamOptions
     internal Func<string>? CurrentPassword { get; set; }
 
     /// <summary>
-    /// How Kafka is shown the password: <c>Plain</c>, or <c>ScramSha256</c> and <c>ScramSha512</c>, which do not send it.
+    /// Kafka's SASL mechanism: <c>Plain</c>, or <c>ScramSha256</c> and <c>ScramSha512</c>, which do not send the password.
     /// </summary>
     public SaslMechanism SaslMechanism { get; set; } = SaslMechanism.Plain;
 
-    /// <summary>PEM file with the authorities to trust with TLS. Default: those of the machine.</summary>
+    /// <summary>PEM file with the CAs to trust for TLS. Default: the system trust store.</summary>
     public string? AuthorityFile { get; set; }
 
-    /// <summary>PEM file with the certificate that this process shows to Kafka, where brokers ask for one.</summary>
-    /// <remarks>It may be replaced while the process runs, and so may its key and the authorities.</remarks>
+    /// <summary>PEM file with the client certificate for Kafka brokers that require one.</summary>
+    /// <remarks>The certificate, its key and the CAs may be replaced at run time.</remarks>
     public string? CertificateFile { get; set; }
 
     /// <summary>PEM file with the private key of <see cref="CertificateFile"/>.</summary>
     public string? PrivateKeyFile { get; set; }
 
     /// <summary>
-    /// Partitions of the hub. Default: asked from the hub at start, which then must be reachable. Set it and a silo starts without the hub;
-    /// a hub with another number is refused when it is met.
+    /// The hub's partition count. Default: queried at startup, so the hub must be reachable. If set, a silo can start without the hub; a
+    /// hub with a different count is rejected on connecting.
     /// </summary>
     public int? PartitionCount { get; set; }
 
     /// <summary>
-    /// What this process does with the hub. A silo that only writes runs no readers; one that only reads makes no producer.
+    /// Whether this process reads, writes or both. A write-only silo runs no readers; a read-only one creates no producer.
     /// </summary>
     public StreamProviderDirection Direction { get; set; } = StreamProviderDirection.ReadWrite;
 
     /// <summary>Which partition a stream's events go to.</summary>
     public IEventHubPartitioner Partitioner { get; set; } = StreamHashPartitioner.Instance;
 
-    /// <summary>Who says that an event is applied.</summary>
+    /// <summary>Who marks an event as applied.</summary>
     public CheckpointSource Checkpoints { get; set; } = CheckpointSource.HandlerReturned;
 
     /// <summary>
-    /// How often a changed checkpoint is stored. Longer means fewer writes and more repeated events after a crash. 10 ms to 5 min.
+    /// How often a changed checkpoint is stored. Longer means fewer writes but more duplicates after a crash. 10 ms to 5 min.
     /// </summary>
     public TimeSpan CheckpointInterval { get; set; } = TimeSpan.FromSeconds(1);
 
@@ -124,60 +123,58 @@ public sealed class EventHubStreamOptions
     public StartPosition StartWithoutCheckpoint { get; set; } = StartPosition.Earliest;
 
     /// <summary>
-    /// How long a subscriber is retried before <see cref="IHubFailurePolicy"/> is asked. Nothing is skipped when it ends, whatever its
-    /// value. 10 ms to 1 day.
+    /// How long delivery is retried before <see cref="IHubFailurePolicy"/> is called. No event is ever skipped when this time expires,
+    /// whatever its value. 10 ms to 1 day.
     /// </summary>
     public TimeSpan MaxDeliveryTime { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long an idle reader waits for events before it looks around. New events end the wait at once. 10 ms to 10 s.</summary>
+    /// <summary>How long an idle reader waits for events per poll. New events end the wait at once. 10 ms to 10 s.</summary>
     public TimeSpan PollWait { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// Most events of one stream that are delivered together. More is faster and repeats more after a crash. 1 to 10,000.
-    /// </summary>
+    /// <summary>Maximum events of one stream per delivery. Higher is faster but redelivers more after a crash. 1 to 10,000.</summary>
     public int MaxBatchEvents { get; set; } = 500;
 
-    /// <summary>Most bytes of one fetch that are given to the pulling agent together. 1 KiB to 16 MiB.</summary>
+    /// <summary>Maximum bytes of one fetch passed to the pulling agent at once. 1 KiB to 16 MiB.</summary>
     public int MaxBatchBytes { get; set; } = 1 << 20;
 
-    /// <summary>Bytes per partition that may be fetched and not consumed; beyond it the partition is not read. 64 KiB to 1 GiB.</summary>
+    /// <summary>Maximum bytes per partition fetched but not yet consumed; above it, reading pauses. 64 KiB to 1 GiB.</summary>
     public int CacheBytes { get; set; } = 8 << 20;
 
     /// <summary>
-    /// How long the producer waits for company before it sends. 0 gives the lowest median, 5 ms the largest batches. 0 to 1 s.
+    /// How long the producer waits to fill a batch. 0 gives the lowest median latency, 5 ms the largest batches. 0 to 1 s.
     /// </summary>
     public TimeSpan Linger { get; set; } = TimeSpan.FromMilliseconds(1);
 
     /// <summary>
-    /// Bytes that may wait in the producer; beyond it calls fail with <see cref="OverloadedException"/>. 64 KiB to 1 GiB.
+    /// Maximum bytes queued in the producer; above it, calls fail with <see cref="OverloadedException"/>. 64 KiB to 1 GiB.
     /// </summary>
     public int ProducerQueueBytes { get; set; } = 32 << 20;
 
     /// <summary>Largest event, key and headers included. Event Hubs closes the connection above 1,046,528 bytes. 1 KiB to 16 MiB.</summary>
     public int MaxEventBytes { get; set; } = 1_000_000;
 
-    /// <summary>How long an event is tried before the call fails. 100 ms to 10 min.</summary>
+    /// <summary>How long a send is retried before the call fails. 100 ms to 10 min.</summary>
     public TimeSpan ProduceTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long the hub may take to answer a question at start (partitions, offsets, identity). 100 ms to 1 min.</summary>
+    /// <summary>Timeout for hub queries at startup (partitions, offsets, identity). 100 ms to 1 min.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The last word on librdkafka's settings, after everything above. For what this class does not name; a setting that breaks ordering or
-    /// idempotence breaks promises.
+    /// Overrides librdkafka's settings; applied last. For settings this class does not expose. A setting that breaks ordering or
+    /// idempotence breaks guarantees.
     /// </summary>
     public Action<ClientConfig>? ConfigureClient { get; set; }
 
-    /// <summary>The hub itself, when it is in this process; null for one that has to be reached.</summary>
+    /// <summary>The in-process hub; null for a remote one.</summary>
     internal VolatileHub? Memory { get; set; }
 
-    /// <summary>What is between this process' site and <see cref="Memory"/>; null when it is of the same site.</summary>
+    /// <summary>The network between this process's site and <see cref="Memory"/>; null if they share a site.</summary>
     internal VolatileNetwork? WayToMemory { get; set; }
 
     /// <summary>The hub that a connection string is for, its <c>EntityPath</c>; null when it is for a whole namespace.</summary>
     /// <param name="connectionString">As for <see cref="ConnectionString"/>.</param>
-    /// <exception cref="FormatException">It is no connection string of Event Hubs; the message says what is missing and does not repeat
-    /// it.</exception>
+    /// <exception cref="FormatException">It is not an Event Hubs connection string; the message says what is missing without echoing the
+    /// string.</exception>
     public static string? HubOf(string connectionString)
     {
         ArgumentNullException.ThrowIfNull(connectionString);
@@ -188,7 +185,7 @@ public sealed class EventHubStreamOptions
     public override string ToString() => $"{Hub ?? "?"} on {BootstrapServers ?? "?"}";
 }
 
-/// <summary>How a hub is spoken to.</summary>
+/// <summary>A hub's wire protocol.</summary>
 public enum HubProtocol
 {
     /// <summary>Kafka's: Apache Kafka, Redpanda, and the Kafka endpoint of Azure Event Hubs.</summary>

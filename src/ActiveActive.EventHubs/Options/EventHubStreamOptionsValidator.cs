@@ -6,9 +6,7 @@ using Orleans.Streams;
 
 namespace ActiveActive.EventHubs.Options;
 
-/// <summary>
-/// Checks a provider's settings, together, when the host starts. A message carries setting, value and remedy, and no secret.
-/// </summary>
+/// <summary>Validates all of a provider's settings at host startup. Each message gives setting, value and remedy, but no secret.</summary>
 internal sealed class EventHubStreamOptionsValidator(
     EventHubStreamOptions options, string name, bool canReadCheckpoints) : IConfigurationValidator
 {

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 
 namespace ActiveActive.EventHubs.Options;
 
-/// <summary>Where a hub is and how to log in, whichever way the options say it. Keeps its secrets to itself.</summary>
+/// <summary>A hub's address and credentials, however the options specify them. Never exposes secrets.</summary>
 internal sealed class HubConnection
 {
     private readonly string? _userName;
@@ -47,7 +47,7 @@ internal sealed class HubConnection
                 + $"use a connection string for '{hub}'");
         var userName = options.UserName ?? (azure is null ? null : "$ConnectionString");
         var password = options.Password ?? options.ConnectionString;
-        // Neither an authority to trust nor a certificate is of any use without TLS: who names one expects it.
+        // A CA or a certificate is useless without TLS, so setting either implies it.
         var isTls = azure is { IsEmulator: false } || !string.IsNullOrEmpty(options.AuthorityFile)
             || !string.IsNullOrEmpty(options.CertificateFile);
         var protocol = options.SecurityProtocol ?? (isTls, userName) switch
@@ -78,7 +78,7 @@ internal sealed class HubConnection
         config.SocketKeepaliveEnable = true;
         config.SocketNagleDisable = true;
 
-        // A hub that comes back should be met soon: the default waits up to ten seconds.
+        // Reconnect quickly when a hub comes back: the default waits up to ten seconds.
         config.ReconnectBackoffMs = 50;
         config.ReconnectBackoffMaxMs = 1_000;
         config.AllowAutoCreateTopics = false;
@@ -94,7 +94,7 @@ internal sealed class HubConnection
 /// <param name="Port">Port of the Kafka endpoint.</param>
 /// <param name="EntityPath">The hub it is for; null for a whole namespace.</param>
 /// <param name="IsEmulator">Whether it is for the emulator, which has no TLS.</param>
-/// <param name="IsToken">Whether it holds a token that was made from a key, instead of the key.</param>
+/// <param name="IsToken">Whether it holds a token derived from a key, instead of the key.</param>
 internal sealed record EventHubsConnectionString(string Host, int Port, string? EntityPath, bool IsEmulator, bool IsToken)
 {
     private const int KafkaPort = 9093;

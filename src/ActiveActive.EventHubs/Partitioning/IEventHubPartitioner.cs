@@ -17,12 +17,12 @@ public interface IEventHubPartitioner
 }
 
 /// <summary>
-/// For streams that are a partition each: the stream's key is the partition's number in decimal digits, e.g. namespace
-/// <c>replication/a</c>, key <c>17</c>. Streams with any other key are refused.
+/// Maps each stream to its own partition: the stream's key is the partition number in decimal, e.g. namespace <c>replication/a</c>, key
+/// <c>17</c>. Streams with any other key are rejected.
 /// </summary>
 public sealed class NumberedPartitioner : IEventHubPartitioner
 {
-    /// <summary>The only instance: it has no state.</summary>
+    /// <summary>The singleton; it is stateless.</summary>
     public static NumberedPartitioner Instance { get; } = new();
 
     /// <summary>The stream that is a whole partition of a hub.</summary>
@@ -47,7 +47,7 @@ public sealed class NumberedPartitioner : IEventHubPartitioner
 /// </summary>
 public sealed class StreamHashPartitioner : IEventHubPartitioner
 {
-    /// <summary>The only instance: it has no state.</summary>
+    /// <summary>The singleton; it is stateless.</summary>
     public static StreamHashPartitioner Instance { get; } = new();
 
     /// <inheritdoc/>

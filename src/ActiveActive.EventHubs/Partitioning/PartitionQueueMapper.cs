@@ -3,7 +3,7 @@ using Orleans.Streams;
 namespace ActiveActive.EventHubs.Partitioning;
 
 /// <summary>
-/// One queue of Orleans = one partition of the hub. Queues lie evenly on the ring, so that the ring balancer spreads them over the silos.
+/// One Orleans queue per hub partition. Queues are evenly spaced on the ring, so the ring balancer spreads them over the silos.
 /// </summary>
 internal sealed class PartitionQueueMapper : IConsistentRingStreamQueueMapper
 {

@@ -9,9 +9,9 @@ using ErrorCode = Confluent.Kafka.ErrorCode;
 namespace ActiveActive.EventHubs.Producing;
 
 /// <summary>
-/// Writes to the hub: idempotent, acknowledged by all replicas, in order per partition. One librdkafka producer for the process and
-/// provider. After a fatal error (the broker lost track of the sequence, or was made anew) it is replaced; what was in flight then has an
-/// unknown outcome, and is told so: a producer that is disposed of reports nothing any more. Thread-safe.
+/// Writes to the hub: idempotent, acknowledged by all replicas, ordered per partition. One librdkafka producer per process and provider. It
+/// is replaced after a fatal error (the broker lost track of the sequence, or was recreated); sends in flight then fail with an unknown
+/// outcome, because a disposed producer reports nothing more. Thread-safe.
 /// </summary>
 internal sealed partial class HubProducer(
     HubConnection connection, EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time, ILogger logger)
@@ -33,7 +33,7 @@ internal sealed partial class HubProducer(
         var (key, headers) = (Array.Empty<byte>(), new Headers());
         for (var i = 0; i < sent.Length; i++)
         {
-            // Neighbours are mostly of one stream: they share what names it.
+            // Neighbours usually share a stream, so reuse its identifiers.
             if (i == 0 || messages[i].Stream != messages[i - 1].Stream || messages[i].Encoding != messages[i - 1].Encoding)
                 (key, headers) = (messages[i].Stream.Key.ToArray(), EventEnvelope.HeadersFor(messages[i].Stream, messages[i].Encoding));
             sent[i] = new Message<byte[], byte[]> { Key = key, Headers = headers, Value = messages[i].Payload };
@@ -43,7 +43,7 @@ internal sealed partial class HubProducer(
     }
 
     /// <summary>Sends events to one partition, in order; completes when the hub has them all.</summary>
-    /// <exception cref="OverloadedException">The producer's queue is full; not one of the events was sent.</exception>
+    /// <exception cref="OverloadedException">The producer's queue is full; no event was sent.</exception>
     /// <exception cref="ActiveActiveException">With its outcome: <see cref="CallOutcome.NotApplied"/> only when no event of the call was
     /// stored.</exception>
     public async Task SendAsync(int partition, IReadOnlyList<Message<byte[], byte[]>> messages)
@@ -52,7 +52,7 @@ internal sealed partial class HubProducer(
         var started = time.GetTimestamp();
         var target = new TopicPartition(connection.Hub, partition);
         var (producer, isOneByOne) = Producer();
-        // Before anything is sent: whoever disposes of the producer afterwards finds it there, and what is sent later is refused.
+        // Register before sending: a later disposal of the producer finds this entry, and sends after that are rejected.
         _underWay[sending] = producer;
         for (var i = 0; i < messages.Count; i++)
         {
@@ -80,7 +80,7 @@ internal sealed partial class HubProducer(
         if (failure.Code == ErrorCode.MsgSizeTooLarge && !isOneByOne
             && messages.All(message => message.Value.Length < options.MaxEventBytes))
         {
-            // The hub refuses what came together: what of it is too large shows only when each comes alone.
+            // The hub rejects the whole batch: only sending singly shows which message is too large.
             SendOneByOne(producer);
             if (sending.Outcome == CallOutcome.NotApplied)
             {
@@ -147,7 +147,7 @@ internal sealed partial class HubProducer(
         .SetErrorHandler((producer, error) =>
         {
             ClientFailed(logger, connection.Hub, error.Code, error.Reason);
-            // Said here only: what the reports and refusals of its messages carry from then on looks like an error that passes.
+            // Reported as fatal only here: later delivery reports and rejections look like transient errors.
             if (error.IsFatal) Replace(producer, error);
         })
         .Build();
@@ -162,11 +162,11 @@ internal sealed partial class HubProducer(
         }
 
         Replaced(logger, connection.Hub, fatal.Reason);
-        // It may wait for answers that do not come: not on the caller's time.
+        // It may wait for responses that never come: do not block the caller.
         ThreadPool.UnsafeQueueUserWorkItem(End, broken, preferLocal: false);
     }
 
-    /// <summary>From now on. What is under way comes to its end.</summary>
+    /// <summary>Applies from now on. Sends in flight run to completion.</summary>
     private void SendOneByOne(IProducer<byte[], byte[]> before)
     {
         lock (_gate)
@@ -179,7 +179,7 @@ internal sealed partial class HubProducer(
         ThreadPool.UnsafeQueueUserWorkItem(End, before, preferLocal: false);
     }
 
-    /// <summary>Lets a producer report what it can, and reports the rest for it.</summary>
+    /// <summary>Lets a producer report what it can, then reports the rest on its behalf.</summary>
     private void End(IProducer<byte[], byte[]> producer)
     {
         try
@@ -188,7 +188,7 @@ internal sealed partial class HubProducer(
         }
         catch (KafkaException)
         {
-            // It has given up for good; what it has not reported is told below.
+            // It has failed permanently; unreported sends are handled below.
         }
 
         producer.Dispose();
@@ -210,7 +210,7 @@ internal sealed partial class HubProducer(
 
         public CallOutcome Outcome => _anyPossiblyStored ? CallOutcome.Unknown : CallOutcome.NotApplied;
 
-        /// <summary>Nobody reports on it any more.</summary>
+        /// <summary>No more reports will arrive for it.</summary>
         public void Abandon()
         {
             lock (_gate)

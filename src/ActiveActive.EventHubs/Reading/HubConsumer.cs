@@ -11,14 +11,14 @@ namespace ActiveActive.EventHubs.Reading;
 
 /// <summary>
 /// Reads all partitions of one hub that this silo owns, with one librdkafka consumer and one thread. Partitions are assigned by the pulling
-/// agents, never by a consumer group. Whenever all connections were lost, what follows may come from another life of the hub: every
-/// partition is failed, and its receiver starts again from the identity it then finds. Thread-safe.
+/// agents, never by a consumer group. After all connections were lost, the hub may have been recreated: every partition is failed, and its
+/// receiver restarts with the identity it then finds. Thread-safe.
 /// </summary>
 internal sealed partial class HubConsumer : IHubReader
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Most events that are taken over before their readers hear of the first.</summary>
+    /// <summary>Maximum events buffered before their readers are notified.</summary>
     private const int MostTogether = 256;
 
     private readonly HubConnection _connection;
@@ -39,7 +39,7 @@ internal sealed partial class HubConsumer : IHubReader
         (_connection, _options, _logger) = (connection, options, logger);
         _consumer = new ConsumerBuilder<byte[], byte[]>(connection.Configure(new ConsumerConfig
         {
-            // librdkafka wants a group's name even where no group is used.
+            // librdkafka requires a group name even if no group is used.
             GroupId = "$Default",
             EnableAutoCommit = false,
             EnableAutoOffsetStore = false,
@@ -62,7 +62,7 @@ internal sealed partial class HubConsumer : IHubReader
         _thread.Start();
     }
 
-    /// <summary>Which life of the hub this is. Asked once for all partitions, and again after a lost connection.</summary>
+    /// <summary>The hub's incarnation. Queried once for all partitions, and again after a lost connection.</summary>
     /// <exception cref="KafkaException">The hub does not answer, or does not exist.</exception>
     public async Task<HubIdentity> IdentityAsync(CancellationToken cancellationToken)
     {
@@ -106,8 +106,8 @@ internal sealed partial class HubConsumer : IHubReader
     }
 
     /// <summary>
-    /// Reads a partition from where its buffer ends. By assigning it anew: librdkafka notices a resumed partition only at its next tick, up
-    /// to a second later, and an assigned one at once.
+    /// Resumes a partition at the end of its buffer by reassigning it: librdkafka notices an assignment at once, but a resume only at its
+    /// next tick, up to a second later.
     /// </summary>
     public void Resume(int partition)
     {
@@ -156,7 +156,7 @@ internal sealed partial class HubConsumer : IHubReader
             }
             catch (Exception failure)
             {
-                // Nothing that happens to one message may end the thread that reads all partitions.
+                // A failure on one message must not end the thread that reads all partitions.
                 ReadFailed(_logger, failure, _connection.Hub);
                 Fail(null, new Error(ErrorCode.Local_Fail, failure.Message));
             }
@@ -167,7 +167,7 @@ internal sealed partial class HubConsumer : IHubReader
         }
     }
 
-    /// <summary>Stops reading a partition whose buffer is full or gone. Whoever emptied it meanwhile wins.</summary>
+    /// <summary>Stops reading a partition whose buffer is full or gone. A concurrent drain wins.</summary>
     private void LeaveAlone(int partition)
     {
         lock (_assignGate)
@@ -178,7 +178,7 @@ internal sealed partial class HubConsumer : IHubReader
     private void OnClientError(Error error)
     {
         ClientFailed(_logger, _connection.Hub, error.Code, error.Reason);
-        // One lost connection of several is ordinary; after losing all, what answers next may be another life of the hub.
+        // Losing one of several connections is normal; after losing all, the hub may have been recreated.
         if (error.IsFatal || error.Code == ErrorCode.Local_AllBrokersDown)
             Fail(null, error);
     }
@@ -223,15 +223,13 @@ internal sealed partial class HubConsumer : IHubReader
         }
     }
 
-    /// <summary>
-    /// Without a cluster id the address stands for it; without a topic id a hub made anew cannot be told from the old one.
-    /// </summary>
+    /// <summary>Without a cluster id the address is used; without a topic id a recreated hub looks the same as the old one.</summary>
     private HubIdentity Identity(string? clusterId, Uuid? topicId)
     {
         var cluster = string.IsNullOrEmpty(clusterId) ? _connection.Servers : clusterId;
         if (topicId is null)
             return new HubIdentity($"{cluster}/{_connection.Hub}");
-        // The client writes ids in base 64, and versions of it in two alphabets: neither is to become part of a stored identity.
+        // The client formats ids in base64, with an alphabet that varies by version: keep that out of a stored identity.
         var id = Convert.FromBase64String(topicId.ToString().Replace('-', '+').Replace('_', '/').TrimEnd('=') + "==");
         return new HubIdentity(
             id.All(single => single == 0) ? $"{cluster}/{_connection.Hub}" : $"{cluster}/{_connection.Hub}/{Convert.ToHexStringLower(id)}");

@@ -3,8 +3,8 @@ using ActiveActive.EventHubs.Transport;
 namespace ActiveActive.EventHubs.Reading;
 
 /// <summary>
-/// Asks how far the hub has come with the partitions that are read here. What is read tells it only while reading goes on, and how much is
-/// still to be read matters most when it does not.
+/// Polls the log end of the partitions read here. Fetched events reveal it only while reading makes progress, and the backlog matters most
+/// when it does not.
 /// </summary>
 internal sealed class LogEndWatch : IAsyncDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class LogEndWatch : IAsyncDisposable
     public LogEndWatch(IHubReader reader, EventHubMetrics metrics, TimeProvider time) =>
         _running = Task.Run(() => RunAsync(reader, metrics, time, _stopping.Token));
 
-    /// <summary>May be called again, as a container does.</summary>
+    /// <summary>Idempotent: a container may call it again.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -30,12 +30,12 @@ internal sealed class LogEndWatch : IAsyncDisposable
             try
             {
                 await Task.Delay(Period, time, stopping);
-                // One after the other: a hub that does not answer is asked once in a round.
+                // Sequential, so an unresponsive hub is queried only once per round.
                 foreach (var (partition, figures) in metrics.Read) figures.Seen((await reader.LogBoundsAsync(partition, stopping)).End);
             }
             catch (Exception)
             {
-                // Its readers notice, and say so.
+                // Its readers notice and report it.
             }
         }
     }

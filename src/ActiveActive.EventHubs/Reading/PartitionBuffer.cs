@@ -3,8 +3,8 @@ using ActiveActive.EventHubs.Events;
 namespace ActiveActive.EventHubs.Reading;
 
 /// <summary>
-/// Events between the client's thread, which puts them in, and the partition's receiver, which takes them. Bounded: when it is full it asks
-/// for the partition to be left alone, and when half of it is taken for it to be read again, from <see cref="Next"/>.
+/// Buffers events between the client's thread and the partition's receiver. Bounded: when full, it asks for the partition to be paused;
+/// when half drained, to be resumed from <see cref="Next"/>.
 /// </summary>
 internal sealed class PartitionBuffer(long start, int maxBytes)
 {
@@ -16,7 +16,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
     private bool _full;
     private string? _fault;
 
-    /// <summary>Whether the partition is to be left alone.</summary>
+    /// <summary>Whether the partition should be paused.</summary>
     public bool IsFull
     {
         get
@@ -26,7 +26,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
         }
     }
 
-    /// <summary>The offset behind the last event that was put in.</summary>
+    /// <summary>The offset after the last event added.</summary>
     public long Next
     {
         get
@@ -36,7 +36,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
         }
     }
 
-    /// <summary>Why no more events come; null while they do.</summary>
+    /// <summary>Why the buffer failed; null if it has not.</summary>
     public string? Fault
     {
         get
@@ -46,12 +46,12 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
         }
     }
 
-    /// <summary>The stream of the event that was put in last. For whoever puts them in: neighbours are mostly of one stream.</summary>
+    /// <summary>The stream of the last event added. A hint for the writer: adjacent events usually share a stream.</summary>
     public StreamId LastStream { get; private set; }
 
     /// <summary>
-    /// Adds an event, which its reader hears of with <see cref="Publish"/>. Answers <see cref="IsFull"/>. What still comes while it is full
-    /// will come again.
+    /// Adds an event; <see cref="Publish"/> notifies the reader. Returns <see cref="IsFull"/>. Events that arrive while it is full are
+    /// refetched.
     /// </summary>
     public bool Add(StreamId stream, HubEvent single)
     {
@@ -67,7 +67,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
         }
     }
 
-    /// <summary>Wakes whoever waits for events.</summary>
+    /// <summary>Wakes any waiting reader.</summary>
     public void Publish()
     {
         lock (_gate)
@@ -85,9 +85,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
         }
     }
 
-    /// <summary>
-    /// Takes events up to the given bounds, at least one when there is one. Tells whether the partition is to be read again.
-    /// </summary>
+    /// <summary>Takes events up to the given bounds, at least one if available. Reports whether to resume the partition.</summary>
     public List<(StreamId Stream, HubEvent Event)> Take(int maxTakenBytes, out bool resume)
     {
         var taken = new List<(StreamId, HubEvent)>();

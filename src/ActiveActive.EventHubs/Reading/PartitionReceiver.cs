@@ -9,8 +9,8 @@ using Orleans.Streams;
 namespace ActiveActive.EventHubs.Reading;
 
 /// <summary>
-/// Reads one partition for its pulling agent. Life cycle: made when the silo takes the partition; finds identity, checkpoint and log bounds
-/// at the first read, and again whenever reading failed, for as long as it takes; <see cref="Shutdown"/> gives the partition back.
+/// Reads one partition for its pulling agent. Lifecycle: created when the silo acquires the partition; looks up identity, checkpoint and
+/// log bounds at the first read and after each read failure, retrying indefinitely; <see cref="Shutdown"/> releases the partition.
 /// </summary>
 internal sealed partial class PartitionReceiver(
     int partition, EventHubReaders readers, PartitionCache cache) : IQueueAdapterReceiver
@@ -24,7 +24,9 @@ internal sealed partial class PartitionReceiver(
     private int _generation = -1;
     private long _next;
 
-    /// <summary>The partition is looked up at the first read: the agent asks once only, and the hub may be out of reach then.</summary>
+    /// <summary>
+    /// The partition is looked up at the first read: the agent calls this only once, and the hub may be unreachable then.
+    /// </summary>
     public Task Initialize(TimeSpan timeout) => Task.CompletedTask;
 
     public Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount) => GetQueueMessagesAsync(maxCount, CancellationToken.None);
@@ -58,7 +60,7 @@ internal sealed partial class PartitionReceiver(
     }
 
     /// <summary>
-    /// Says when the cache dropped containers, which proves nothing about them: checkpoints come from the cache's own account.
+    /// Reports containers the cache dropped, which proves nothing about them: checkpoints come from the cache's own tracking.
     /// </summary>
     public Task MessagesDeliveredAsync(IList<IBatchContainer> messages) => Task.CompletedTask;
 
@@ -192,10 +194,10 @@ internal sealed record EventHubReaders(
 /// <param name="Gap">Whether events that were wanted are missing.</param>
 internal readonly record struct StartDecision(long Offset, bool Gap)
 {
-    /// <param name="wanted">The offset behind the last one applied; null when nothing is known of this life of the hub.</param>
+    /// <param name="wanted">The offset after the last one applied; null if nothing is known about this hub incarnation.</param>
     /// <param name="logStart">First offset in the log.</param>
     /// <param name="logEnd">Offset the next event will get.</param>
-    /// <param name="withoutCheckpoint">What to do when nothing is wanted.</param>
+    /// <param name="withoutCheckpoint">Where to start if no offset is wanted.</param>
     public static StartDecision For(long? wanted, long logStart, long logEnd, StartPosition withoutCheckpoint) => wanted switch
     {
         null => new(withoutCheckpoint == StartPosition.Earliest ? logStart : logEnd, false),

@@ -3,9 +3,9 @@ namespace ActiveActive.EventHubs;
 /// <summary>Where a partition without a checkpoint is read from.</summary>
 public enum StartPosition
 {
-    /// <summary>Its first event that is still there.</summary>
+    /// <summary>Its oldest retained event.</summary>
     Earliest,
 
-    /// <summary>The first event that arrives after the reader. What was there before is not delivered.</summary>
+    /// <summary>The first event written after the reader starts. Earlier events are not delivered.</summary>
     Latest,
 }

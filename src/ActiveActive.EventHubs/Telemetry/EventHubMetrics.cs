@@ -79,7 +79,7 @@ internal sealed class EventHubMetrics : IDisposable
 
     public void ReadFailed(int partition) => _readFailures.Add(1, _provider, new("partition", partition));
 
-    /// <summary>What the gauges show of a partition while this silo reads it.</summary>
+    /// <summary>A partition's gauge values while this silo reads it.</summary>
     public PartitionFigures Reading(int partition, PartitionCache cache)
     {
         _undeliverable.Expect(_provider, new("partition", partition));
@@ -96,7 +96,7 @@ internal sealed class EventHubMetrics : IDisposable
     private IEnumerable<Measurement<T>> Observe<T>(Func<PartitionFigures, T> figure) where T : struct =>
         _partitions.Select(pair => new Measurement<T>(figure(pair.Value), _provider, new("partition", pair.Key)));
 
-    /// <summary>Figures of one partition; written by its reader, read by the gauges.</summary>
+    /// <summary>Metrics of one partition; written by its reader, read by the gauges.</summary>
     internal sealed class PartitionFigures(PartitionCache cache)
     {
         private long _logEnd;
@@ -106,10 +106,10 @@ internal sealed class EventHubMetrics : IDisposable
 
         public long Lag => Math.Max(0, Interlocked.Read(ref _logEnd) - Interlocked.Read(ref _consumedTo));
 
-        /// <summary>What the hub says.</summary>
+        /// <summary>As reported by the hub.</summary>
         public void Seen(long logEnd) => Interlocked.Exchange(ref _logEnd, logEnd);
 
-        /// <summary>The log goes at least so far.</summary>
+        /// <summary>The log extends at least this far.</summary>
         public void Fetched(long next)
         {
             if (next > Interlocked.Read(ref _logEnd)) Seen(next);

@@ -4,23 +4,22 @@ using ActiveActive.EventHubs.Reading;
 namespace ActiveActive.EventHubs.Transport;
 
 /// <summary>
-/// The way to a hub: what of it depends on the protocol that carries the events. Everything else (streams, checkpoints, delivery, gaps) is
-/// the same for all.
+/// The protocol-specific part of hub access. Everything else (streams, checkpoints, delivery, gaps) is shared by all protocols.
 /// </summary>
 internal interface IHubTransport
 {
-    /// <summary>Asks the hub how many partitions it has, and looks whether it can be read as it is configured.</summary>
+    /// <summary>Queries the hub's partition count and checks that it can be read as configured.</summary>
     /// <param name="isPatient">Whether to wait for a hub that cannot be reached yet.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="HubUnavailableException">It does not answer, or does not exist.</exception>
     /// <exception cref="NotFoundException">It has no such consumer group.</exception>
     /// <exception cref="NotSupportedException">It is of a kind that cannot be used.</exception>
     Task<int> AskPartitionCountAsync(bool isPatient, CancellationToken cancellationToken);
 
-    /// <summary>Makes the one sender of a process.</summary>
+    /// <summary>Creates the process's only sender.</summary>
     IHubSender CreateSender();
 
-    /// <summary>Makes the one reader of a process.</summary>
+    /// <summary>Creates the process's only reader.</summary>
     IHubReader CreateReader();
 }
 
@@ -28,7 +27,7 @@ internal interface IHubTransport
 internal interface IHubSender : IDisposable
 {
     /// <summary>Sends events to one partition, in order; completes when the hub has them all.</summary>
-    /// <exception cref="OverloadedException">Too much waits to be sent; not one of the events was sent.</exception>
+    /// <exception cref="OverloadedException">The send queue is full; no event was sent.</exception>
     /// <exception cref="ActiveActiveException">With its outcome: <see cref="CallOutcome.NotApplied"/> only when no event of the call was
     /// stored.</exception>
     Task SendAsync(int partition, IReadOnlyList<HubMessage> messages);
@@ -37,8 +36,8 @@ internal interface IHubSender : IDisposable
 /// <summary>Reads the partitions that this silo owns. Thread-safe.</summary>
 internal interface IHubReader : IDisposable
 {
-    /// <summary>Which life of the hub this is.</summary>
-    /// <exception cref="Exception">The hub does not answer, does not exist, or has another number of partitions.</exception>
+    /// <summary>The hub's current incarnation.</summary>
+    /// <exception cref="Exception">The hub is unreachable, does not exist, or has a different partition count.</exception>
     Task<HubIdentity> IdentityAsync(CancellationToken cancellationToken);
 
     /// <summary>First offset in a partition's log, and the one the next event will get.</summary>
@@ -48,7 +47,7 @@ internal interface IHubReader : IDisposable
     /// <summary>Reads a partition from an offset on, until it is stopped or its buffer fails.</summary>
     PartitionBuffer Start(HubPartition partition, long offset);
 
-    /// <summary>Gives a partition back.</summary>
+    /// <summary>Releases a partition.</summary>
     void Stop(int partition);
 
     /// <summary>A partition whose buffer was full has room again.</summary>
@@ -58,14 +57,14 @@ internal interface IHubReader : IDisposable
 /// <summary>An event on its way to a hub.</summary>
 internal readonly record struct HubMessage(StreamId Stream, EventEncoding Encoding, byte[] Payload);
 
-/// <summary>What a partition's log holds.</summary>
+/// <summary>The bounds of a partition's log.</summary>
 /// <param name="Start">First offset in it.</param>
 /// <param name="End">Offset the next event will get.</param>
 internal readonly record struct LogBounds(long Start, long End);
 
 /// <summary>
-/// Runs calls of librdkafka that block until the hub has answered, or has not for long enough. Each has a thread of its own: a hub that is
-/// away must not take from the silo the few threads of the pool.
+/// Runs librdkafka calls that block until the hub responds or they time out. Each gets its own thread: an unreachable hub must not starve
+/// the silo's small thread pool.
 /// </summary>
 internal static class BlockingCall
 {

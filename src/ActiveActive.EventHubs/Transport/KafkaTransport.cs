@@ -30,7 +30,7 @@ internal sealed class KafkaTransport(
 
     public override string ToString() => _connection.ToString();
 
-    /// <summary>Has librdkafka read the certificates, in a client that knows no server.</summary>
+    /// <summary>Makes librdkafka load the certificates, in a client with no servers.</summary>
     /// <exception cref="FormatException">It cannot use them.</exception>
     public static void RequireUsableFiles(EventHubStreamOptions options)
     {
@@ -46,7 +46,7 @@ internal sealed class KafkaTransport(
         }
     }
 
-    /// <param name="unreachable">Told when no server can be reached; the question itself goes on until its time is over.</param>
+    /// <param name="unreachable">Called when no server is reachable; the query itself continues until it times out.</param>
     private int AskPartitionCount(Action<string> unreachable)
     {
         var reason = "it does not exist";

@@ -3,8 +3,8 @@ using ActiveActive.EventHubs.Reading;
 namespace ActiveActive.EventHubs.Transport;
 
 /// <summary>
-/// Goes over to the next reader at a question to the hub, which <see cref="LogEndWatch"/> asks every few seconds. The partitions' buffers
-/// end then, and their receivers go on behind the last event that they took.
+/// Switches to the next reader on a hub query, which <see cref="LogEndWatch"/> makes every few seconds. The partitions' buffers then end,
+/// and their receivers resume after the last event they took.
 /// </summary>
 internal sealed class RenewingReader(Renewal<IHubReader> renewal) : IHubReader
 {
@@ -42,7 +42,7 @@ internal sealed class RenewingReader(Renewal<IHubReader> renewal) : IHubReader
         _reader.Dispose();
     }
 
-    /// <summary>librdkafka must not be disposed of under a call.</summary>
+    /// <summary>librdkafka must not be disposed during a call.</summary>
     private static async Task EndAsync(IHubReader reader, Task questions)
     {
         await questions.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

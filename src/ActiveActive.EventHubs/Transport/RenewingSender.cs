@@ -1,8 +1,8 @@
 namespace ActiveActive.EventHubs.Transport;
 
 /// <summary>
-/// Goes over to the next sender when the last one has nothing under way, so that no event overtakes another. Calls that come meanwhile
-/// wait, at most for <see cref="EventHubStreamOptions.ProduceTimeout"/>, and keep their order.
+/// Switches to the next sender once the current one has nothing in flight, so events are not reordered. Calls made meanwhile wait in order,
+/// for at most <see cref="EventHubStreamOptions.ProduceTimeout"/>.
 /// </summary>
 internal sealed class RenewingSender(Renewal<IHubSender> renewal) : IHubSender
 {

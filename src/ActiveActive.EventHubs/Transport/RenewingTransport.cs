@@ -28,9 +28,9 @@ internal sealed partial class RenewingTransport : IHubTransport
         isFirst = false;
     }
 
-    /// <summary>The plain transport where nothing can change.</summary>
-    /// <param name="options">Names what is followed.</param>
-    /// <param name="create">Makes a transport with the credentials of the moment.</param>
+    /// <summary>Returns the plain transport if nothing can change.</summary>
+    /// <param name="options">Names what to watch.</param>
+    /// <param name="create">Creates a transport with the current credentials.</param>
     /// <param name="logger">Logs each renewal.</param>
     public static IHubTransport Around(EventHubStreamOptions options, Func<IHubTransport> create, ILogger logger) =>
         options.CurrentPassword is null && options.CurrentConnectionString is null && !Files(options).Any()
@@ -51,7 +51,7 @@ internal sealed partial class RenewingTransport : IHubTransport
     private Renewal<T> Follow<T>(string part, Func<IHubTransport, T> make)
         where T : class
     {
-        // Asked before a client is made: what changes in between is then noticed as a change.
+        // Read before creating a client, so a change in between is detected.
         var used = Credentials();
         return new(make(_create()), IsDue: () => Credentials() != used && _certificates.Problem is null, Make: () =>
         {
@@ -77,9 +77,9 @@ internal sealed partial class RenewingTransport : IHubTransport
     private static partial void Renewed(ILogger logger, IHubTransport hub, string part);
 }
 
-/// <summary>A client of a hub, and the way to its successors. For one thread at a time.</summary>
-/// <param name="First">The one to begin with.</param>
-/// <param name="IsDue">Whether the last one has other credentials than those in force.</param>
-/// <param name="Make">Makes the next one; null when the last one has to go on.</param>
+/// <summary>A hub client and a way to replace it. Not thread-safe.</summary>
+/// <param name="First">The initial client.</param>
+/// <param name="IsDue">Whether the latest client's credentials are stale.</param>
+/// <param name="Make">Creates the next client; null to keep the current one.</param>
 internal sealed record Renewal<T>(T First, Func<bool> IsDue, Func<T?> Make)
     where T : class;

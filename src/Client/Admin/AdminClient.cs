@@ -12,9 +12,9 @@ using ActiveActive.World;
 namespace ActiveActive.Client.Admin;
 
 /// <summary>
-/// The operations of the HTTP contract for programs. Tries the next admin listener only when the one before could not be reached at all.
+/// A client for the operations of the HTTP contract. Tries the next admin listener only if the previous one was unreachable.
 /// </summary>
-/// <remarks>Safe for concurrent use. Methods throw <see cref="AdminException"/>.</remarks>
+/// <remarks>Thread-safe. Methods throw <see cref="AdminException"/>.</remarks>
 public sealed class AdminClient : IDisposable
 {
     private readonly IReadOnlyList<Uri> _admins;
@@ -26,7 +26,7 @@ public sealed class AdminClient : IDisposable
     /// <param name="admins">Admin listeners of the gateways; at least one.</param>
     /// <param name="key">The admin key.</param>
     /// <param name="timeout">How long one call may take.</param>
-    /// <param name="handler">Connections to use, for tests; null makes own ones.</param>
+    /// <param name="handler">The HTTP handler, for tests; null creates one.</param>
     public AdminClient(IReadOnlyList<Uri> admins, string key, TimeSpan timeout, HttpMessageHandler? handler = null)
     {
         if (admins.Count == 0) throw new ArgumentException("give at least one admin listener.", nameof(admins));
@@ -35,29 +35,29 @@ public sealed class AdminClient : IDisposable
         _http = new HttpClient(handler ?? ShopCaller.NewHandler(), disposeHandler: handler is null) { Timeout = timeout };
     }
 
-    /// <summary>Creates a client that calls through connections of somebody else, who disposes of them.</summary>
+    /// <summary>Creates a client over an HTTP client that the caller owns and disposes.</summary>
     /// <param name="admin">The admin listener of a gateway.</param>
     /// <param name="key">The admin key.</param>
-    /// <param name="http">The connections; their timeout is that of a call.</param>
+    /// <param name="http">The HTTP client; its timeout applies to each call.</param>
     public AdminClient(Uri admin, string key, HttpClient http) =>
         (_admins, _key, _http, _isShared) = ([admin], new AuthenticationHeaderValue("Bearer", key), http, true);
 
-    /// <summary>Gives the key for each call, so that a command that runs for long outlives a rotation.</summary>
+    /// <summary>Supplies the key for each call, so a long-running command survives a rotation.</summary>
     internal Func<string>? CurrentKey { get; init; }
 
     /// <summary>What runs where.</summary>
     public Task<WorldDocument> GetWorldAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/world", WorldJson.Default.WorldDocument, cancellationToken);
 
-    /// <summary>How traffic is routed, as the gateway says it.</summary>
+    /// <summary>How traffic is routed, according to the gateway.</summary>
     public Task<JsonElement> GetTrafficAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/traffic", AdminJson.Default.JsonElement, cancellationToken);
 
-    /// <summary>Puts a traffic policy in force.</summary>
+    /// <summary>Applies a traffic policy.</summary>
     public Task<JsonElement> PutTrafficAsync(string policy, CancellationToken cancellationToken) =>
         SendJsonAsync(HttpMethod.Put, "admin/traffic", policy, cancellationToken);
 
-    /// <summary>Says whether a traffic policy could be put in force.</summary>
+    /// <summary>Checks whether a traffic policy could be applied.</summary>
     public Task<JsonElement> CheckTrafficAsync(string policy, CancellationToken cancellationToken) =>
         SendJsonAsync(HttpMethod.Post, "admin/traffic/check", policy, cancellationToken);
 
@@ -70,16 +70,16 @@ public sealed class AdminClient : IDisposable
         SendJsonAsync(HttpMethod.Post, "admin/traffic/shift", shift, cancellationToken);
 
     /// <summary>Stops moving traffic.</summary>
-    /// <param name="back">Whether what was moved is given back.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <param name="back">Whether to move the shifted traffic back.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
     public Task<JsonElement> StopShiftAsync(bool back, CancellationToken cancellationToken) =>
         SendJsonAsync(HttpMethod.Delete, $"admin/traffic/shift?back={(back ? "true" : "false")}", null, cancellationToken);
 
-    /// <summary>Who decides that a site is lost, and how it stands with each.</summary>
+    /// <summary>Who declares a site lost, and the status of each site.</summary>
     public Task<JsonElement> GetFailoverAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/failover", AdminJson.Default.JsonElement, cancellationToken);
 
-    /// <summary>Says who decides that a site is lost, and by which limits.</summary>
+    /// <summary>Sets who declares a site lost, and the thresholds.</summary>
     public Task<JsonElement> SetFailoverAsync(string settings, CancellationToken cancellationToken) =>
         SendJsonAsync(HttpMethod.Put, "admin/failover", settings, cancellationToken);
 
@@ -91,7 +91,7 @@ public sealed class AdminClient : IDisposable
     public Task<JsonElement> GetDoctorAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/doctor", AdminJson.Default.JsonElement, cancellationToken);
 
-    /// <summary>What drills there are, which one runs, and what became of earlier ones.</summary>
+    /// <summary>The available drills, the running one, and past results.</summary>
     public Task<JsonElement> GetDrillsAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/drills", AdminJson.Default.JsonElement, cancellationToken);
 
@@ -99,7 +99,7 @@ public sealed class AdminClient : IDisposable
     public Task<JsonElement> BeginDrillAsync(string drill, CancellationToken cancellationToken) =>
         SendJsonAsync(HttpMethod.Post, "admin/drills", drill, cancellationToken);
 
-    /// <summary>Has the drill that runs end.</summary>
+    /// <summary>Aborts the running drill.</summary>
     public Task<JsonElement> AbortDrillAsync(CancellationToken cancellationToken) =>
         SendJsonAsync(HttpMethod.Delete, "admin/drills", null, cancellationToken);
 
@@ -126,18 +126,18 @@ public sealed class AdminClient : IDisposable
             .ConfigureAwait(false);
     }
 
-    /// <summary>Sends new calls to the other sites (<paramref name="drain"/>), or takes that back.</summary>
+    /// <summary>Sends new calls to the other sites (<paramref name="drain"/>), or undoes that.</summary>
     public async Task DrainAsync(string site, bool drain, CancellationToken cancellationToken)
     {
         var path = $"admin/sites/{Uri.EscapeDataString(site)}/{(drain ? "drain" : "undrain")}";
         using var response = await SendAsync(HttpMethod.Post, path, null, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>How replication stands in all sites.</summary>
+    /// <summary>The replication status of all sites.</summary>
     public Task<ReplicationDocument> GetReplicationAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/replication", ReplicationJson.Default.ReplicationDocument, cancellationToken);
 
-    /// <summary>A page of the digests of what a site holds of a partition of replicated state.</summary>
+    /// <summary>A page of a site's digests for one partition of replicated state.</summary>
     public Task<DigestPage> GetDigestsAsync(string site, int partition, string after, CancellationToken cancellationToken) => GetAsync(
         string.Create(CultureInfo.InvariantCulture,
             $"admin/replication/digest?site={Uri.EscapeDataString(site)}&partition={partition}&after={Uri.EscapeDataString(after)}"),
@@ -148,11 +148,11 @@ public sealed class AdminClient : IDisposable
         GetAsync($"admin/replication/parked?site={Uri.EscapeDataString(site)}&after={Uri.EscapeDataString(after)}",
             ReplicationJson.Default.ParkedPage, cancellationToken);
 
-    /// <summary>Tries parked events again.</summary>
+    /// <summary>Retries parked events.</summary>
     public Task<ParkedResults> ReplayAsync(ParkedActRequest act, CancellationToken cancellationToken) =>
         ActAsync("replay", act, cancellationToken);
 
-    /// <summary>Forgets parked events.</summary>
+    /// <summary>Drops parked events.</summary>
     public Task<ParkedResults> DropAsync(ParkedActRequest act, CancellationToken cancellationToken) =>
         ActAsync("drop", act, cancellationToken);
 
@@ -171,12 +171,12 @@ public sealed class AdminClient : IDisposable
         static string? Part(string name, string? value) => string.IsNullOrEmpty(value) ? null : $"{name}={Uri.EscapeDataString(value)}";
     }
 
-    /// <summary>Writes a discarded value again.</summary>
+    /// <summary>Reapplies a discarded value.</summary>
     public Task<ConflictReplayed> ReplayConflictAsync(ConflictReplayRequest conflict, CancellationToken cancellationToken) => PostAsync(
         "admin/conflicts/replay", conflict, AdminJson.Default.ConflictReplayRequest, ConflictJson.Default.ConflictReplayed,
         cancellationToken);
 
-    /// <summary>Compares a site's replicated state with the others' now, and has them exchange what differs.</summary>
+    /// <summary>Compares a site's replicated state with the others' now, and exchanges the differences.</summary>
     public Task<RepairResults> RepairAsync(RepairRequest repair, CancellationToken cancellationToken) => PostAsync(
         "admin/replication/repair", repair, AdminJson.Default.RepairRequest, ReplicationJson.Default.RepairResults, cancellationToken);
 
@@ -184,7 +184,7 @@ public sealed class AdminClient : IDisposable
     public Task<SitesDocument> GetSitesAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/replication/sites", ReplicationJson.Default.SitesDocument, cancellationToken);
 
-    /// <summary>Registers a site at all others, or removes it from them.</summary>
+    /// <summary>Registers a site with all others, or removes it from them.</summary>
     public Task<SitesDocument> ChangeSiteAsync(string site, bool remove, string reason, CancellationToken cancellationToken) => CallAsync(
         HttpMethod.Post, $"admin/replication/sites/{(remove ? "remove" : "register")}",
         Json(new JsonObject { ["site"] = site, ["reason"] = reason }.ToJsonString()), ReplicationJson.Default.SitesDocument,
@@ -194,10 +194,10 @@ public sealed class AdminClient : IDisposable
     public Task<OwnershipDocument> GetOwnershipAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/ownership", OwnershipJson.Default.OwnershipDocument, cancellationToken);
 
-    /// <summary>Hands groups over to a site, as planned.</summary>
+    /// <summary>Performs a planned handover of groups to a site.</summary>
     /// <param name="groups">Their numbers; null for all.</param>
     /// <param name="to">The site.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
     public Task<OwnershipMoves> MoveAsync(IReadOnlyList<int>? groups, string to, CancellationToken cancellationToken) =>
         MoveAsync(new() { ["to"] = to }, groups, cancellationToken);
 
@@ -219,7 +219,7 @@ public sealed class AdminClient : IDisposable
         if (!_isShared) _http.Dispose();
     }
 
-    /// <summary>Asks for something that is passed on as it is.</summary>
+    /// <summary>Sends a request whose response is passed through as is.</summary>
     internal Task<JsonElement> SendJsonAsync(HttpMethod method, string path, string? json, CancellationToken cancellationToken) =>
         CallAsync(method, path, json is null ? null : Json(json), AdminJson.Default.JsonElement, cancellationToken);
 
@@ -241,7 +241,7 @@ public sealed class AdminClient : IDisposable
     {
         AdminException? last = null;
         var began = TimeProvider.System.GetTimestamp();
-        // A listener that a busy machine did not connect in time is tried again while there is time.
+        // On a busy machine a connect can time out: retry while there is time left.
         for (var i = 0; i < _admins.Count || (last!.InnerException is TaskCanceledException && IsTimeLeft()); i++)
         {
             var admin = _admins[i % _admins.Count];
@@ -322,7 +322,7 @@ public sealed class AdminClient : IDisposable
         }
         catch (JsonException)
         {
-            // The status alone speaks.
+            // Only the status is available.
         }
 
         var outcome = status is < 500 or 501 or 503 ? CallOutcome.NotApplied : CallOutcome.Unknown;
@@ -337,11 +337,11 @@ public sealed class AdminClient : IDisposable
 public sealed class AdminException(string slug, CallOutcome outcome, string message, Exception? inner = null)
     : ActiveActiveException(slug, outcome, message, inner)
 {
-    /// <summary>The value that was refused, by its path in what was sent; null when that is not known.</summary>
+    /// <summary>The path of the rejected value in the request; null if unknown.</summary>
     public string? Field { get; init; }
 }
 
-/// <summary>Serializer contract of answers that are passed on as they are, and of requests.</summary>
+/// <summary>Serializer contract for requests and for passed-through responses.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(JsonElement))]
 [JsonSerializable(typeof(ParkedActRequest))]
@@ -353,17 +353,17 @@ internal sealed partial class AdminJson : JsonSerializerContext;
 /// <param name="Site">The site that parked them.</param>
 /// <param name="Partition">Partition of one event; null for all.</param>
 /// <param name="Id">Id of one event; null for all.</param>
-/// <param name="After">For all: where the answer before said to go on, empty at first.</param>
+/// <param name="After">For all: the cursor from the previous response; empty at first.</param>
 public sealed record ParkedActRequest(string Site, int? Partition, string? Id, string? After);
 
-/// <summary>Which discarded value to write again.</summary>
+/// <summary>Which discarded value to reapply.</summary>
 /// <param name="Grain">The grain, <c>type/key</c>.</param>
 /// <param name="State">Name of the state within the grain.</param>
 /// <param name="Id">The conflict.</param>
 public sealed record ConflictReplayRequest(string Grain, string State, string Id);
 
-/// <summary>Body of asking for a comparison that repairs.</summary>
+/// <summary>The body of a repair request.</summary>
 /// <param name="Site">Site that compares itself with the others.</param>
 /// <param name="Partition">The one partition; null for all.</param>
-/// <param name="From">For all: where an earlier answer said to go on.</param>
+/// <param name="From">For all: the cursor from an earlier response.</param>
 public sealed record RepairRequest(string Site, int? Partition, int? From);

@@ -2,12 +2,10 @@ using System.Text.Json;
 
 namespace ActiveActive.Client.Admin;
 
-/// <summary>Reads what the gateways say of the sites, from the answer of one of them (<see cref="AdminClient.GetTrafficAsync"/>).</summary>
+/// <summary>Reads all gateways' reports on the sites from one gateway's response (<see cref="AdminClient.GetTrafficAsync"/>).</summary>
 internal static class GatewayReports
 {
-    /// <summary>
-    /// The report of the gateway that was asked, and then those of the others. One that is not reachable now is there with what it said last.
-    /// </summary>
+    /// <summary>The queried gateway's report, then those of the others. An unreachable gateway appears with its last report.</summary>
     public static IEnumerable<(string Gateway, JsonElement Report)> Of(JsonElement traffic)
     {
         if (traffic.ValueKind != JsonValueKind.Object) yield break;

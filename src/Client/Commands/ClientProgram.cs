@@ -18,7 +18,7 @@ public static class ClientProgram
     /// <summary>Runs one command line.</summary>
     /// <param name="args">The arguments.</param>
     /// <param name="output">Where results go.</param>
-    /// <param name="error">Where reasons of failure go.</param>
+    /// <param name="error">Where errors go.</param>
     /// <param name="environment">Looks up an environment variable.</param>
     /// <param name="cancellationToken">Ends the command; a load still prints its summary.</param>
     /// <returns><see cref="Ok"/>, <see cref="Failed"/> or <see cref="Usage"/>.</returns>

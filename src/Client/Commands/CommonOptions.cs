@@ -9,7 +9,7 @@ using ActiveActive.Security;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary>The options every command takes, and what they lead to.</summary>
+/// <summary>The options common to all commands, and what is built from them.</summary>
 internal sealed class CommonOptions
 {
     private readonly Option<string?> _world = new(
@@ -114,7 +114,7 @@ internal sealed class CommonOptions
         return command;
     }
 
-    /// <summary>What to show to the shop; null for nothing. It follows its file, so a long load outlives a token or a rotation.</summary>
+    /// <summary>The token for the shop; null for none. It is reloaded from its file, so a long load survives expiry or rotation.</summary>
     public Func<string>? Token(ParseResult parsed)
     {
         if (Text(parsed, _tokenFile, "ACTIVEACTIVE_TOKEN_FILE") is not { } file) return null;
@@ -123,7 +123,7 @@ internal sealed class CommonOptions
         return () => token.Current;
     }
 
-    /// <summary>Connections that trust <c>--authority</c>, too, and end with the process; null when none is named.</summary>
+    /// <summary>A process-lifetime handler that also trusts <c>--authority</c>; null if that is not given.</summary>
     public HttpMessageHandler? Connections(ParseResult parsed)
     {
         if (Text(parsed, _authority, "ACTIVEACTIVE_AUTHORITY") is not { } file) return null;
@@ -131,7 +131,7 @@ internal sealed class CommonOptions
         var handler = ShopCaller.NewHandler();
         handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, sent, errors) =>
         {
-            // The shop may have a public certificate while the admin listener has one of the deployment's own authority.
+            // The shop may have a public certificate while the admin listener's is from the deployment's own CA.
             if (errors != SslPolicyErrors.RemoteCertificateChainErrors) return errors == SslPolicyErrors.None;
             using var chain = new X509Chain { ChainPolicy = trusted.Trust()! };
             chain.ChainPolicy.ExtraStore.AddRange(sent!.ChainPolicy.ExtraStore);
@@ -149,7 +149,7 @@ internal sealed class CommonOptions
         }
         catch (Exception error) when (WatchedFiles.IsUnusable(error))
         {
-            // Without the name, which may be the secret itself.
+            // Omit the name, which may be the secret itself.
             throw new UsageException(error is FormatException ? $"{option}: {error.Message}" : $"{option} names no file that can be read.");
         }
     }

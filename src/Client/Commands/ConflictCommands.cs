@@ -6,10 +6,10 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>conflicts</c>: what merges discarded or combined, and discarded values brought back.</summary>
+/// <summary><c>conflicts</c>: shows what merges discarded or combined, and restores discarded values.</summary>
 internal static class ConflictCommands
 {
-    /// <summary>Characters of an id that tell it from others.</summary>
+    /// <summary>Characters of an id needed to tell it apart.</summary>
     private const int ShownId = 8;
 
     public static Command Create(CommonOptions common)
@@ -87,7 +87,7 @@ internal static class ConflictCommands
         return id;
     }
 
-    /// <summary>Conflicts page by page, as far as somebody reads on.</summary>
+    /// <summary>Conflicts, fetched lazily page by page.</summary>
     private static async IAsyncEnumerable<ListedConflict> ReadAsync(
         AdminClient admin, ConflictQuery query, List<string> unknown,
         [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
@@ -145,7 +145,7 @@ internal static class ConflictCommands
 
     private static string Short(ConflictSide side) => $"{side.Site}: {(side.Value.Length > 30 ? $"{side.Value[..29]}…" : side.Value)}";
 
-    /// <summary>The options that say which conflicts are meant.</summary>
+    /// <summary>The options that select conflicts.</summary>
     private sealed class Filter
     {
         private readonly Option<string?> _grain = new("--grain") { Description = "of this grain only", HelpName = "TYPE/KEY" };
@@ -167,7 +167,7 @@ internal static class ConflictCommands
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
-                // Only with a unit: 12:00 is a time of today.
+                // Only with a unit: 12:00 is a time of day.
                 if (text.Any(char.IsAsciiLetter) && DurationText.TryParse(text, out var ago) && ago.TotalDays < 36_500)
                     return TimeProvider.System.GetUtcNow() - ago;
                 if (DateTimeOffset.TryParse(text, CultureInfo.CurrentCulture, out var moment)) return moment;

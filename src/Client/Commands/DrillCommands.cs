@@ -10,7 +10,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>drill</c>: practised losses with a proof of what survived. A gateway carries them out, also when this command ends.</summary>
+/// <summary><c>drill</c>: rehearsed failures with proof of what survived. A gateway runs them, even after this command exits.</summary>
 internal static class DrillCommands
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
@@ -164,7 +164,7 @@ internal static class DrillCommands
                 }
                 catch (AdminException away) when (away.Slug is ErrorSlugs.SiteUnavailable or ErrorSlugs.OutcomeUnknown or ErrorSlugs.ArbiterUnreachable)
                 {
-                    // Part of many a drill. It goes on.
+                    // Expected in many drills. The drill continues.
                 }
 
                 await Task.Delay(LookEvery, stop).ConfigureAwait(false);
@@ -256,7 +256,7 @@ internal static class DrillCommands
     private static string Outcome(JsonElement report) =>
         $"{(IsPractice(report) ? "practice " : "")}{Text(report, "outcome").ToLowerInvariant()}";
 
-    /// <summary>The largest of a report's figures whose name begins so.</summary>
+    /// <summary>The largest of a report's figures with this name prefix.</summary>
     private static string Longest(JsonElement report, string name) =>
         report.GetProperty("figures").EnumerateArray().Where(f => Text(f, "name").StartsWith(name, StringComparison.Ordinal))
         .Select(f => f.GetProperty("value").GetDouble()).DefaultIfEmpty(-1).Max() is >= 0 and var seconds ? Amount(seconds, "s") : "";
@@ -265,7 +265,7 @@ internal static class DrillCommands
 
     private static string Text(JsonElement of, string name) => of.TryGetProperty(name, out var value) ? value.GetString() ?? "" : "";
 
-    /// <summary>What says which drill is meant, and how.</summary>
+    /// <summary>The options that select and configure a drill.</summary>
     private sealed class AskedDrill
     {
         private readonly Argument<string> _drill = new("DRILL") { Description = "name of a drill ('drill list'), or a file with one" };
@@ -282,7 +282,7 @@ internal static class DrillCommands
             command.Options.Add(_practice);
         }
 
-        /// <summary>The request, and the file that the drill is from; null for one that is asked for by name.</summary>
+        /// <summary>The request, and the drill's file; null for a drill selected by name.</summary>
         public (JsonObject Body, JsonFile? File) Read(ParseResult parsed)
         {
             var named = parsed.GetValue(_drill)!;
@@ -296,7 +296,7 @@ internal static class DrillCommands
             return (body, file);
         }
 
-        /// <summary>Whoever runs it has to survive it.</summary>
+        /// <summary>The drill's runner must survive it.</summary>
         public AdminClient Admin(CommonOptions common, ParseResult parsed) =>
             common.Admin(parsed, parsed.GetValue(_site) is { } lost ? $"site:{lost}" : null);
     }

@@ -5,19 +5,17 @@ using ActiveActive.Client.World;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary>
-/// Times on the command line: with their unit, as everywhere. A number alone is of the unit that its option has always had.
-/// </summary>
+/// <summary>Durations on the command line, with a unit as everywhere else. A bare number uses the unit its option has always had.</summary>
 internal static class Durations
 {
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1e9);
 
-    /// <summary>An option that takes a time. Limits and default are written as on the command line.</summary>
+    /// <summary>An option that takes a duration. Limits and default use command-line syntax.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="description">What it is for.</param>
-    /// <param name="range">The shortest and the longest; null leaves that to whoever gets it.</param>
-    /// <param name="usual">What it is when it is not given; null for nothing.</param>
-    /// <param name="unit">What a number alone is of.</param>
+    /// <param name="range">Minimum and maximum; null leaves the check to the consumer.</param>
+    /// <param name="usual">The default; null for none.</param>
+    /// <param name="unit">The unit of a bare number.</param>
     public static Option<GivenTime?> Option(
         string name, string description, (string Least, string Most)? range = null, string? usual = null, string unit = "s")
     {
@@ -29,7 +27,7 @@ internal static class Durations
         return option;
     }
 
-    /// <summary>Lets the commands below its own take it, too.</summary>
+    /// <summary>Makes it available to subcommands too.</summary>
     public static Option<GivenTime?> ForSubcommands(this Option<GivenTime?> option)
     {
         option.Recursive = true;
@@ -43,7 +41,7 @@ internal static class Durations
     /// <summary>The value of an option that has a default.</summary>
     public static TimeSpan Time(this ParseResult parsed, Option<GivenTime?> option) => parsed.GetValue(option)!.Span;
 
-    /// <exception cref="UsageException">It is no time.</exception>
+    /// <exception cref="UsageException">It is not a duration.</exception>
     public static TimeSpan Read(string option, string text, string unit = "s")
     {
         (string Name, double Seconds)[] units = [("ms", 0.001), ("s", 1), ("m", 60), ("h", 3600), ("", unit == "ms" ? 0.001 : 1)];
@@ -76,7 +74,7 @@ internal static class Durations
     }
 }
 
-/// <summary>A time that the help shows as it is typed.</summary>
+/// <summary>A duration that the help shows as typed.</summary>
 internal sealed record GivenTime(TimeSpan Span)
 {
     public override string ToString() => DurationText.Write(Span);

@@ -8,7 +8,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>load</c>: shoppers at a fixed rate, live figures, a summary, and a look for everything that was acknowledged.</summary>
+/// <summary><c>load</c>: shoppers at a fixed rate, live figures, a summary, and verification of all acknowledged writes.</summary>
 internal static class LoadCommand
 {
     private static readonly TimeSpan LiveInterval = TimeSpan.FromSeconds(1);

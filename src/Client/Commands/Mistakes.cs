@@ -3,10 +3,10 @@ using System.CommandLine.Parsing;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary>What is wrong with a command line, in the words of whoever typed it.</summary>
+/// <summary>What is wrong with a command line, in the user's own terms.</summary>
 internal static class Mistakes
 {
-    /// <summary>A line for each. A word that was misspelt is the only one: the others come of it.</summary>
+    /// <summary>One line each. A misspelt word is reported alone: it causes the other errors.</summary>
     public static IEnumerable<string> Of(ParseResult parsed) =>
         Misspelt(parsed) is { } guess ? [guess] : parsed.Errors.Select(Plain).Distinct();
 
@@ -19,7 +19,7 @@ internal static class Mistakes
             return $"'{word}' is no command: did you mean {meant}?";
 
         string[] options = [.. command.Options.Concat(Inherited(parsed.CommandResult)).Select(o => o.Name)];
-        // Among all words: one that is no option is taken for an argument where one is wanted. Without its value, which may be a secret.
+        // Search all tokens: an unknown option is parsed as an argument where one is expected. Omit its value, which may be a secret.
         foreach (var name in parsed.Tokens.Select(t => t.Value.Split('=')[0]).Where(t => t is ['-', '-', _, ..]).Except(options))
             if (NearestName.Find(name[2..], options.Select(o => o.TrimStart('-'))) is { } near)
                 return $"'{name}' is no option: did you mean --{near}?";
@@ -32,7 +32,7 @@ internal static class Mistakes
     private static IEnumerable<Option> Inherited(CommandResult result) =>
         result.Parent is CommandResult parent ? parent.Command.Options.Where(o => o.Recursive).Concat(Inherited(parent)) : [];
 
-    /// <summary>The parser names the type that it could not make of a value.</summary>
+    /// <summary>The parser's message names the type it failed to convert a value to.</summary>
     private static string Plain(ParseError error)
     {
         var (name, type) = error.SymbolResult switch

@@ -36,7 +36,7 @@ internal static class OperatorCommands
         yield return Drain(common, "undrain", "Take a drain back.", drain: false);
     }
 
-    /// <summary>A fault that needs nothing but a target and, unless it is over at once, a duration.</summary>
+    /// <summary>A fault that needs only a target and, unless it is instantaneous, a duration.</summary>
     private static Command Fault(
         CommonOptions common, string name, string kind, string description, Argument<string> target, Option<GivenTime?>? time) =>
         Make(common, name, description, [target], time is null ? [] : [time], (p, admin, stop) => StartAsync(

@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>repair</c>: compares the sites' replicated state now, and has them exchange what differs.</summary>
+/// <summary><c>repair</c>: compares the sites' replicated state now, and exchanges the differences.</summary>
 internal static class RepairCommand
 {
     public static Command Create(CommonOptions common)
@@ -64,7 +64,7 @@ internal static class RepairCommand
                     CultureInfo.InvariantCulture,
                     $"; {s.Refused} states were refused, and differ still: 'replication status' and the silos' logs say more"));
 
-    /// <summary>What a repair found and mended.</summary>
+    /// <summary>What a repair found and fixed.</summary>
     private sealed record RepairSummary(
         string Site, int Partitions, long Differences, long Sent, long Received, long Refused, long Bytes, double ElapsedSeconds);
 }

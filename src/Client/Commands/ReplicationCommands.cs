@@ -7,7 +7,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>replication</c>: how it stands, and what to do with events that could not be applied.</summary>
+/// <summary><c>replication</c>: its status, and handling of events that could not be applied.</summary>
 internal static class ReplicationCommands
 {
     public static Command Create(CommonOptions common)
@@ -185,6 +185,6 @@ internal static class ReplicationCommands
         _ => "stays parked,",
     };
 
-    /// <summary>A parked event and where.</summary>
+    /// <summary>A parked event and its site.</summary>
     private sealed record ParkedAt(string Site, ParkedEntry Event);
 }

@@ -5,7 +5,7 @@ using ActiveActive.Client.World;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>secrets rotate</c>: replaces keys in the files that running processes follow.</summary>
+/// <summary><c>secrets rotate</c>: replaces keys in the files that running processes watch.</summary>
 internal static class SecretsCommands
 {
     public static Command Create(CommonOptions common)
@@ -41,7 +41,7 @@ internal static class SecretsCommands
     private static async Task RotateAsync(KeyFiles files, RotationStep? only, TimeSpan overlap, Screen screen, CancellationToken stop)
     {
         RotationStep[] steps = only is { } one ? [one] : Enum.GetValues<RotationStep>();
-        // Events that it signed may wait in a hub for as long as a site is away, so only a person can say when it may go.
+        // Events it signed may wait in a hub for as long as a site is down, so only an operator can say when to retire it.
         string[] kept = only is null ? [.. files.Names.Where(name => name == KeyFiles.Replication)] : [];
         foreach (var step in steps)
         {

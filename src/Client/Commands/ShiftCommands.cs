@@ -74,7 +74,7 @@ internal static class ShiftCommands
         });
     }
 
-    /// <summary>How a shift stands, in a sentence.</summary>
+    /// <summary>A shift's status, in a sentence.</summary>
     public static string Describe(JsonElement shift)
     {
         var shares = shift.GetProperty("share").EnumerateArray().Select(s => s.GetInt32()).ToArray();
@@ -97,7 +97,7 @@ internal static class ShiftCommands
         {
             while (true)
             {
-                // The next gateway that is asked may not have heard of it yet.
+                // The next gateway queried may not know about it yet.
                 if (!Knows(traffic, begun)) traffic = begun;
                 var shift = traffic.GetProperty("policy").GetProperty("shift");
                 if (shift.GetProperty("phase").GetString() != "running") return End(common, parsed, traffic);
@@ -137,13 +137,13 @@ internal static class ShiftCommands
         return shift.GetProperty("phase").GetString() is "done" or "running" ? ClientProgram.Ok : ClientProgram.Failed;
     }
 
-    /// <exception cref="UsageException">They are no shares.</exception>
+    /// <exception cref="UsageException">They are not shares.</exception>
     public static int[] Shares(string text) => [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(part => int.TryParse(part.TrimEnd('%'), NumberStyles.None, CultureInfo.InvariantCulture, out var percent) && percent <= 100
             ? percent : throw new UsageException($"--share takes whole numbers from 0 to 100, as 10,50,100; '{part}' is not that."))];
 }
 
-/// <summary>What a site has to keep to while it gets more traffic.</summary>
+/// <summary>Limits a site must stay within as it gets more traffic.</summary>
 internal sealed class ShiftLimitOptions
 {
     private readonly Option<double?> _failed = new("--max-failed")
@@ -159,7 +159,7 @@ internal sealed class ShiftLimitOptions
         foreach (var option in new Option[] { _failed, _latency, _lag }) command.Options.Add(option);
     }
 
-    /// <summary>Adds those that were given to a request.</summary>
+    /// <summary>Adds the given limits to a request.</summary>
     public void Write(ParseResult parsed, JsonObject body)
     {
         if (parsed.GetValue(_failed) is { } percent) body["maxFailedPercent"] = percent;

@@ -7,7 +7,7 @@ using static ActiveActive.Client.Terminal.ShopViews;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>shop …</c>: one call of the contract a command, showing which site served it and why.</summary>
+/// <summary><c>shop …</c>: one command per call of the contract, showing which site served it and why.</summary>
 internal sealed class ShopCommands
 {
     private readonly CommonOptions _common;
@@ -165,7 +165,7 @@ internal sealed class ShopCommands
             }
             catch (ShopCallException error) when (error.Outcome == CallOutcome.Unknown)
             {
-                // Without the id, which may have been drawn here, nobody could find out, and sending again would pay twice.
+                // Without the id, which may have been generated here, nobody could look up the outcome, and resending would pay twice.
                 throw new ShopCallException(
                     error.Slug, error.Outcome,
                     $"{error.Message} Ask with 'shop credit transfer-status {name}', or repeat with --id {name}.",

@@ -67,7 +67,7 @@ internal static class StatusCommand
                 + $"({trouble.GetProperty("reason")}: {trouble.GetProperty("detail")})");
     }
 
-    /// <summary>What all gateways have seen of sites whose calls go elsewhere.</summary>
+    /// <summary>What the gateways have observed about sites whose calls are rerouted.</summary>
     private static IEnumerable<(string Gateway, string Site, JsonElement Trouble)> Troubles(JsonElement traffic)
     {
         foreach (var (gateway, report) in GatewayReports.Of(traffic))
@@ -104,7 +104,7 @@ internal static class StatusCommand
         }
         : "");
 
-    /// <summary>What a part of the status is, or why it is not known: one missing part must not hide the others.</summary>
+    /// <summary>One part of the status, or why it is unknown: one missing part must not hide the others.</summary>
     internal static async Task<(T? Value, string? Problem)> TryAsync<T>(Func<Task<T>> ask)
     {
         try

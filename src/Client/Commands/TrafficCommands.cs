@@ -10,7 +10,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>traffic</c>: the rules by which calls go to sites, and who would serve a call.</summary>
+/// <summary><c>traffic</c>: the rules that route calls to sites, and who would serve a call.</summary>
 internal static class TrafficCommands
 {
     public static Command Create(CommonOptions common)
@@ -59,7 +59,7 @@ internal static class TrafficCommands
         return command;
     }
 
-    /// <summary>Has a gateway check a policy or put it in force, and says what it warns of.</summary>
+    /// <summary>Sends a policy to a gateway to check or apply, and prints its warnings.</summary>
     public static async Task SendAsync(Screen screen, AdminClient admin, JsonFile text, bool isCheck, CancellationToken stop)
     {
         var answer = isCheck ? await admin.CheckTrafficAsync(text.ToJson(), stop).ConfigureAwait(false)

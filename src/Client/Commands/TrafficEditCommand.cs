@@ -10,7 +10,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>traffic edit</c>: the policy in an editor, again and again until it can be put in force or its author gives up.</summary>
+/// <summary><c>traffic edit</c>: opens the policy in an editor, repeatedly, until it can be applied or the user gives up.</summary>
 internal static class TrafficEditCommand
 {
     private const string Head = """
@@ -20,7 +20,7 @@ internal static class TrafficEditCommand
 
     private const string Marker = "// MISTAKE: ";
 
-    /// <summary>An editor may be a script that never does the same twice.</summary>
+    /// <summary>The editor may be a script that changes the file every time.</summary>
     private const int MostRounds = 20;
 
     private static readonly JsonWriterOptions Indented = new()
@@ -52,13 +52,13 @@ internal static class TrafficEditCommand
             }
             finally
             {
-                // What was refused is still there: nobody types it twice.
+                // Keep a rejected draft, so nobody has to retype it.
                 if (Saved(path).SequenceEqual(draft)) File.Delete(path);
             }
         });
     }
 
-    /// <summary>False when the draft was left as it is.</summary>
+    /// <summary>False if the draft was left unchanged.</summary>
     private static async Task<bool> EditUntilInForceAsync(
         Screen screen, AdminClient admin, string path, byte[] draft, Func<string, string?> environment, CancellationToken stop)
     {
@@ -89,13 +89,11 @@ internal static class TrafficEditCommand
         }
     }
 
-    /// <summary>The file without the mistake that was marked. Byte by byte, so that an encoding that is refused stays as it is.</summary>
+    /// <summary>The file without the error comment. Works on bytes, so a rejected encoding is preserved.</summary>
     private static byte[] Saved(string path) => !File.Exists(path) ? [] : Encoding.Latin1.GetBytes(
         string.Join('\n', Lines(File.ReadAllBytes(path)).Where(line => !line.TrimStart().StartsWith(Marker, StringComparison.Ordinal))));
 
-    /// <summary>
-    /// The file with a mistake in a comment above its line. One with a mark of its encoding in front has to keep that there.
-    /// </summary>
+    /// <summary>The file with an error as a comment above its line. A byte order mark must stay at the start.</summary>
     private static byte[] Marked(byte[] saved, Remark mistake)
     {
         if (saved.Contains((byte)0) || (saved is [0xef, ..] && mistake.Line == 1)) return saved;

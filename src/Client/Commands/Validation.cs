@@ -6,7 +6,7 @@ namespace ActiveActive.Client.Commands;
 /// <summary>Ranges of options, checked before a command runs.</summary>
 internal static class Validation
 {
-    /// <summary>Refuses a value outside the range with a sentence that names option, range and value.</summary>
+    /// <summary>Rejects an out-of-range value with a message naming option, range and value.</summary>
     public static void Between<T>(this Option<T> option, T least, T most, string unit = "") where T : IComparable<T> =>
         option.Validators.Add(
             result => Check(
@@ -23,7 +23,7 @@ internal static class Validation
     private static void Check<T, TLimit>(
         Option<T> option, System.CommandLine.Parsing.OptionResult result, Func<T?, bool> isOutside, TLimit least, TLimit most, string unit)
     {
-        // A decimal comma would be taken for one that groups digits, and 1,5 for 15.
+        // A decimal comma would be parsed as a group separator: 1,5 as 15.
         if (result.Tokens is [{ Value: var text }] && text.Contains(',', StringComparison.Ordinal)
             && (typeof(T) == typeof(double) || typeof(T) == typeof(double?)))
         {
@@ -38,7 +38,7 @@ internal static class Validation
         }
         catch (InvalidOperationException)
         {
-            // Not such a value at all: the parser says so itself.
+            // Not a value of this type: the parser reports that.
             return;
         }
 

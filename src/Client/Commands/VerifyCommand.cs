@@ -65,7 +65,7 @@ internal static class VerifyCommand
             console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"and {result.Differing - result.Differences.Count} more"));
     }
 
-    /// <summary>A line a second while it lasts; none when it is over before the first.</summary>
+    /// <summary>Prints one line per second; none if it finishes within the first.</summary>
     private sealed class ProgressLines : IDisposable
     {
         private readonly Lock _gate = new();

@@ -5,16 +5,16 @@ using ActiveActive.Client.World;
 
 namespace ActiveActive.Client.Files;
 
-/// <summary>An object in a file that people write: JSON, with comments and trailing commas if they like.</summary>
+/// <summary>An object in a hand-written file: JSON, with optional comments and trailing commas.</summary>
 /// <param name="Name">Name of the file, for messages.</param>
 /// <param name="Bytes">What it holds.</param>
 internal sealed record JsonFile(string Name, byte[] Bytes)
 {
-    /// <exception cref="UsageException">The file cannot be read, or is no JSON.</exception>
+    /// <exception cref="UsageException">The file cannot be read, or is not JSON.</exception>
     public static JsonFile Read(string path) =>
         TryRead(path, out var mistake) ?? throw new UsageException(mistake.In(path));
 
-    /// <summary>Null when it is no JSON, and then where not.</summary>
+    /// <summary>Null if it is not JSON, along with the error's location.</summary>
     /// <exception cref="UsageException">The file cannot be read.</exception>
     public static JsonFile? TryRead(string path, out Remark mistake)
     {
@@ -47,7 +47,7 @@ internal sealed record JsonFile(string Name, byte[] Bytes)
         return null;
     }
 
-    /// <summary>The same without what only people need.</summary>
+    /// <summary>The same as plain JSON.</summary>
     public string ToJson()
     {
         using var document = JsonDocument.Parse(
@@ -57,20 +57,20 @@ internal sealed record JsonFile(string Name, byte[] Bytes)
             : throw new JsonException($"an object is expected, between {{ and }}, not {raw[..Math.Min(raw.Length, 20)]}");
     }
 
-    /// <summary>What a gateway refused, with the line where it is written.</summary>
+    /// <summary>A gateway's rejection, with the offending line.</summary>
     public AdminException Locate(AdminException refused) => refused.Field is not { } field ? refused
         : new AdminException(refused.Slug, refused.Outcome, At(field, refused.Message).In(Name), refused);
 
-    /// <summary>What a gateway says of a field, with its line.</summary>
+    /// <summary>A gateway's remark on a field, with its line.</summary>
     public Remark At(string field, string text) =>
         new(JsonLines.LineOf(Bytes, field), field is "" or "body" or "policy" or "drill" ? text : $"{field}: {text}");
 }
 
-/// <summary>Something that is said of a line of a file.</summary>
+/// <summary>A remark on a line of a file.</summary>
 /// <param name="Line">The line, from 1.</param>
-/// <param name="Text">What is said.</param>
+/// <param name="Text">The remark.</param>
 internal readonly record struct Remark(int Line, string Text)
 {
-    /// <summary>As compilers write it, so that editors find the place.</summary>
+    /// <summary>In compiler format, so editors can jump to the line.</summary>
     public string In(string file) => $"{file}:{Line}: {Text}";
 }

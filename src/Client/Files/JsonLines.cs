@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace ActiveActive.Client.Files;
 
-/// <summary>Finds the line of a value in a JSON file, so that what a gateway refuses can be found where it was written.</summary>
+/// <summary>Finds the line of a value in a JSON file, so a gateway's rejection can point to its source.</summary>
 internal static class JsonLines
 {
-    /// <summary>Line of a value, from 1; that of the nearest value around it when it is not there.</summary>
+    /// <summary>Line of a value, from 1; if it is absent, that of the nearest enclosing value.</summary>
     /// <param name="json">The file.</param>
     /// <param name="path">Its path, as <c>rules[3].match.grain</c>.</param>
     public static int LineOf(ReadOnlySpan<byte> json, string path)

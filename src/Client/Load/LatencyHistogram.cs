@@ -1,7 +1,7 @@
 namespace ActiveActive.Client.Load;
 
 /// <summary>
-/// Counts durations in buckets that grow with their size: any percentile is right to about 3 %, from 1 µs to an hour. Not thread-safe.
+/// Counts durations in buckets that widen with their size: any percentile is accurate to about 3 %, from 1 µs to an hour. Not thread-safe.
 /// </summary>
 public sealed class LatencyHistogram
 {
@@ -13,7 +13,7 @@ public sealed class LatencyHistogram
     /// <summary>How many were counted.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The longest; zero without any.</summary>
+    /// <summary>The longest; zero if empty.</summary>
     public TimeSpan Max => TimeSpan.FromMicroseconds(_maxMicroseconds);
 
     /// <summary>Counts one.</summary>
@@ -25,7 +25,7 @@ public sealed class LatencyHistogram
         _maxMicroseconds = Math.Max(_maxMicroseconds, us);
     }
 
-    /// <summary>Counts everything another one counted.</summary>
+    /// <summary>Merges in another histogram.</summary>
     public void Add(LatencyHistogram other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -41,7 +41,7 @@ public sealed class LatencyHistogram
         (Count, _maxMicroseconds) = (0, 0);
     }
 
-    /// <summary>The duration that this share of all did not exceed; zero without any.</summary>
+    /// <summary>The duration at this quantile; zero if empty.</summary>
     /// <param name="share">0 to 1, e.g. 0.99.</param>
     public TimeSpan Percentile(double share)
     {

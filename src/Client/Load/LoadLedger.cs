@@ -3,16 +3,15 @@ using global::Shop.Contracts;
 namespace ActiveActive.Client.Load;
 
 /// <summary>
-/// What the shop acknowledged, by the site that did, and what may have happened besides. Answers with the range in which each figure must
-/// lie. Safe for concurrent use.
+/// Tracks the writes each site acknowledged, and those in doubt. Gives the range in which each figure must lie. Thread-safe.
 /// </summary>
 /// <remarks>
-/// The site that acknowledged a write must show it, whether or not the sites share state yet: at least what it acknowledged, at most
-/// everything that was ever sent anywhere.
+/// The site that acknowledged a write must show it, whether or not the sites have converged: at least what it acknowledged, at most
+/// everything ever sent to any site.
 /// </remarks>
 internal sealed class LoadLedger
 {
-    /// <summary>Instead of a site: what one site owns at a time is the same whichever site is asked.</summary>
+    /// <summary>Used instead of a site: state with a single owner is the same at every site.</summary>
     public const string Owned = "";
 
     private readonly Lock _lock = new();
@@ -41,13 +40,13 @@ internal sealed class LoadLedger
         lock (_lock) Of(Of(_carts, cart).Lines, sku).MayHave(quantity);
     }
 
-    /// <summary>A removal was sent, whatever became of it: nothing is promised about that line any more.</summary>
+    /// <summary>A removal was sent, whatever its outcome: nothing is guaranteed about that line any more.</summary>
     public void Removing(string cart, string sku)
     {
         lock (_lock) Of(_carts, cart).Removed.Add(sku);
     }
 
-    /// <summary>A checkout was sent: what is left of the cart is no longer the shopper's choice.</summary>
+    /// <summary>A checkout was sent: the shopper no longer controls what remains in the cart.</summary>
     public void CheckingOut(string cart)
     {
         lock (_lock) Of(_carts, cart).CheckedOut = true;
@@ -64,7 +63,7 @@ internal sealed class LoadLedger
         }
     }
 
-    /// <summary>A checkout whose outcome is not known may have reserved all that its cart may hold.</summary>
+    /// <summary>A checkout of unknown outcome may have reserved everything its cart may hold.</summary>
     public void MayHaveOrdered(string cart)
     {
         lock (_lock)
@@ -94,7 +93,7 @@ internal sealed class LoadLedger
             ];
     }
 
-    /// <summary>What a confirmed order must have held: the cart's lines at the site that took it.</summary>
+    /// <summary>What a confirmed order must contain: the cart's lines at the site that took it.</summary>
     public string? Contradiction(Order order, string site)
     {
         lock (_lock)
@@ -154,7 +153,7 @@ internal sealed class LoadLedger
         private readonly SortedDictionary<string, long> _acknowledged = new(StringComparer.Ordinal);
         private long _uncertain;
 
-        /// <summary>The most that can be there: everything acknowledged and everything in doubt, at all sites.</summary>
+        /// <summary>The upper bound: everything acknowledged or in doubt, at all sites.</summary>
         public long Most => _acknowledged.Values.Sum() + _uncertain;
 
         public void Acknowledge(string site, long amount, bool mayBeDoubled)

@@ -6,8 +6,8 @@ using global::Shop.Contracts;
 namespace ActiveActive.Client.Load;
 
 /// <summary>
-/// An open-loop run: operations begin when they are due, not when the ones before are done, and every latency counts from the intended
-/// start. So a stall of the system shows as what its callers would have felt (no coordinated omission).
+/// An open-loop run: operations start when they are due, not when earlier ones finish, and latency counts from the intended start. So a
+/// stall shows up as callers would have experienced it (no coordinated omission).
 /// </summary>
 public sealed class LoadRun : IAsyncDisposable
 {
@@ -28,7 +28,7 @@ public sealed class LoadRun : IAsyncDisposable
     /// <param name="options">What it does.</param>
     /// <param name="client">How each shopper calls.</param>
     /// <param name="time">Clock of the run; null is the system's.</param>
-    /// <param name="handler">Connections to use, for tests; null makes ones that all shoppers share.</param>
+    /// <param name="handler">The HTTP handler, for tests; null creates one that all shoppers share.</param>
     public LoadRun(LoadOptions options, ShopHttpClientOptions client, TimeProvider? time = null, HttpMessageHandler? handler = null)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -39,7 +39,7 @@ public sealed class LoadRun : IAsyncDisposable
             _ => Channel.CreateUnbounded<long>(new UnboundedChannelOptions { SingleReader = true, SingleWriter = true }))];
     }
 
-    /// <summary>What happened since the last call of this; may be called while the run goes on.</summary>
+    /// <summary>Progress since the previous call; may be called during the run.</summary>
     public LoadProgress TakeProgress()
     {
         var now = _time.GetTimestamp();
@@ -47,8 +47,8 @@ public sealed class LoadRun : IAsyncDisposable
         return _statistics.TakeInterval(_time.GetElapsedTime(_startedAt, now), _time.GetElapsedTime(before, now));
     }
 
-    /// <summary>Puts the run's products and stock in place, at every site it was told of.</summary>
-    /// <exception cref="ShopCallException">They cannot be put in place.</exception>
+    /// <summary>Creates the run's products and stock at every configured site.</summary>
+    /// <exception cref="ShopCallException">They cannot be created.</exception>
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
         using var shop = new ShopHttpClient(_client, _handler, _time);
@@ -64,7 +64,7 @@ public sealed class LoadRun : IAsyncDisposable
         }, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Runs; ends early, in order, when cancelled.</summary>
+    /// <summary>Runs; stops gracefully when cancelled.</summary>
     public async Task<LoadSummary> RunAsync(CancellationToken cancellationToken)
     {
         _startedAt = _intervalAt = _time.GetTimestamp();
@@ -76,7 +76,7 @@ public sealed class LoadRun : IAsyncDisposable
         var summary = _statistics.Summary(_options, _time.GetElapsedTime(_startedAt));
         if (!_options.Verify) return summary;
 
-        // A run that was ended early is verified as well; only a second request to stop cuts that short (it ends the process).
+        // A run that was stopped early is still verified; only a second stop request prevents that (it ends the process).
         using var shop = new ShopHttpClient(_client, _handler, _time);
         return summary with
         {
@@ -173,18 +173,18 @@ public sealed class LoadRun : IAsyncDisposable
 /// <summary>What a load run does.</summary>
 public sealed record LoadOptions
 {
-    /// <summary>Operations a second that are begun, whatever becomes of the ones before: more than 0, at most 100,000.</summary>
+    /// <summary>Operations started per second, regardless of earlier ones: more than 0, at most 100,000.</summary>
     public required double Rate { get; init; }
 
     /// <summary>
-    /// How many shoppers share them: 1 to 10,000. Each does one operation at a time, so few shoppers make a slow site visible as queueing.
+    /// How many shoppers share them: 1 to 10,000. Each runs one operation at a time, so with few shoppers a slow site shows as queueing.
     /// </summary>
     public required int Shoppers { get; init; }
 
-    /// <summary>How long operations are begun.</summary>
+    /// <summary>How long to start operations.</summary>
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>Seed of everything that is chosen.</summary>
+    /// <summary>Seed of all random choices.</summary>
     public required int Seed { get; init; }
 
     /// <summary>Names this run's products, carts and orders: letters, digits and hyphens. No two runs share one.</summary>
@@ -196,12 +196,12 @@ public sealed record LoadOptions
     /// <summary>Quantity on hand of each, at each site.</summary>
     public long Stock { get; init; } = 1_000_000;
 
-    /// <summary>Most operations that wait for a shopper; one more is counted as failed instead of being begun.</summary>
+    /// <summary>Maximum operations waiting for a shopper; any more are counted as failed and not started.</summary>
     public int MaxWaiting { get; init; } = 10_000;
 
     /// <summary>Sites to set the products up in, and to verify; empty leaves the choice to the gateways.</summary>
     public IReadOnlyList<string> Sites { get; init; } = [];
 
-    /// <summary>Whether acknowledged writes are looked for at the end.</summary>
+    /// <summary>Whether acknowledged writes are verified at the end.</summary>
     public bool Verify { get; init; } = true;
 }

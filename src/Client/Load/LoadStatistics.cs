@@ -1,6 +1,6 @@
 namespace ActiveActive.Client.Load;
 
-/// <summary>Counts what became of the operations of a run. Safe for concurrent use.</summary>
+/// <summary>Counts the outcomes of a run's operations. Thread-safe.</summary>
 internal sealed class LoadStatistics
 {
     private readonly Lock _lock = new();
@@ -37,7 +37,7 @@ internal sealed class LoadStatistics
         }
     }
 
-    /// <summary>An operation was refused for a reason of the shop's own, such as too little stock: an answer, not a failure.</summary>
+    /// <summary>An operation was rejected for a business reason, such as insufficient stock: a response, not a failure.</summary>
     public void Refused(OperationKind kind, TimeSpan latency, int attempts)
     {
         lock (_lock)
@@ -47,7 +47,7 @@ internal sealed class LoadStatistics
         }
     }
 
-    /// <summary>An operation failed for good. Its latency counts: leaving failures out would make a broken system look quick.</summary>
+    /// <summary>An operation failed permanently. Its latency counts: omitting failures would make a broken system look fast.</summary>
     public void Failed(OperationKind kind, TimeSpan latency, string slug, int attempts)
     {
         lock (_lock)
@@ -59,7 +59,7 @@ internal sealed class LoadStatistics
         }
     }
 
-    /// <summary>What happened since the last call of this, and in all.</summary>
+    /// <summary>Progress since the previous call, and in total.</summary>
     public LoadProgress TakeInterval(TimeSpan elapsed, TimeSpan interval)
     {
         lock (_lock)
@@ -124,11 +124,11 @@ internal sealed class LoadStatistics
     }
 }
 
-/// <summary>How a run goes, for the live view.</summary>
+/// <summary>A run's progress, for the live view.</summary>
 /// <param name="Elapsed">Since its start.</param>
-/// <param name="Begun">Operations begun in all.</param>
-/// <param name="Open">Of them not answered yet.</param>
-/// <param name="Rate">Answers a second in the last interval.</param>
+/// <param name="Begun">Total operations started.</param>
+/// <param name="Open">Those still unanswered.</param>
+/// <param name="Rate">Responses per second in the last interval.</param>
 /// <param name="P50">Median latency of the interval, from the intended start.</param>
 /// <param name="P99">99th percentile of the interval.</param>
 /// <param name="Max">Longest of the interval.</param>
@@ -147,10 +147,10 @@ public sealed record LoadSummary
     /// <summary>Seed of the run.</summary>
     public int Seed { get; init; }
 
-    /// <summary>Operations a second that were to be begun.</summary>
+    /// <summary>Target operations per second.</summary>
     public double RateWanted { get; init; }
 
-    /// <summary>Operations a second that were answered.</summary>
+    /// <summary>Operations answered per second.</summary>
     public double RateDone { get; init; }
 
     /// <summary>Shoppers.</summary>
@@ -168,13 +168,13 @@ public sealed record LoadSummary
     /// <summary>Operations that the shop refused, such as a checkout without enough stock.</summary>
     public long Refused { get; init; }
 
-    /// <summary>Operations that failed for good.</summary>
+    /// <summary>Operations that failed permanently.</summary>
     public long Failed { get; init; }
 
     /// <summary>Operations that were sent more than once.</summary>
     public long Retried { get; init; }
 
-    /// <summary>Sendings of all operations.</summary>
+    /// <summary>Attempts of all operations.</summary>
     public long Attempts { get; init; }
 
     /// <summary>Latency of all operations, failed ones included.</summary>
@@ -186,7 +186,7 @@ public sealed record LoadSummary
     /// <summary>Successes by the site that served them.</summary>
     public IReadOnlyDictionary<string, long> Sites { get; init; } = new Dictionary<string, long>();
 
-    /// <summary>Successes by the reason for the site.</summary>
+    /// <summary>Successes by routing reason.</summary>
     public IReadOnlyDictionary<string, long> Reasons { get; init; } = new Dictionary<string, long>();
 
     /// <summary>Failures by kind.</summary>

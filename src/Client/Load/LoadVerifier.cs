@@ -3,7 +3,7 @@ using ActiveActive.Drills.Pacing;
 
 namespace ActiveActive.Client.Load;
 
-/// <summary>Looks for everything acknowledged, at the site that acknowledged it.</summary>
+/// <summary>Verifies every acknowledged write at the site that acknowledged it.</summary>
 internal sealed class LoadVerifier(LoadLedger ledger, ShopHttpClient shop, long stock)
 {
     private const int MaxCarts = 500;
@@ -63,9 +63,7 @@ internal sealed class LoadVerifier(LoadLedger ledger, ShopHttpClient shop, long 
             + $"{level.Available} available");
     }
 
-    /// <summary>
-    /// The answer of that very site; null, and counted as not checked, when it cannot be had. What is gone is a violation.
-    /// </summary>
+    /// <summary>The response from that exact site; null, and counted as unchecked, if unavailable. Missing data is a violation.</summary>
     private async Task<T?> AskAsync<T>(Func<Task<ShopAnswer<T>>> ask, string site) where T : class
     {
         try
@@ -80,7 +78,7 @@ internal sealed class LoadVerifier(LoadLedger ledger, ShopHttpClient shop, long 
         }
         catch (ShopCallException)
         {
-            // Counted below: nothing can be said.
+            // Counted as unchecked below.
         }
 
         Interlocked.Increment(ref _unchecked);
@@ -108,13 +106,13 @@ internal sealed class LoadVerifier(LoadLedger ledger, ShopHttpClient shop, long 
     private static ShopCallOptions At(string site) => new() { PreferSite = site.Length > 0 ? site : null };
 }
 
-/// <summary>What looking for acknowledged writes found.</summary>
+/// <summary>The result of verifying acknowledged writes.</summary>
 /// <param name="Checked">Facts that were compared.</param>
-/// <param name="Unchecked">Facts whose site did not answer, so that nothing can be said.</param>
+/// <param name="Unchecked">Facts left unchecked because their site did not respond.</param>
 /// <param name="Violations">What contradicts an acknowledgement, a sentence each; the first hundred.</param>
 /// <param name="ViolationCount">How many in all.</param>
 public sealed record VerificationReport(int Checked, int Unchecked, IReadOnlyList<string> Violations, int ViolationCount)
 {
-    /// <summary>True when nothing contradicts.</summary>
+    /// <summary>True if there are no violations.</summary>
     public bool Holds => ViolationCount == 0;
 }

@@ -1,8 +1,7 @@
 namespace ActiveActive.Client.Load;
 
 /// <summary>
-/// What one shopper does, step by step: mostly looks, sometimes buys. The same seed and shopper give the same steps. Decides only; not
-/// thread-safe.
+/// One shopper's steps: mostly browsing, sometimes buying. The same seed and shopper give the same steps. Pure logic; not thread-safe.
 /// </summary>
 internal sealed class ShopperScript(string runId, int shopper, int seed, int products)
 {

@@ -16,7 +16,7 @@ internal sealed class KeyFiles : IDisposable
 
     private readonly List<FileStream> _files = [];
 
-    /// <summary>The keys that were found. One with an empty copy is revoked, and stays so.</summary>
+    /// <summary>The keys found. A key with an empty copy is revoked and stays revoked.</summary>
     public string[] Names =>
         [.. _files.GroupBy(NameOf).Where(key => key.All(file => Read(file).Trim().Length > 0)).Select(key => key.Key).Order()];
 
@@ -33,8 +33,8 @@ internal sealed class KeyFiles : IDisposable
                 $"there are no keys in {string.Join(", ", folders)}: name a local world, or what deploy/make-secrets wrote.");
     }
 
-    /// <summary>Takes a step for some keys, for all of them or for none.</summary>
-    /// <returns>Those for which it changed something.</returns>
+    /// <summary>Applies a step to some keys, all or none.</summary>
+    /// <returns>The keys it changed.</returns>
     /// <exception cref="UsageException">It would lock somebody out.</exception>
     public string[] Take(RotationStep step, IEnumerable<string> names)
     {
@@ -42,7 +42,7 @@ internal sealed class KeyFiles : IDisposable
         var changed = _files.Where(file => wanted.TryGetValue(NameOf(file), out var ring) && ring != KeyRing.Parse(Read(file))).ToArray();
         foreach (var file in changed)
         {
-            // In place, with one write and never empty: the file keeps its owner, and a container that mounts just this file sees it.
+            // In place, in one write and never empty: the file keeps its owner, and a container that mounts only this file sees it.
             file.Position = 0;
             file.Write(Encoding.UTF8.GetBytes(wanted[NameOf(file)].Text));
             file.SetLength(file.Position);
@@ -58,7 +58,7 @@ internal sealed class KeyFiles : IDisposable
     {
         try
         {
-            // 64 hexadecimal digits are base64, too, as the replication key has to be.
+            // 64 hex digits are also valid base64, which the replication key requires.
             var copies = _files.Where(file => NameOf(file) == name).Select(Read).Select(KeyRing.Parse).ToArray();
             return KeyRotation.After(copies, step, RandomNumberGenerator.GetHexString(64, lowercase: true));
         }

@@ -2,7 +2,7 @@ using ActiveActive.Security;
 
 namespace ActiveActive.Client.Secrets;
 
-/// <summary>The steps of a rotation. Between two of them every process must have read its file.</summary>
+/// <summary>The steps of a rotation. Every process must reread its file between steps.</summary>
 internal enum RotationStep
 {
     /// <summary>A new key is accepted, too.</summary>
@@ -16,22 +16,22 @@ internal enum RotationStep
 }
 
 /// <summary>
-/// Decides what the copies of one key hold after a step. Whatever one copy uses, all others accept, also when a step is interrupted
-/// between two copies and repeated. Pure.
+/// Decides what the copies of one key hold after a step. Every copy accepts the key that any other uses, even if a step is interrupted
+/// between two copies and rerun. Pure.
 /// </summary>
 internal static class KeyRotation
 {
     /// <param name="copies">What the files hold now; at least one.</param>
     /// <param name="step">The step.</param>
     /// <param name="fresh">A new key, should one be needed.</param>
-    /// <returns>What all of them are to hold.</returns>
+    /// <returns>The new content of all copies.</returns>
     /// <exception cref="FormatException">The step would lock somebody out.</exception>
     public static KeyRing After(IReadOnlyList<KeyRing> copies, RotationStep step, string fresh)
     {
         var begun = copies.FirstOrDefault(copy => copy.IsOtherNext);
         var wanted = step switch
         {
-            // A rotation under way is finished first: a third key would push out one that is still accepted.
+            // Finish a rotation in progress first: a third key would evict one that is still accepted.
             RotationStep.Add => begun ?? copies.FirstOrDefault(copy => copy.Other is not null)
                 ?? new KeyRing(copies[0].Current, fresh, IsOtherNext: true),
             RotationStep.Use => begun is null ? copies[0] : new KeyRing(begun.Other!, begun.Current),

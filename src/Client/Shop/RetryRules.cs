@@ -1,20 +1,19 @@
 namespace ActiveActive.Client.Shop;
 
 /// <summary>
-/// Decides, without sending anything, whether a failed sending is repeated, where and when. A sending that is known not to have been
-/// applied may be repeated anywhere; one whose outcome is unknown only with its key, and, where sites deduplicate for themselves, wishing
-/// for the same site.
+/// Decides whether, where and when to retry a failed attempt; sends nothing itself. An attempt known not applied may be retried anywhere.
+/// One of unknown outcome is retried only with its idempotency key and, where deduplication is per site, asking for the same site.
 /// </summary>
 /// <param name="gateways">How many there are.</param>
-/// <param name="maxAttempts">How often a call is sent at most.</param>
+/// <param name="maxAttempts">Maximum attempts per call.</param>
 /// <param name="pause">First pause after every gateway was tried.</param>
 internal sealed class RetryRules(int gateways, int maxAttempts, TimeSpan pause)
 {
     private const int MaxDoublings = 6;
 
-    /// <summary>Null when the failure is final; otherwise how to go on.</summary>
+    /// <summary>The next step; null if the failure is final.</summary>
     /// <param name="failed">What happened.</param>
-    /// <param name="attempts">How often the call was sent, this time included.</param>
+    /// <param name="attempts">Attempts so far, including this one.</param>
     public Step? Next(AttemptResult failed, int attempts)
     {
         if (attempts >= maxAttempts || !IsTransient(failed)) return null;
@@ -31,8 +30,8 @@ internal sealed class RetryRules(int gateways, int maxAttempts, TimeSpan pause)
         _ => false,
     };
 
-    /// <summary>How to go on.</summary>
-    /// <param name="Wait">Pause before the next sending.</param>
-    /// <param name="KeepSite">Whether the next sending must wish for the site of this one.</param>
+    /// <summary>How to retry.</summary>
+    /// <param name="Wait">Pause before the next attempt.</param>
+    /// <param name="KeepSite">Whether the next attempt must ask for the same site.</param>
     internal readonly record struct Step(TimeSpan Wait, bool KeepSite);
 }

@@ -8,7 +8,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActiveActive.Client.Shop;
 
-/// <summary>Sends one call until it is answered for good, the retries are used up, or its time is over.</summary>
+/// <summary>Sends one call until it gets a final response, runs out of retries, or times out.</summary>
 internal sealed class ShopCaller : IDisposable
 {
     private const string IdempotencyKey = "Idempotency-Key";
@@ -16,7 +16,7 @@ internal sealed class ShopCaller : IDisposable
     private const string AllowDuplicate = "Allow-Duplicate";
     private const string SiteHeader = "Site";
 
-    // Paths hold escaped keys, byte for byte: nothing may tidy them up on the way.
+    // Paths contain escaped keys and must be sent byte for byte, without normalization.
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
     private readonly ShopHttpClientOptions _options;
     private readonly TimeProvider _time;
@@ -25,7 +25,7 @@ internal sealed class ShopCaller : IDisposable
     private readonly RetryRules _rules;
     private readonly bool _isAscii;
 
-    /// <summary>The sites of gateways, as their answers have told them. An address from the command line comes without one.</summary>
+    /// <summary>Each gateway's site, learned from its responses. An address from the command line has none.</summary>
     private readonly ConcurrentDictionary<GatewayAddress, string> _homes = new();
     private volatile string? _session;
 
@@ -45,7 +45,7 @@ internal sealed class ShopCaller : IDisposable
         _rules = new RetryRules(options.Gateways.Count, options.MaxAttempts, options.RetryPause);
     }
 
-    /// <summary>The session's token now.</summary>
+    /// <summary>The current session token.</summary>
     public string? Session => _session;
 
     /// <summary>Connections that several clients may share.</summary>
@@ -55,7 +55,7 @@ internal sealed class ShopCaller : IDisposable
         PooledConnectionLifetime = TimeSpan.FromMinutes(2),
         UseCookies = false,
         AllowAutoRedirect = false,
-        // What callers name is theirs to choose, and a gateway reads its headers as UTF-8; the default refuses all but ASCII.
+        // Callers may choose any names, and gateways read headers as UTF-8; the default rejects non-ASCII.
         RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
     };
 
@@ -101,7 +101,7 @@ internal sealed class ShopCaller : IDisposable
             if (next is not { } step) throw state.Failure(failed);
             _gateways.Failed(gateway);
 
-            // Sites deduplicate replicated writes each for itself: what may be applied already is repeated where it would be.
+            // Replicated writes are deduplicated per site: retry a possibly applied write at the same site.
             if (step.KeepSite && !call.IsRead && state.Site is { } pinned)
             {
                 prefer = pinned;
@@ -143,15 +143,15 @@ internal sealed class ShopCaller : IDisposable
         if (wishes.MaxStaleness is { } staleness)
             request.Headers.TryAddWithoutValidation(
                 "Max-Staleness", ((long)staleness.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
-        // The session's token says where an answered sending went; of one that broke off the client only knows where it meant to go.
+        // The session token says where an answered attempt went; for an interrupted one the client knows only the intended site.
         if (wishes.AllowDuplicate) request.Headers.TryAddWithoutValidation(AllowDuplicate, "true");
         else if (pinned && !call.IsStrong) request.Headers.TryAddWithoutValidation(AllowDuplicate, "false");
         if (_session is { } session) Add(request, SessionHeader, session);
         return request;
     }
 
-    /// <summary>Adds a header whose value is the caller's.</summary>
-    /// <exception cref="ShopCallException">It would arrive as another value, or not at all.</exception>
+    /// <summary>Adds a header with a caller-supplied value.</summary>
+    /// <exception cref="ShopCallException">The value would arrive altered, or not at all.</exception>
     private void Add(HttpRequestMessage request, string name, string value)
     {
         var problem = value.Length == 0 ? "is empty"
@@ -199,7 +199,7 @@ internal sealed class ShopCaller : IDisposable
             }
             catch (JsonException)
             {
-                // Not a problem document after all: the status alone speaks.
+                // Not a problem document after all: use the status alone.
             }
         }
 
@@ -231,8 +231,8 @@ internal sealed class ShopCaller : IDisposable
             })
             return Unreached(e, gateway);
 
-        // The handler's own limit for connecting is the only thing that gives up with a time-out inside: the client as a whole has none,
-        // and our limits are cancelled tokens. Nothing was sent.
+        // Only the handler's connect timeout has an inner TimeoutException: the client has no overall timeout, and our limits cancel
+        // tokens. Nothing was sent.
         if (e is OperationCanceledException { InnerException: TimeoutException }) return Unreached(e, gateway);
         var what = e switch
         {
@@ -258,13 +258,13 @@ internal sealed class ShopCaller : IDisposable
     /// <summary>One call of the contract.</summary>
     /// <param name="Method">Its method.</param>
     /// <param name="Path">Its path and query.</param>
-    /// <param name="IsStrong">Whether a repeat has the same effect once in either site; replicated writes are deduplicated in one.</param>
+    /// <param name="IsStrong">Whether retries are deduplicated across sites; replicated writes are deduplicated only within one.</param>
     internal readonly record struct Call(HttpMethod Method, string Path, bool IsStrong)
     {
         public bool IsRead => Method == HttpMethod.Get;
     }
 
-    /// <summary>What the sendings of one call have shown so far.</summary>
+    /// <summary>What one call's attempts have shown so far.</summary>
     private sealed class CallState
     {
         public int Attempts { get; set; }
@@ -273,14 +273,14 @@ internal sealed class ShopCaller : IDisposable
 
         public string? PinnedTo { get; set; }
 
-        /// <summary>Whether a sending may have been applied, and nobody has said in which site.</summary>
+        /// <summary>Whether an attempt may have been applied at an unreported site.</summary>
         public bool IsSiteGuessed { get; set; }
 
         private bool MayBeApplied { get; set; }
 
         public void Add(AttemptResult failed) => MayBeApplied |= failed.Outcome != CallOutcome.NotApplied;
 
-        /// <summary>The end of the call: a later "not applied" does not take back an earlier "unknown".</summary>
+        /// <summary>The call's final failure: a later "not applied" does not override an earlier "unknown".</summary>
         public ShopCallException Failure(AttemptResult last)
         {
             var outcome = last.Outcome == CallOutcome.Applied
@@ -294,19 +294,17 @@ internal sealed class ShopCaller : IDisposable
     }
 }
 
-/// <summary>
-/// Chooses the gateway of the next sending: the last one that answered, and the one after it when that fails. Safe for concurrent use.
-/// </summary>
+/// <summary>Chooses the gateway for the next attempt: the last one that responded, or the next if that fails. Thread-safe.</summary>
 internal sealed class GatewaySet(IReadOnlyList<GatewayAddress> gateways)
 {
     private int _current;
 
-    /// <summary>The gateway in favour.</summary>
+    /// <summary>The preferred gateway.</summary>
     public GatewayAddress Current => gateways[Volatile.Read(ref _current)];
 
     public int Count => gateways.Count;
 
-    /// <summary>A gateway failed: favours the next, unless another call has moved on already.</summary>
+    /// <summary>Moves on from a failed gateway, unless another call already has.</summary>
     public void Failed(GatewayAddress gateway)
     {
         for (var i = 0; i < gateways.Count; i++)
@@ -314,13 +312,13 @@ internal sealed class GatewaySet(IReadOnlyList<GatewayAddress> gateways)
     }
 }
 
-/// <summary>What became of one sending that did not succeed.</summary>
+/// <summary>The result of one failed attempt.</summary>
 /// <param name="Slug">Kind of failure.</param>
-/// <param name="Outcome">What is known about the effect of this sending.</param>
+/// <param name="Outcome">What is known about the effect of this attempt.</param>
 /// <param name="Status">HTTP status; null when there was no answer.</param>
-/// <param name="Detail">For people.</param>
+/// <param name="Detail">For display.</param>
 /// <param name="Field">The offending field.</param>
-/// <param name="RetryAfter">What the gateway asked to wait.</param>
+/// <param name="RetryAfter">The delay the gateway asked for.</param>
 /// <param name="Cause">The exception behind it.</param>
 internal sealed record AttemptResult(
     string Slug, CallOutcome Outcome, int? Status, string Detail, string? Field = null, TimeSpan? RetryAfter = null,
@@ -328,19 +326,18 @@ internal sealed record AttemptResult(
 
 /// <summary>One gateway.</summary>
 /// <param name="Url">Its public address.</param>
-/// <param name="Site">Its own site; null when nobody has said.</param>
+/// <param name="Site">Its own site; null if unknown.</param>
 public sealed record GatewayAddress(Uri Url, string? Site = null);
 
 /// <summary>
-/// A call failed for good: refused, or the retries are used up. <see cref="ActiveActiveException.Outcome"/> covers all sendings of the
-/// call.
+/// A call failed permanently: it was rejected, or ran out of retries. <see cref="ActiveActiveException.Outcome"/> covers all its attempts.
 /// </summary>
 public sealed class ShopCallException : ActiveActiveException
 {
     /// <summary>Creates a failure.</summary>
     /// <param name="slug">Kind of failure, one of <see cref="ErrorSlugs"/> or a slug of the gateway.</param>
-    /// <param name="outcome">What is known about the effect of all sendings.</param>
-    /// <param name="message">For people.</param>
+    /// <param name="outcome">What is known about the effect of all attempts.</param>
+    /// <param name="message">For display.</param>
     /// <param name="status">HTTP status of the last answer; null when there was none.</param>
     /// <param name="field">The offending field, if the gateway named one.</param>
     /// <param name="attempts">How often the call was sent.</param>
@@ -368,8 +365,8 @@ public sealed class ShopCallException : ActiveActiveException
 /// <param name="Site">Site whose cluster executed the call; empty when no site did.</param>
 /// <param name="Reason">Why that site: the header <c>Site-Reason</c>.</param>
 /// <param name="Gateway">The gateway that answered.</param>
-/// <param name="Attempts">How often the call was sent, the answered time included.</param>
-/// <param name="Elapsed">From the first sending to the answer.</param>
-/// <param name="MayBeDuplicate">True when an earlier sending of a replicated write may have been applied in another site than the one that
-/// answered: each site deduplicates for itself.</param>
+/// <param name="Attempts">Number of attempts, including the answered one.</param>
+/// <param name="Elapsed">From the first attempt to the response.</param>
+/// <param name="MayBeDuplicate">True if an earlier attempt of a replicated write may have been applied at a site other than the one that
+/// answered: deduplication is per site.</param>
 public sealed record ServedBy(string Site, string Reason, Uri Gateway, int Attempts, TimeSpan Elapsed, bool MayBeDuplicate = false);

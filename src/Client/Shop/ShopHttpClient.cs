@@ -7,31 +7,31 @@ using global::Shop.Contracts;
 namespace ActiveActive.Client.Shop;
 
 /// <summary>
-/// The shop of the HTTP contract for programs: one method a call, retried over all gateways as far as that is safe. Every write carries an
-/// <c>Idempotency-Key</c>; a session's writes and reads are joined by the <c>Session</c> token.
+/// A client for the shop's HTTP contract: one method per call, retried across all gateways where that is safe. Every write carries an
+/// <c>Idempotency-Key</c>; the <c>Session</c> token links a session's writes and reads.
 /// </summary>
-/// <remarks>One instance is one session. Safe for concurrent use. Every method throws <see cref="ShopCallException"/> when the call failed
-/// for good, and <see cref="OperationCanceledException"/> when its caller gave up: the call may then have been applied.</remarks>
+/// <remarks>One instance is one session. Thread-safe. Every method throws <see cref="ShopCallException"/> if the call failed permanently,
+/// and <see cref="OperationCanceledException"/> if the caller cancelled: the call may then have been applied.</remarks>
 public sealed class ShopHttpClient : IDisposable
 {
     private readonly ShopCaller _caller;
 
     /// <summary>Creates a client.</summary>
     /// <param name="options">Where and how.</param>
-    /// <param name="handler">Connections to share between clients, which the caller then disposes; null makes own ones.</param>
+    /// <param name="handler">A handler to share between clients, disposed by the caller; null creates one.</param>
     /// <param name="time">Clock of timeouts and pauses; null is the system's.</param>
     /// <exception cref="ArgumentException">An option is out of range.</exception>
     public ShopHttpClient(ShopHttpClientOptions options, HttpMessageHandler? handler = null, TimeProvider? time = null) =>
         _caller = new ShopCaller(options, handler, time ?? TimeProvider.System);
 
-    /// <summary>The session's token now, to go on with elsewhere; null before the first answer that had one.</summary>
+    /// <summary>The current session token, for resuming elsewhere; null until a response has carried one.</summary>
     public string? Session => _caller.Session;
 
     /// <summary>A page of the catalogue.</summary>
-    /// <param name="limit">Most products in the page; null leaves it to the gateway.</param>
-    /// <param name="after">Where the page begins: <see cref="ProductPage.Next"/> of the one before; null for the first.</param>
-    /// <param name="call">Wishes.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="limit">Maximum page size; null for the gateway's default.</param>
+    /// <param name="after">The previous page's <see cref="ProductPage.Next"/>; null for the first page.</param>
+    /// <param name="call">Call options.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     public Task<ShopAnswer<ProductPage>> ListProductsAsync(
         int? limit = null, string? after = null, ShopCallOptions? call = null, CancellationToken cancellationToken = default)
     {
@@ -59,7 +59,7 @@ public sealed class ShopHttpClient : IDisposable
         Write<object, RemovedProduct>(
             HttpMethod.Delete, $"shop/products/{Key(sku)}", null, null, ShopJson.Default.RemovedProduct, false, call, cancellationToken);
 
-    /// <summary>The products of which most were sold today, in the orders of all sites.</summary>
+    /// <summary>Today's best-selling products, across all sites' orders.</summary>
     public Task<ShopAnswer<BestSellers>> GetBestSellersAsync(ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
         Get("shop/bestsellers", ShopJson.Default.BestSellers, call, cancellationToken);
 
@@ -115,7 +115,7 @@ public sealed class ShopHttpClient : IDisposable
             call,
             cancellationToken);
 
-    /// <summary>Gives a reservation back.</summary>
+    /// <summary>Releases a reservation.</summary>
     public Task<ShopAnswer<StockLevel>> ReleaseAsync(
         string sku, string reservationId, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
         Write<object, StockLevel>(
@@ -144,14 +144,14 @@ public sealed class ShopHttpClient : IDisposable
         Write(HttpMethod.Put, $"shop/credit/{Key(customer)}", new CreditCents(cents), ShopJson.Default.CreditCents,
             ShopJson.Default.Credit, true, call, cancellationToken);
 
-    /// <summary>Moves store credit, at both customers or not at all; the transfer's id makes it idempotent.</summary>
+    /// <summary>Moves store credit between two customers atomically; the transfer's id makes it idempotent.</summary>
     public Task<ShopAnswer<CreditTransfer>> TransferCreditAsync(
         string transferId, string from, string to, long cents, ShopCallOptions? call = null,
         CancellationToken cancellationToken = default) =>
         Write(HttpMethod.Post, "shop/credit/transfers", new TransferBody(transferId, from, to, cents), ShopJson.Default.TransferBody,
             ShopJson.Default.CreditTransfer, true, call, cancellationToken);
 
-    /// <summary>A transfer of the last 24 hours. When staff do not find it, no attempt that had begun takes effect.</summary>
+    /// <summary>A transfer from the last 24 hours. If a staff lookup does not find it, no attempt already started takes effect.</summary>
     public Task<ShopAnswer<CreditTransfer>> GetTransferAsync(
         string transferId, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
         Get($"shop/credit/transfers/{Key(transferId)}", ShopJson.Default.CreditTransfer, call, cancellationToken);
@@ -163,7 +163,7 @@ public sealed class ShopHttpClient : IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
 
-        // A key of dots alone would be taken for a dot segment and dropped from the path.
+        // An all-dots key would be treated as a dot segment and dropped from the path.
         return key is "." or ".." ? key.Replace(".", "%2E", StringComparison.Ordinal) : Uri.EscapeDataString(key);
     }
 
@@ -189,15 +189,13 @@ public sealed class ShopHttpClientOptions
     /// <summary>The gateways, in the order in which they are tried; at least one.</summary>
     public required IReadOnlyList<GatewayAddress> Gateways { get; init; }
 
-    /// <summary>How long a call may take in all, retries and pauses included: more than zero, default 15 s.</summary>
+    /// <summary>Total timeout of a call, including retries and pauses: more than zero, default 15 s.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>
-    /// How long one sending may take, before it counts as lost: more than zero, default 5 s. Not longer than <see cref="Timeout"/>.
-    /// </summary>
+    /// <summary>Timeout of one attempt: more than zero, default 5 s. At most <see cref="Timeout"/>.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How often a call is sent at most: 1 to 100, default 8. 1 never retries.</summary>
+    /// <summary>Maximum attempts per call: 1 to 100, default 8. 1 disables retries.</summary>
     public int MaxAttempts { get; init; } = 8;
 
     /// <summary>Pause before a retry once every gateway was tried; doubles with each round. Default 50 ms.</summary>
@@ -206,38 +204,38 @@ public sealed class ShopHttpClientOptions
     /// <summary>Token of an earlier session; null begins a new one.</summary>
     public string? Session { get; init; }
 
-    /// <summary>Gives the bearer token or key for each request; null sends none.</summary>
+    /// <summary>Supplies the bearer token or key for each request; null sends none.</summary>
     public Func<string>? Token { get; init; }
 }
 
 /// <summary>Some products of the catalogue.</summary>
 /// <param name="Items">The products in ordinal order of SKU.</param>
-/// <param name="Next">Where the page behind this one begins; null on the last page.</param>
+/// <param name="Next">Where the next page begins; null on the last page.</param>
 public sealed record ProductPage(IReadOnlyList<Product> Items, string? Next);
 
 /// <summary>The answer to a call.</summary>
 /// <typeparam name="T">What was asked for.</typeparam>
 /// <param name="Value">What was asked for.</param>
 /// <param name="Served">Who answered.</param>
-/// <param name="Created">True when the call made something new, false when it repeated what was done already or made nothing.</param>
+/// <param name="Created">True if the call created something; false if it was a repeat or created nothing.</param>
 public sealed record ShopAnswer<T>(T Value, ServedBy Served, bool Created);
 
-/// <summary>Wishes of one call.</summary>
+/// <summary>Options of one call.</summary>
 public sealed record ShopCallOptions
 {
-    /// <summary>No wishes.</summary>
+    /// <summary>No options.</summary>
     public static ShopCallOptions None { get; } = new();
 
-    /// <summary>Names the intended change; the default value lets the client choose a new one for each write.</summary>
+    /// <summary>Identifies the intended change; by default the client generates a new id for each write.</summary>
     public OperationId Operation { get; init; }
 
     /// <summary>Site that should serve the call while it is healthy; null leaves it to the gateway.</summary>
     public string? PreferSite { get; init; }
 
-    /// <summary>Oldest replicated state the caller takes; null takes any.</summary>
+    /// <summary>Maximum staleness of replicated state; null accepts any.</summary>
     public TimeSpan? MaxStaleness { get; init; }
 
-    /// <summary>Whether a replicated write may be repeated in another site than the first.</summary>
+    /// <summary>Whether a replicated write may be retried at a different site.</summary>
     public bool AllowDuplicate { get; init; }
 }
 

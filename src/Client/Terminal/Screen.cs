@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Terminal;
 
-/// <summary>Where a command writes: for people, or with <c>--json</c> one JSON document a command.</summary>
+/// <summary>A command's output: human-readable, or with <c>--json</c> one JSON document per command.</summary>
 internal sealed class Screen
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
@@ -25,7 +25,7 @@ internal sealed class Screen
         Console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output) });
         IsLive = !json && ReferenceEquals(output, System.Console.Out) && !System.Console.IsOutputRedirected;
 
-        // A table cut to the width of a pipe loses data that the reader asked for.
+        // Truncating a table to a pipe's width would lose data the reader asked for.
         if (!IsLive)
             Console.Profile.Width = int.TryParse(columns, CultureInfo.InvariantCulture, out var width) && width >= 20 ? width : 200;
     }
@@ -33,7 +33,7 @@ internal sealed class Screen
     /// <summary>Whether the user asked for JSON.</summary>
     public bool IsJson { get; }
 
-    /// <summary>Whether a person watches, so that lines may be redrawn.</summary>
+    /// <summary>Whether output is interactive, so lines may be redrawn.</summary>
     public bool IsLive { get; }
 
     /// <summary>The terminal, for people.</summary>
@@ -42,7 +42,7 @@ internal sealed class Screen
     /// <summary>Writes the document a command answers with.</summary>
     public void Document(object value) => _out.WriteLine(JsonSerializer.Serialize(value, Json));
 
-    /// <summary>Writes a document, or what people get instead.</summary>
+    /// <summary>Writes a document, or its human-readable form.</summary>
     public void Show(object value, Action<IAnsiConsole> people)
     {
         if (IsJson) Document(value);

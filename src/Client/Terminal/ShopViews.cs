@@ -5,7 +5,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Terminal;
 
-/// <summary>The shop's answers as text for people.</summary>
+/// <summary>The shop's responses as human-readable text.</summary>
 internal static class ShopViews
 {
     public static void ShowProducts(IAnsiConsole console, ProductPage page)
@@ -58,7 +58,7 @@ internal static class ShopViews
     public static void ShowTransfer(IAnsiConsole console, CreditTransfer transfer)
     {
         console.WriteLine($"transfer {transfer.TransferId}: {Cents(transfer.Cents)} from {transfer.From} to {transfer.To}");
-        // A customer is told their own credit only.
+        // A customer sees only their own credit.
         foreach (var (customer, credit) in new[] { (transfer.From, transfer.FromCredit), (transfer.To, transfer.ToCredit) })
             if (credit is not null) ShowCredit(console, $"after it {customer}", credit);
     }

@@ -4,19 +4,19 @@ using Spectre.Console.Rendering;
 
 namespace ActiveActive.Client.Terminal;
 
-/// <summary>Tables of one look.</summary>
+/// <summary>Tables in a uniform style.</summary>
 internal static class Tables
 {
     /// <summary>A table with these columns; one that begins with <c>&gt;</c> is aligned right.</summary>
     public static FittedTable New(params string[] columns) => new(columns);
 
-    /// <summary>A value as it is: what users typed is never taken for markup.</summary>
+    /// <summary>A value verbatim: user input is never parsed as markup.</summary>
     public static string Text(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
 }
 
 /// <summary>
-/// A table that loses no word on a narrow screen. It has a frame where there is room. Else it has none, and long texts take several lines.
-/// Where even that does not fit, each row is a paragraph of its named values.
+/// A table that never truncates on a narrow screen. It has a frame if there is room; otherwise it has none and wraps long texts. If even
+/// that does not fit, each row becomes a paragraph of named values.
 /// </summary>
 internal sealed class FittedTable(string[] columns) : Renderable
 {
@@ -52,7 +52,7 @@ internal sealed class FittedTable(string[] columns) : Renderable
     }
 
     /// <summary>
-    /// Each column gets what it needs at least, and the narrowest of those that want more get the rest. Null: there is too little.
+    /// Each column gets its minimum width, and the rest goes to the narrowest that want more. Null if there is too little room.
     /// </summary>
     private int[]? Share(int[] whole, int room)
     {
@@ -91,7 +91,7 @@ internal sealed class FittedTable(string[] columns) : Renderable
         }
     }
 
-    /// <summary>Words in lines; one that is longer than a line has one to itself.</summary>
+    /// <summary>Wraps words into lines; a word longer than a line gets its own.</summary>
     private static List<string> Fill(IEnumerable<string> words, int width)
     {
         var lines = new List<string>();

@@ -5,23 +5,22 @@ using ActiveActive.Drills.Pacing;
 namespace ActiveActive.Client.Verify;
 
 /// <summary>
-/// Compares the replicated state of the sites, partition by partition, by the digests of what each holds. A site that is written to is
-/// behind another for a moment: what differs is looked at again until it does not or time is up, so a difference that is reported lasted. A
-/// site that does not answer is asked again as long.
+/// Compares the sites' replicated state by digests, partition by partition. A site under writes briefly lags another, so differences are
+/// rechecked until they vanish or time is up: a reported difference has persisted. An unresponsive site is retried just as long.
 /// </summary>
 /// <remarks>Holds the digests of a few partitions at once, about 200 bytes for each of their grains.</remarks>
 public sealed class StateVerifier(AdminClient admin, IReadOnlyList<string> sites, TimeProvider time)
 {
-    /// <summary>Differences that are told one by one; the rest is counted.</summary>
+    /// <summary>Differences listed individually; the rest are counted.</summary>
     public const int MostDifferences = 100;
 
     private const int AtOnce = 4;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Compares.</summary>
-    /// <param name="wait">How long what differs may go on to differ before it is reported.</param>
-    /// <param name="progress">Is told after every partition, from any thread.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="wait">How long a difference may persist before it is reported.</param>
+    /// <param name="progress">Called after every partition, on any thread.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="AdminException">A site did not answer in that time, or refused.</exception>
     public async Task<VerifyResult> RunAsync(TimeSpan wait, Action<VerifyProgress>? progress, CancellationToken cancellationToken)
     {
@@ -98,9 +97,9 @@ public sealed class StateVerifier(AdminClient admin, IReadOnlyList<string> sites
 /// <summary>What comparing the sites found.</summary>
 /// <param name="Sites">The sites.</param>
 /// <param name="States">States that any of them has.</param>
-/// <param name="Differing">How many of them are not the same everywhere.</param>
+/// <param name="Differing">How many of them differ between sites.</param>
 /// <param name="Differences">The first of these.</param>
-/// <param name="Passes">How often what differed was looked at.</param>
+/// <param name="Passes">How many comparison passes ran.</param>
 /// <param name="ElapsedSeconds">How long it took.</param>
 public sealed record VerifyResult(
     IReadOnlyList<string> Sites, long States, long Differing, IReadOnlyList<StateDifference> Differences, int Passes, double ElapsedSeconds)
@@ -109,12 +108,12 @@ public sealed record VerifyResult(
     public bool Identical => Differing == 0;
 }
 
-/// <summary>How far a comparison is.</summary>
-/// <param name="Pass">Which time what differs is looked at, from 1.</param>
+/// <summary>A comparison's progress.</summary>
+/// <param name="Pass">The current pass, from 1.</param>
 /// <param name="Partitions">Partitions compared in this pass.</param>
 /// <param name="Of">Partitions of this pass.</param>
 /// <param name="States">States seen.</param>
-/// <param name="Differing">States that are not the same everywhere, as far as is known.</param>
+/// <param name="Differing">States known so far to differ between sites.</param>
 public readonly record struct VerifyProgress(int Pass, int Partitions, int Of, long States, long Differing);
 
 /// <summary>A state that is not the same at all sites.</summary>

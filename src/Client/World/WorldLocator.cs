@@ -6,9 +6,9 @@ using ActiveActive.World;
 namespace ActiveActive.Client.World;
 
 /// <summary>
-/// Finds gateways, admin listeners and the admin key: from what the user said, and else from the <c>world.json</c> of a local world.
+/// Finds gateways, admin listeners and the admin key: from the user's options, or else from a local world's <c>world.json</c>.
 /// </summary>
-/// <param name="settings">What the user said.</param>
+/// <param name="settings">The user's options.</param>
 public sealed class WorldLocator(WorldSettings settings)
 {
     /// <summary>Data folder of a local world when none is named.</summary>
@@ -29,7 +29,7 @@ public sealed class WorldLocator(WorldSettings settings)
     }
 
     /// <summary>The admin listeners.</summary>
-    /// <param name="target">What a fault is about to hit: listeners that it may take down with it come last. Null when nothing is.</param>
+    /// <param name="target">The target of an upcoming fault: listeners it may take down come last. Null if there is none.</param>
     /// <exception cref="UsageException">None can be found.</exception>
     public IReadOnlyList<Uri> Admins(string? target = null)
     {
@@ -61,10 +61,10 @@ public sealed class WorldLocator(WorldSettings settings)
     /// <exception cref="UsageException">There is none.</exception>
     public string Key() => FollowKey()();
 
-    /// <summary>The admin key as its file has it at any time.</summary>
+    /// <summary>The admin key, kept current with its file.</summary>
     internal Func<string> FollowKey() => FollowKey(settings.Admins.Count > 0 ? "--admin" : null);
 
-    /// <param name="option">What named the addresses that it is for; null for those of a local world.</param>
+    /// <param name="option">The option that gave the addresses it is for; null for a local world's.</param>
     internal Func<string> FollowKey(string? option)
     {
         var file = settings.KeyFile ?? (option is not null
@@ -83,7 +83,7 @@ public sealed class WorldLocator(WorldSettings settings)
     }
 
     /// <summary>The key or token in use, from the text of its file.</summary>
-    /// <exception cref="FormatException">There is none that a header could carry.</exception>
+    /// <exception cref="FormatException">It has none that is valid in a header.</exception>
     internal static string Credential(string text) =>
         KeyRing.Parse(text).Current is { Length: > 0 } key && key.All(c => c is > ' ' and <= '~')
         ? key : throw new FormatException("it is empty, or holds more than one key or token of visible ASCII characters.");
@@ -118,17 +118,17 @@ public sealed class WorldLocator(WorldSettings settings)
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
             throw new UsageException($"'{text}' ({from}) is not an address: use http://host:port.");
 
-        // Without the slash, the last segment of a path prefix would be replaced instead of continued.
+        // Without the slash, the last segment of a path prefix would be replaced instead of extended.
         return url.AbsolutePath.EndsWith('/') ? url : new UriBuilder(url) { Path = url.AbsolutePath + "/" }.Uri;
     }
 }
 
-/// <summary>Where the user said the world is; null where nothing was said.</summary>
+/// <summary>The world's location as given by the user; null where not given.</summary>
 /// <param name="Folder">Data folder of a local world.</param>
 /// <param name="Gateways">Addresses of gateways.</param>
 /// <param name="Admins">Addresses of admin listeners.</param>
 /// <param name="KeyFile">File with the admin key.</param>
 public sealed record WorldSettings(string? Folder, IReadOnlyList<string> Gateways, IReadOnlyList<string> Admins, string? KeyFile);
 
-/// <summary>The user asked for something that cannot be; the message says what to do. Exit code 2.</summary>
+/// <summary>The user asked for something impossible; the message says what to do. Exit code 2.</summary>
 public sealed class UsageException(string message) : Exception(message);

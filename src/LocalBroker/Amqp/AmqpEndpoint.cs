@@ -12,9 +12,9 @@ using Microsoft.Extensions.Hosting;
 namespace ActiveActive.LocalBroker.Amqp;
 
 /// <summary>
-/// The same logs for the official clients of Azure Event Hubs. A client opens a link for each thing it does: to <c>$cbs</c> it shows its
-/// token, from <c>$management</c> it learns what there is, to <c>{hub}/Partitions/{n}</c> it writes, and from
-/// <c>{hub}/ConsumerGroups/{group}/Partitions/{n}</c> it reads.
+/// Serves the same logs to the official Azure Event Hubs clients. A client opens one link per purpose: it presents its token to
+/// <c>$cbs</c>, gets metadata from <c>$management</c>, writes to <c>{hub}/Partitions/{n}</c>, and reads from
+/// <c>{hub}/ConsumerGroups/{group}/Partitions/{n}</c>.
 /// </summary>
 internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, TimeProvider time)
     : ILinkProcessor, IHostedService, IDisposable
@@ -46,7 +46,7 @@ internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, Time
         return Task.CompletedTask;
     }
 
-    /// <summary>Ends all connections: clients then look for the hub anew.</summary>
+    /// <summary>Closes all connections: clients then look the hub up again.</summary>
     public void Dispose()
     {
         _host?.Close();
@@ -94,7 +94,7 @@ internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, Time
     {
         if (EventReader.StartOf(context.Attach, partition) is not { } start)
         {
-            // As the service does: a reader behind the end of the log read another life of it.
+            // Like the service: a reader past the log's end was reading another incarnation.
             context.Complete(new Error("com.microsoft:argument-error")
             {
                 Description = $"The supplied sequence number is invalid. The last one is '{partition.HighWatermark - 1}'.",
@@ -114,7 +114,7 @@ internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, Time
         _ = reader.RunAsync();
     }
 
-    /// <summary>The same key always goes to the same partition, and what has none goes around.</summary>
+    /// <summary>The same key always goes to the same partition; keyless events go round-robin.</summary>
     private PartitionLog PartitionFor(Topic topic, string? key) => topic.Partitions[
         (int)((key is null
             ? (uint)Interlocked.Increment(ref _turn)
@@ -152,12 +152,12 @@ internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, Time
     }
 }
 
-/// <summary>Shared access signatures, as the service has them: who knows a key may sign for a while. Pure.</summary>
+/// <summary>Shared access signatures, as in the service: a key holder can sign time-limited tokens. Pure.</summary>
 internal static class SharedAccess
 {
     private const string Prefix = "SharedAccessSignature ";
 
-    /// <summary>Whether a token is signed with the key of one of the users, and not over.</summary>
+    /// <summary>Whether a token is signed with a user's key and has not expired.</summary>
     public static bool Holds(string? token, IReadOnlyDictionary<string, string> users, DateTimeOffset now)
     {
         if (token is null || !token.StartsWith(Prefix, StringComparison.Ordinal)) return false;

@@ -8,12 +8,12 @@ using Encoder = Amqp.Types.Encoder;
 namespace ActiveActive.LocalBroker.Amqp;
 
 /// <summary>
-/// Events of Azure Event Hubs as records of the log, and back. Properties that an AMQP client set lie in headers as AMQP encodes them,
-/// which is how the service shows them to Kafka clients; headers that a Kafka client set reach AMQP clients as bytes.
+/// Converts between Azure Event Hubs events and log records. Properties set by an AMQP client are stored as AMQP-encoded headers, which is
+/// how the service shows them to Kafka clients; headers set by a Kafka client reach AMQP clients as bytes.
 /// </summary>
 internal static class AmqpMessages
 {
-    /// <summary>The last header of a record whose others are encoded. Kafka clients skip what they do not know.</summary>
+    /// <summary>The last header of a record whose other headers are encoded. Kafka clients skip unknown headers.</summary>
     private const string Marker = "x-opt-amqp";
 
     /// <summary>Format of a message whose data sections each hold a whole message.</summary>
@@ -81,7 +81,7 @@ internal static class AmqpMessages
             BodyOf(message), headers);
     }
 
-    /// <exception cref="NotSupportedException">It is no bytes.</exception>
+    /// <exception cref="NotSupportedException">The body is not binary.</exception>
     private static byte[] BodyOf(Message message) => message.BodySection switch
     {
         null => [],

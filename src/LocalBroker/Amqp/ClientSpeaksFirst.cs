@@ -15,8 +15,8 @@ internal sealed class TokenFollows(string mechanism) : SaslProfile(mechanism)
 }
 
 /// <summary>
-/// Sends nothing until the client has spoken after its log-in. The JavaScript client overlooks what comes together with the answer to that,
-/// and then waits for ever.
+/// Sends nothing until the client has spoken after its login. The JavaScript client misses data that arrives together with the login
+/// response, and then waits forever.
 /// </summary>
 internal sealed class ClientSpeaksFirst(IAsyncTransport transport) : IAsyncTransport
 {

@@ -11,7 +11,7 @@ namespace ActiveActive.LocalBroker.Amqp;
 /// <summary>Sends a partition's events over a link, as many as its client has asked for.</summary>
 internal sealed class EventReader(ListenerLink link, PartitionLog partition, long start) : LinkEndpoint
 {
-    /// <summary>Read from the log at once. Less than what the runtime keeps as a large object.</summary>
+    /// <summary>Bytes per read from the log; below the runtime's large object threshold.</summary>
     private const int ChunkBytes = 64 << 10;
 
     private static readonly Symbol Selector = new("apache.org:selector-filter:string");
@@ -22,10 +22,10 @@ internal sealed class EventReader(ListenerLink link, PartitionLog partition, lon
     private long _open;
 
     /// <summary>
-    /// Where a client wants to begin: <c>amqp.annotation.x-opt-offset &gt; 12</c>, <c>… x-opt-sequence-number &gt;= 12</c>, <c>…
+    /// A client's start position: <c>amqp.annotation.x-opt-offset &gt; 12</c>, <c>… x-opt-sequence-number &gt;= 12</c>, <c>…
     /// x-opt-enqueued-time &gt; 1700000000000</c> or <c>… x-opt-offset &gt; @latest</c>. Some quote the value. Null for a sequence number
-    /// that the log has not reached. An offset it has not reached is one of a former life of the log: Orleans' provider would ask for it
-    /// for ever, and gets the beginning.
+    /// the log has not reached. An offset it has not reached is from an earlier incarnation of the log and maps to the start: Orleans'
+    /// provider would otherwise ask for it forever.
     /// </summary>
     public static long? StartOf(Attach attach, PartitionLog partition)
     {
@@ -74,7 +74,7 @@ internal sealed class EventReader(ListenerLink link, PartitionLog partition, lon
         }
         catch (Exception failure)
         {
-            // The client asks anew, and learns from the hub what there is: the topic may be gone.
+            // The client retries and gets the hub's current state: the topic may be gone.
             if (!IsOver) Close(new Error(ErrorCode.InternalError) { Description = failure.Message });
         }
     }
@@ -84,7 +84,7 @@ internal sealed class EventReader(ListenerLink link, PartitionLog partition, lon
         lock (_gate)
         {
             _open += flowContext.Messages;
-            // The library forgets what is open when a client asks for nothing more.
+            // The library forgets the outstanding credit when a client asks for no more.
             OpenOf(link) = (uint)_open;
             if (_open > 0) _asked.TrySetResult();
         }
@@ -127,14 +127,14 @@ internal sealed class EventReader(ListenerLink link, PartitionLog partition, lon
 
 /// <summary>
 /// Tracks exclusive readers of partitions. A higher owner level disconnects the others of its consumer group; a lower one, or none, is
-/// refused while it reads. Safe for concurrent use.
+/// refused while it reads. Thread-safe.
 /// </summary>
 internal sealed class PartitionOwners
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(PartitionLog, string), List<(EventReader Reader, long? Level)>> _readers = [];
 
-    /// <summary>Lets a reader in, or says why not.</summary>
+    /// <summary>Admits a reader, or says why not.</summary>
     public Error? Claim(PartitionLog partition, string group, EventReader reader, long? level)
     {
         lock (_gate)

@@ -7,7 +7,7 @@ using ErrorCode = ActiveActive.LocalBroker.Protocol.ErrorCode;
 
 namespace ActiveActive.LocalBroker.Amqp;
 
-/// <summary>Appends what a link brings, in its order, and confirms it when the log may.</summary>
+/// <summary>Appends a link's messages in order, and acknowledges each when the log allows.</summary>
 internal sealed class EventWriter(Func<Message, PartitionLog> partitionOf, int maxBytes, TimeProvider time) : LinkEndpoint
 {
     public override void OnMessage(MessageContext messageContext)
@@ -33,7 +33,7 @@ internal sealed class EventWriter(Func<Message, PartitionLog> partitionOf, int m
         var partition = partitionOf(messageContext.Message);
         if (partition.IsClosed)
         {
-            // Unanswered, it is sent again, over a link to what the hub has then.
+            // Left unanswered, it is resent over a new link to whatever the hub has then.
             Task.Run(() => messageContext.Link.Close(
                 TimeSpan.Zero, new Error(global::Amqp.ErrorCode.NotFound) { Description = "the topic is gone." }));
             return;

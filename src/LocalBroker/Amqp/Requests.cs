@@ -4,7 +4,7 @@ using Amqp.Listener;
 
 namespace ActiveActive.LocalBroker.Amqp;
 
-/// <summary>Takes the questions of a link, and answers over the link that the client named for it.</summary>
+/// <summary>Receives a link's requests, and replies over the link the client named.</summary>
 internal sealed class Requests(Func<Message, (int Status, string Text, object? Body)> answer, Replies replies) : LinkEndpoint
 {
     public override void OnMessage(MessageContext messageContext)
@@ -29,7 +29,7 @@ internal sealed class Requests(Func<Message, (int Status, string Text, object? B
     }
 }
 
-/// <summary>The links that answers go over, by connection and name. Safe for concurrent use.</summary>
+/// <summary>The reply links, by connection and name. Thread-safe.</summary>
 internal sealed class Replies
 {
     private readonly Lock _gate = new();

@@ -1,6 +1,6 @@
 namespace ActiveActive.LocalBroker.Apis;
 
-/// <summary>One API: its key, the versions served, the first version in the "flexible" encoding, and what answers it.</summary>
+/// <summary>One API: its key, the versions served, the first version in the "flexible" encoding, and its handler.</summary>
 internal sealed record Api(
     short Key, string Name, short Min, short Max, short FirstFlexible, Func<RequestContext, ValueTask> Answer, bool BeforeLogIn = false);
 

@@ -4,8 +4,8 @@ using ActiveActive.LocalBroker.Protocol;
 namespace ActiveActive.LocalBroker.Apis;
 
 /// <summary>
-/// Fetch: answers at once when there is enough to read or something to refuse, else when new data arrive or the client's wait ends.
-/// Sessions (KIP-227) are declined, which every client accepts: each fetch names its partitions.
+/// Fetch: responds at once if there is enough data or an error, otherwise when new data arrives or the client's wait ends. Sessions
+/// (KIP-227) are declined, which every client accepts: each fetch names its partitions.
 /// </summary>
 internal static class FetchApi
 {

@@ -4,8 +4,8 @@ using ActiveActive.LocalBroker.Protocol;
 namespace ActiveActive.LocalBroker.Apis;
 
 /// <summary>
-/// Metadata: the node, the cluster id (one per data folder) and the topics with their ids (one per creation). The two ids together are
-/// how a consumer learns that the log it has a checkpoint for was deleted and made anew. Topics are never created by asking for them.
+/// Metadata: the node, the cluster id (one per data folder) and the topics with their ids (one per creation). Together, the two ids tell a
+/// consumer that the log it has a checkpoint for was recreated. Topics are never auto-created.
 /// </summary>
 internal static class MetadataApi
 {

@@ -4,7 +4,7 @@ using ActiveActive.LocalBroker.Protocol;
 
 namespace ActiveActive.LocalBroker.Apis;
 
-/// <summary>One request: what the client asked for, where its answer goes, and the connection it came by.</summary>
+/// <summary>One request: its content, where the response goes, and the connection it arrived on.</summary>
 internal sealed record RequestContext(
     RequestReader Request, ResponseWriter Response, Session Session, TopicStore Store, BrokerOptions Options, TimeProvider Time,
     CancellationToken Aborted)
@@ -12,7 +12,7 @@ internal sealed record RequestContext(
     /// <summary>The id of the only node.</summary>
     public const int NodeId = 1;
 
-    /// <summary>Reads what most requests are: topics by name, and partitions of each, which start with their number.</summary>
+    /// <summary>Reads the common request shape: topics by name, each with partitions that start with their number.</summary>
     public List<(string Name, List<T> Partitions)> ReadTopics<T>(int smallestPartitionBytes, Func<int, PartitionLog?, T> readPartition) =>
         Request.Array(6, () =>
         {
@@ -38,8 +38,8 @@ internal sealed record RequestContext(
 }
 
 /// <summary>What a connection remembers between requests.</summary>
-/// <param name="advertised">Where this client is told to find the node.</param>
-/// <param name="authenticated">Whether nobody has to log in.</param>
+/// <param name="advertised">The node address advertised to this client.</param>
+/// <param name="authenticated">True if no login is required.</param>
 internal sealed class Session(DnsEndPoint advertised, bool authenticated)
 {
     public DnsEndPoint Advertised => advertised;

@@ -5,7 +5,7 @@ using ActiveActive.LocalBroker.Protocol;
 
 namespace ActiveActive.LocalBroker.Apis;
 
-/// <summary>What a client asks before it does anything: versions, log-in, a producer id, a coordinator (there is none).</summary>
+/// <summary>A client's initial requests: versions, login, a producer id, a coordinator (there is none).</summary>
 internal static class SessionApis
 {
     private const string Plain = "PLAIN";
@@ -16,7 +16,7 @@ internal static class SessionApis
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Also the answer to a version of ApiVersions that is not served: in version 0, as KIP-511 asks.</summary>
+    /// <summary>Also answers an unsupported version of ApiVersions: in version 0, as KIP-511 requires.</summary>
     public static void WriteApiVersions(ResponseWriter response, ErrorCode error)
     {
         response.Error(error).Array(ApiTable.All.Count);
@@ -47,7 +47,7 @@ internal static class SessionApis
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Answers a bare token: an empty frame, or an end, since there is no place for an error.</summary>
+    /// <summary>Answers a bare token: with an empty frame, or by closing, since there is no field for an error.</summary>
     public static ResponseWriter AnswerBareToken(ReadOnlySpan<byte> token, Session session, BrokerOptions options)
     {
         session.BareTokenFollows = false;
@@ -55,7 +55,7 @@ internal static class SessionApis
         return new ResponseWriter { Suppressed = !session.Authenticated, CloseAfter = !session.Authenticated };
     }
 
-    /// <summary>Ids are random: unique over every restart and data folder without anything to remember.</summary>
+    /// <summary>Ids are random, so they are unique across restarts and data folders without stored state.</summary>
     public static ValueTask InitProducerId(RequestContext context)
     {
         var transactional = context.Request.NullableString() is not null;
@@ -66,9 +66,8 @@ internal static class SessionApis
     }
 
     /// <summary>
-    /// A client with a group id asks this even when it only assigns partitions, and takes an error for its own: so groups have a
-    /// coordinator, and since joining one is not among the APIs served, a client that subscribes says that the broker does not support
-    /// it. Transactions are refused here.
+    /// A client with a group id sends this even if it only assigns partitions, and treats an error as its own. So groups get a coordinator;
+    /// joining one is not served, so a subscribing client reports that as unsupported. Transactions are rejected here.
     /// </summary>
     public static ValueTask FindCoordinator(RequestContext context)
     {

@@ -5,8 +5,8 @@ using System.Text;
 namespace ActiveActive.LocalBroker.Log;
 
 /// <summary>
-/// One record of a batch of format 2 (Kafka protocol guide, "Record"), for clients that speak of events one by one. Kafka's own clients
-/// never need it: their batches stay as they came.
+/// One record of a format 2 batch (Kafka protocol guide, "Record"), for clients that handle events individually. Kafka's own clients never
+/// need it: their batches are stored as received.
 /// </summary>
 /// <param name="Offset">Its place in the log.</param>
 /// <param name="Timestamp">When it was written, in ms of Unix time.</param>
@@ -63,8 +63,8 @@ internal sealed record LogRecord(
     }
 
     /// <summary>The records of whole batches, from an offset on.</summary>
-    /// <exception cref="NotSupportedException">A Kafka client has compressed them in a way that .NET does not read.</exception>
-    /// <exception cref="InvalidDataException">They are damaged: the log takes a batch without looking at its records.</exception>
+    /// <exception cref="NotSupportedException">A Kafka client used a compression that .NET cannot read.</exception>
+    /// <exception cref="InvalidDataException">They are corrupt: the log accepts a batch without inspecting its records.</exception>
     public static List<LogRecord> Decode(ReadOnlySpan<byte> batches, long from)
     {
         var records = new List<LogRecord>();

@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.LocalBroker.Log;
 
 /// <summary>
-/// The log of one partition: segments, the producers' sequences, and who waits for new data. Life cycle: the constructor recovers what a
-/// crash left; appends and reads run concurrently; after a failed write or flush the log refuses appends until the next start, because
-/// what the disk then holds is unknown; <see cref="Dispose"/> flushes.
+/// The log of one partition: segments, producer sequences, and waiters for new data. Lifecycle: the constructor recovers from a crash;
+/// appends and reads run concurrently; after a failed write or flush the log rejects appends until restart, because the disk's content is
+/// then unknown; <see cref="Dispose"/> flushes.
 /// </summary>
 internal sealed partial class PartitionLog : IDisposable
 {
@@ -55,7 +55,7 @@ internal sealed partial class PartitionLog : IDisposable
     /// <summary>Consumers read below this offset: with <see cref="FsyncPolicy.Always"/> only what no crash can take back.</summary>
     public long HighWatermark { get; private set; }
 
-    /// <summary>Completes when there is more to read than now. Ask first, then look, or news is missed.</summary>
+    /// <summary>Completes when new data is readable. Get it before reading, or a wakeup is missed.</summary>
     public Task News
     {
         get
@@ -70,7 +70,7 @@ internal sealed partial class PartitionLog : IDisposable
 
     private Segment Active => _segments[^1];
 
-    /// <summary>Appends one batch, or recognises it as one that is here already. Rewrites its base offset in place.</summary>
+    /// <summary>Appends one batch, or recognises it as a duplicate. Rewrites its base offset in place.</summary>
     /// <returns>The outcome, and a task that completes when the policy allows the acknowledgement, with an error if the flush
     /// failed.</returns>
     public (ErrorCode Error, long BaseOffset, Task<ErrorCode> Durable) Append(in RecordBatch batch, Span<byte> bytes)
@@ -261,7 +261,7 @@ internal enum FsyncPolicy
     /// <summary>Every second.</summary>
     Interval,
 
-    /// <summary>When the operating system likes.</summary>
+    /// <summary>When the operating system decides.</summary>
     Never,
 }
 

@@ -3,16 +3,16 @@ using ActiveActive.LocalBroker.Protocol;
 namespace ActiveActive.LocalBroker.Log;
 
 /// <summary>
-/// Decides, for one partition, whether a batch of an idempotent producer is new, a repetition or a gap (KIP-98). Pure: the log feeds it
-/// every batch that was appended, live or read back at start, and asks before appending. Not for concurrent use.
+/// Decides, for one partition, whether an idempotent producer's batch is new, a duplicate or a gap (KIP-98). Pure: the log feeds it every
+/// appended batch, live or replayed at startup, and consults it before appending. Not thread-safe.
 /// </summary>
-/// <param name="capacity">Producers remembered; beyond it the one that wrote longest ago is forgotten.</param>
+/// <param name="capacity">Producers remembered; beyond that, the least recent writer is evicted.</param>
 internal sealed class ProducerTable(int capacity)
 {
-    /// <summary>Batches remembered per producer: a client has at most five requests in flight, so it repeats no older one.</summary>
+    /// <summary>Batches remembered per producer: a client has at most five requests in flight, so it never retries an older one.</summary>
     private const int Remembered = 5;
 
-    /// <summary>The newest batches of each producer, oldest first, all of one epoch and never none.</summary>
+    /// <summary>Each producer's newest batches, oldest first, all of one epoch; never empty.</summary>
     private readonly Dictionary<long, List<RecordBatch>> _recent = [];
 
     public int Count => _recent.Count;

@@ -48,10 +48,10 @@ internal readonly record struct RecordBatch(
             BinaryPrimitives.ReadInt32BigEndian(bytes[53..]));
     }
 
-    /// <summary>Whether the checksum over the whole batch holds.</summary>
+    /// <summary>Whether the batch's checksum is valid.</summary>
     public bool ChecksumHolds(ReadOnlySpan<byte> batch) => Crc32C(batch[CheckedFrom..TotalBytes]) == Crc;
 
-    /// <summary>Gives the batch its place in the log: base offset and leader epoch lie outside the checksum for exactly this.</summary>
+    /// <summary>Gives the batch its place in the log: this is why base offset and leader epoch are outside the checksum.</summary>
     public static void Place(Span<byte> batch, long baseOffset)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch, baseOffset);

@@ -31,14 +31,14 @@ internal sealed class Segment : IDisposable
 
     public long Bytes => _batches.Count == 0 ? 0 : _batches[^1].End;
 
-    /// <summary>When this broker last appended: retention counts from it, since producers' stamps can be anything.</summary>
+    /// <summary>When this broker last appended: retention counts from here, since producer timestamps can be anything.</summary>
     public DateTimeOffset LastAppend { get; private set; }
 
     public static string FileName(long baseOffset) => $"{baseOffset:D20}.log";
 
     /// <summary>
-    /// Reads a segment back, checking every checksum and that offsets run on without a hole. Whatever follows the last good batch is cut
-    /// off when <paramref name="isLast"/> (a write that a crash tore), and an error otherwise: a sealed segment was complete.
+    /// Reads a segment back, verifying every checksum and that offsets are contiguous. Anything after the last good batch is truncated if
+    /// <paramref name="isLast"/> (a torn write), and an error otherwise: a sealed segment was complete.
     /// </summary>
     /// <returns>Bytes cut off.</returns>
     /// <exception cref="InvalidDataException">A sealed segment is damaged.</exception>
@@ -63,9 +63,7 @@ internal sealed class Segment : IDisposable
         return torn;
     }
 
-    /// <summary>
-    /// Writes the batch at the end, already carrying its offset. After an error the file is as before, or the error is fatal.
-    /// </summary>
+    /// <summary>Appends a batch that already has its offset. After an error the file is unchanged, or the error is fatal.</summary>
     public void Append(in RecordBatch batch, ReadOnlySpan<byte> bytes, DateTimeOffset now)
     {
         try
@@ -74,7 +72,7 @@ internal sealed class Segment : IDisposable
         }
         catch (IOException)
         {
-            // A half-written batch must not stay behind the end: a later, shorter one would leave its tail to be taken for data.
+            // A half-written batch must not remain past the end: after a later, shorter one, its tail would be mistaken for data.
             RandomAccess.SetLength(_file, Bytes);
             throw;
         }
@@ -84,8 +82,8 @@ internal sealed class Segment : IDisposable
     }
 
     /// <summary>
-    /// Finds whole batches, from the one that contains <paramref name="offset"/> on and below <paramref name="limitOffset"/>: at most
-    /// <paramref name="maxBytes"/>, but always the first batch, or nobody could ever pass a larger one.
+    /// Finds whole batches, from the one containing <paramref name="offset"/> to below <paramref name="limitOffset"/>: at most
+    /// <paramref name="maxBytes"/>, but always the first batch, or a larger one would block readers.
     /// </summary>
     public (long Position, int Bytes) Locate(long offset, long limitOffset, int maxBytes)
     {
@@ -127,9 +125,7 @@ internal sealed class Segment : IDisposable
     /// <summary>No more appends: stamps the file with the time of its last one, from which retention counts after a restart.</summary>
     public void Seal() => File.SetLastWriteTimeUtc(_file, LastAppend.UtcDateTime);
 
-    /// <summary>
-    /// Removes the file. Its handle stays open for whoever still reads, and closes when nobody refers to the segment any more.
-    /// </summary>
+    /// <summary>Deletes the file. Its handle stays open for current readers, and closes once the segment is unreferenced.</summary>
     public void Delete() => File.Delete(_path);
 
     public void Dispose() => _file.Dispose();

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.LocalBroker.Log;
 
 /// <summary>
-/// The data folder: <c>cluster.id</c>, and <c>topics/{name}/</c> with <c>topic.json</c> and a folder per partition. A topic appears and
-/// disappears by a rename, so a crash leaves a whole topic or none. Reads are lock-free; creation and deletion take turns.
+/// The data folder: <c>cluster.id</c>, and <c>topics/{name}/</c> with <c>topic.json</c> and a folder per partition. Topics are created and
+/// deleted by rename, so a crash leaves a whole topic or none. Reads are lock-free; creation and deletion are serialized.
 /// </summary>
 internal sealed class TopicStore : IDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class TopicStore : IDisposable
     /// <summary>Opens, and recovers, everything in the data folder.</summary>
     /// <exception cref="IOException">Another broker uses the folder.</exception>
     /// <exception cref="InvalidDataException">A log is damaged beyond a torn tail.</exception>
-    /// <exception cref="FormatException">A topic asked for at start cannot be had.</exception>
+    /// <exception cref="FormatException">A topic requested at startup cannot be created.</exception>
     public TopicStore(BrokerOptions options, TimeProvider time, ILogger<TopicStore> logger)
     {
         (_options, _time, _logger) = (options, time, logger);
@@ -149,7 +149,7 @@ internal sealed class TopicStore : IDisposable
         var stored = JsonSerializer.Deserialize<Stored>(File.ReadAllText(Path.Combine(folder, Description)))!;
         var settings = stored.Settings.Over(_options.Defaults);
         var name = Path.GetFileName(folder);
-        // In whole milliseconds, as clients are told it.
+        // In whole milliseconds, as reported to clients.
         var created = DateTimeOffset.FromUnixTimeMilliseconds(
             new DateTimeOffset(File.GetLastWriteTimeUtc(Path.Combine(folder, Description))).ToUnixTimeMilliseconds()).UtcDateTime;
         _topics[name] = new Topic(name, stored.Id, created, [.. Enumerable.Range(0, stored.Partitions).Select(partition => new PartitionLog(

@@ -6,7 +6,7 @@ namespace ActiveActive.LocalBroker.Protocol;
 
 /// <summary>
 /// Encodes one response frame, length prefix included, into a pooled buffer. A field that the protocol has <c>since</c> a later version
-/// than the request's is left out. Not for concurrent use.
+/// than the request's is left out. Not thread-safe.
 /// </summary>
 internal sealed class ResponseWriter : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class ResponseWriter : IDisposable
     /// <summary>Set by a request that gets no answer (a produce with acks=0).</summary>
     public bool Suppressed { get; set; }
 
-    /// <summary>Set by a request after whose answer the connection ends (a refused log-in).</summary>
+    /// <summary>Set by a request whose response ends the connection (a rejected login).</summary>
     public bool CloseAfter { get; set; }
 
     public int Length { get; private set; } = 4;
@@ -66,7 +66,7 @@ internal sealed class ResponseWriter : IDisposable
     /// <summary>No tagged fields: this broker sends none.</summary>
     public ResponseWriter Tags() => Flexible ? UVarInt(0) : this;
 
-    /// <summary>Makes room for so many more bytes, which the caller fills.</summary>
+    /// <summary>Reserves this many more bytes, which the caller fills.</summary>
     public Span<byte> Add(int count)
     {
         if (_buffer.Length - Length < count)

@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.LocalBroker.Server;
 
 /// <summary>
-/// The broker as a host: Kestrel accepts and bounds the connections, <see cref="ClientConnections"/> serves them, and
-/// <see cref="Housekeeper"/> keeps house. Stopping it ends the connections; disposing it then flushes and closes the logs.
+/// The broker as a host: Kestrel accepts and limits the connections, <see cref="ClientConnections"/> serves them, and
+/// <see cref="Housekeeper"/> does maintenance. Stopping it ends the connections; disposing it then flushes and closes the logs.
 /// </summary>
 internal static class BrokerHost
 {

@@ -9,9 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.LocalBroker.Server;
 
-/// <summary>
-/// Serves clients. Each one's requests are answered one after the other, as Kafka does it; what it sends meanwhile waits in the socket.
-/// </summary>
+/// <summary>Serves clients. Each client's requests are answered in order, as in Kafka; further requests wait in the socket.</summary>
 internal sealed partial class ClientConnections(
     TopicStore store, BrokerOptions options, TimeProvider time, ILogger<ClientConnections> logger) : ConnectionHandler
 {

@@ -5,14 +5,12 @@ using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Arbiters;
 
-/// <summary>
-/// The three members of a world's arbiter, one at each site and the witness of no site, and where they reach each other.
-/// </summary>
+/// <summary>The three members of a world's arbiter (one per site, plus a witness outside both) and their peer addresses.</summary>
 /// <remarks>
-/// <para>Consensus knows its members by these addresses, and its data outlives a run. Were they chosen at each start, a member could come
-/// back under the address that another one voted under. So they are drawn once and kept beside the data: a port, and loopback addresses of
-/// the world's own, which no other program has a reason to listen on.</para>
-/// <para>Where clients reach a member is another matter: chosen free at each start.</para>
+/// <para>Consensus identifies members by these addresses, and its data outlives a run. If they were chosen at each start, a member could
+/// come back under an address that another had voted under. So they are chosen once and stored with the data: a port, and loopback
+/// addresses specific to this world, which no other program has reason to listen on.</para>
+/// <para>Client addresses are different: free ones are chosen at each start.</para>
 /// </remarks>
 internal sealed class ArbiterMembers
 {
@@ -30,16 +28,16 @@ internal sealed class ArbiterMembers
     /// <summary>A, B, W.</summary>
     public IReadOnlyList<Member> All { get; }
 
-    /// <summary>Reads the members of a world's data, or draws them when there are none yet.</summary>
+    /// <summary>Reads the members from a world's data, or chooses them if there are none yet.</summary>
     /// <param name="plan">The world.</param>
-    /// <param name="kind">What serves it: each kind has data and members of its own.</param>
+    /// <param name="kind">The implementation: each kind has its own data and members.</param>
     /// <exception cref="WorldException">The record of them cannot be read.</exception>
     public static ArbiterMembers Of(WorldPlan plan, string kind)
     {
         var folder = Directory.CreateDirectory(Path.Combine(plan.Folder.Path, "arbiter", kind)).FullName;
         var file = Path.Combine(folder, "members.json");
         var names = plan.Sites.Select(s => s.Site).Append(Witness).ToArray();
-        // Taken whether it is needed or not: all other addresses are to be the same at each start.
+        // Taken even if not needed, so all other addresses stay the same at each start.
         var port = plan.Ports.Take();
         var endpoints = File.Exists(file) ? Read(file) : Draw(file, names, port);
         if (!names.All(endpoints.ContainsKey)) throw Unusable(file, $"it does not name the members {string.Join(", ", names)}.");
@@ -49,7 +47,7 @@ internal sealed class ArbiterMembers
 
     private static Dictionary<string, IPEndPoint> Draw(string file, string[] names, int port)
     {
-        // 127.64.0.0 to 127.127.255.0: below are the addresses that people and resolvers use.
+        // 127.64.0.0 to 127.127.255.0: people and resolvers use the lower addresses.
         var network = new byte[] { 127, (byte)(64 + RandomNumberGenerator.GetInt32(64)), (byte)RandomNumberGenerator.GetInt32(256), 0 };
         var endpoints = names.Index().ToDictionary(
             n => n.Item, n => new IPEndPoint(new IPAddress([.. network[..3], (byte)(n.Index + 1)]), port));
@@ -87,7 +85,7 @@ internal sealed class ArbiterMembers
         /// <summary>Name of its process.</summary>
         public string Process => $"arbiter-{Name}";
 
-        /// <summary>The peer address as the programs are told.</summary>
+        /// <summary>The peer address as passed to the programs.</summary>
         public string PeerText => Peer.ToString();
     }
 }

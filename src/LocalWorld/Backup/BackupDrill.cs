@@ -10,13 +10,13 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.LocalWorld.Backup;
 
 /// <summary>
-/// The drill "restore from backup": backs up a world while callers write to both sites, and judges what another world answers that was
-/// empty before the backup was restored to it.
+/// The "restore from backup" drill: backs up a world while callers write to both sites, restores the backup to an empty world, and checks
+/// that world's responses.
 /// </summary>
 /// <param name="http">Makes all calls.</param>
-/// <param name="seed">Chance of the callers.</param>
-/// <param name="length">How long they work before the backup, and a quarter of it after.</param>
-/// <param name="voice">Says how it goes.</param>
+/// <param name="seed">The callers' seed.</param>
+/// <param name="length">How long they run before the backup; they run a quarter of that after it.</param>
+/// <param name="voice">Reports progress.</param>
 /// <param name="time">The clock.</param>
 internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, ChaosVoice voice, TimeProvider time)
 {
@@ -30,11 +30,11 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
     private readonly Workload _load = new("backup-", Keys, Keys, Keys, 2 * length, time);
     private readonly RegisterBank _bank = new("backup-m");
 
-    /// <summary>Lets callers work, and backs up site a in the middle of it.</summary>
+    /// <summary>Runs the callers and backs up site a meanwhile.</summary>
     /// <param name="world">The world.</param>
-    /// <param name="file">Gets the backup.</param>
+    /// <param name="file">The backup file.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>What the backup has to know of their history.</returns>
+    /// <returns>What the backup must contain of their history.</returns>
     public async Task<BackedUpHistory> BackUpAsync(RunningWorld world, string file, CancellationToken cancellationToken)
     {
         var addresses = ShopAddresses.Of(world.Plan, world.Key.Text);
@@ -62,7 +62,7 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
         return new BackedUpHistory(WorldOptions.Sites[0], began, ended);
     }
 
-    /// <summary>Reads everything through every site of the restored world, and holds it against the history.</summary>
+    /// <summary>Reads everything through every site of the restored world, and checks it against the history.</summary>
     /// <returns>What did not hold.</returns>
     public async Task<IReadOnlyList<CheckVerdict>> JudgeAsync(
         RunningWorld world, BackedUpHistory history, CancellationToken cancellationToken)
@@ -102,7 +102,7 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
         for (var register = 0; register < PlainRegisters; register++)
             if (await AskAsync(HttpMethod.Get, register, null, addresses, cancellationToken) is var value && value != register)
                 plain.Add($"register {register} is {value?.ToString(CultureInfo.InvariantCulture) ?? "absent"}.");
-        // The check of the same name asks for faults, and here were none.
+        // The check of the same name requires faults, and this run had none.
         var run = new RecordedRun(header, strong.Operations, replicated, states, []) { Answers = answers, Ledgers = [ledger] };
         return
         [
@@ -111,7 +111,7 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
         ];
     }
 
-    /// <summary>Writes or reads a register that one site keeps for itself, until there is an answer.</summary>
+    /// <summary>Writes or reads a site-local register, retrying until it gets a response.</summary>
     private async Task<long?> AskAsync(
         HttpMethod method, int register, JsonObject? body, ShopAddresses addresses, CancellationToken cancellationToken)
     {

@@ -5,8 +5,8 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>
-/// Clients of another application in the world's silos, whose own routes answer what the gateways' test endpoints answer. They call the silos
-/// of their site, go through the same faults as those of the shop, and leave a record of their own, which is held against the same promises.
+/// Clients of another application in the world's silos, whose routes mirror the gateways' test endpoints. They call their site's silos,
+/// suffer the same faults as the shop's clients, and leave their own record, which is checked against the same guarantees.
 /// </summary>
 internal sealed class ApplicationClients
 {
@@ -18,11 +18,11 @@ internal sealed class ApplicationClients
     private readonly ChaosOptions _options;
     private readonly TimeProvider _time;
 
-    /// <summary>Creates clients that have not begun.</summary>
+    /// <summary>Creates the clients, not yet started.</summary>
     /// <param name="http">The connections.</param>
     /// <param name="silos">The silos of the world.</param>
-    /// <param name="path">Where the application answers, below the address of each silo.</param>
-    /// <param name="options">Of the run.</param>
+    /// <param name="path">The application's path under each silo's address.</param>
+    /// <param name="options">Run options.</param>
     /// <param name="time">The clock.</param>
     public ApplicationClients(HttpClient http, IReadOnlyList<WorldProcess> silos, string path, ChaosOptions options, TimeProvider time)
     {
@@ -37,16 +37,16 @@ internal sealed class ApplicationClients
 
     /// <summary>Begins.</summary>
     /// <param name="turns">As <see cref="ReplicatedClient"/> takes them.</param>
-    /// <param name="stop">Ends the clients; calls under way are finished.</param>
+    /// <param name="stop">Stops the clients; calls in flight complete.</param>
     /// <param name="abort">Ends the run.</param>
     public IEnumerable<Task> Start(IReadOnlyDictionary<string, SemaphoreSlim> turns, CancellationToken stop, CancellationToken abort) =>
         _callers.SelectMany((at, index) => _load.StartPair(
             kind => $"{at.Key}-p{kind}", at.Value, unchecked((_options.Seed * 1000) + 900 + index), turns[at.Key], staysHome: true, stop,
             abort));
 
-    /// <summary>Reads what is left when everything is at rest.</summary>
-    /// <param name="run">What was recorded of the shop: the circumstances and the faults are the same.</param>
-    /// <param name="operators">Asks for the digests of what stores hold.</param>
+    /// <summary>Reads the final state once the system is at rest.</summary>
+    /// <param name="run">The shop's record: the circumstances and the faults are the same.</param>
+    /// <param name="operators">Fetches the stores' digests.</param>
     /// <param name="cancellationToken">Ends the run.</param>
     public async Task<RecordedRun> SettleAsync(RecordedRun run, OperatorClient operators, CancellationToken cancellationToken)
     {

@@ -7,26 +7,26 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>
-/// Many seeds one after the other on one world, so that none but the first has to wait for its start. Each has keys of its own, is healed
-/// and judged, and begins when the world lacks nothing.
+/// Runs many seeds in sequence on one world, so only the first waits for startup. Each has its own keys, is healed and checked, and starts
+/// once the world has fully recovered.
 /// </summary>
 /// <param name="world">The world.</param>
 /// <param name="http">Makes all calls.</param>
-/// <param name="options">Of the first seed; the others follow it.</param>
-/// <param name="folder">Gets the details of each seed, and the history of those that were red.</param>
-/// <param name="voice">Tells one line a seed.</param>
+/// <param name="options">The first seed's options; the others follow it.</param>
+/// <param name="folder">Receives each seed's details, and the history of failed seeds.</param>
+/// <param name="voice">Prints one line per seed.</param>
 /// <param name="time">The clock.</param>
 internal sealed class Campaign(
     RunningWorld world, HttpClient http, ChaosOptions options, string folder, ChaosVoice voice, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Runs the seeds. A world that does not come back ends it: what follows would say nothing.</summary>
+    /// <summary>Runs the seeds. Stops if the world does not recover: later seeds would prove nothing.</summary>
     /// <param name="runs">How many.</param>
-    /// <param name="keepsAll">Whether histories of seeds that held are kept, too.</param>
-    /// <param name="judge">Judges a run, and tells a voice; returns what did not hold.</param>
+    /// <param name="keepsAll">Whether to also keep the histories of passing seeds.</param>
+    /// <param name="judge">Checks a run and reports to a voice; returns the violations.</param>
     /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>Whether every seed was run and held.</returns>
+    /// <returns>Whether every seed ran and passed.</returns>
     public async Task<bool> RunAsync(
         int runs, bool keepsAll, Func<RecordedRun, ChaosVoice, IReadOnlyList<string>> judge, CancellationToken cancellationToken)
     {
@@ -84,7 +84,7 @@ internal sealed class Campaign(
     }
 
     /// <summary>
-    /// What the seed before has taken from one store may be in the other alone still: a fault there would show what two losses do.
+    /// Data the previous seed erased from one store may still exist only in the other: a fault there would be a double loss.
     /// </summary>
     private async Task UntilNothingMissingAsync(ChaosOptions own, ChaosVoice told, CancellationToken cancellationToken)
     {
@@ -98,7 +98,7 @@ internal sealed class Campaign(
     }
 }
 
-/// <summary>What became of one seed of a campaign.</summary>
+/// <summary>The result of one seed of a campaign.</summary>
 internal sealed record SeedResult
 {
     /// <summary>The seed.</summary>
@@ -107,7 +107,7 @@ internal sealed record SeedResult
     /// <summary>How long it took, healing and judging included.</summary>
     public required TimeSpan Took { get; init; }
 
-    /// <summary>The recorded run; null when the world did not come back, so that there was nothing to judge.</summary>
+    /// <summary>The recorded run; null if the world did not recover, leaving nothing to check.</summary>
     public RecordedRun? Run { get; init; }
 
     /// <summary>What did not hold, one line each.</summary>
@@ -122,7 +122,7 @@ internal sealed record SeedResult
     /// <summary>Whether everything held.</summary>
     public bool Held => Problems.Count == 0;
 
-    /// <summary>The faults that were made.</summary>
+    /// <summary>The injected faults.</summary>
     public IReadOnlyList<RecordedFault> Faults => [.. Run?.Faults.Where(f => f.Withheld is null) ?? []];
 
     /// <summary>Operations of clients.</summary>

@@ -7,7 +7,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
-/// <summary>One run on a world that is whole: clients in both sites, a nemesis, healing, rest, and everything recorded.</summary>
+/// <summary>One run on a healthy world: clients in both sites, a nemesis, healing and settling, all recorded.</summary>
 internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions options, ChaosVoice voice, TimeProvider time)
     : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
     private const string MaxMemoryAge = "Replication:MaxMemoryAge";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>What silos trust the memory of grains for when nothing else is set.</summary>
+    /// <summary>How long silos trust grain memory by default.</summary>
     private static readonly TimeSpan DefaultMemoryAge = TimeSpan.FromSeconds(5);
 
     private readonly ControlClient _control = new(world.Plan.ControlUrl, () => world.Key.Text, http.Timeout);
@@ -31,8 +31,8 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
     private IReadOnlyList<SiloCaller> _silos = [];
     private ApplicationClients? _application;
 
-    /// <summary>Makes the run.</summary>
-    /// <exception cref="WorldException">The world is not whole again in time.</exception>
+    /// <summary>Executes the run.</summary>
+    /// <exception cref="WorldException">The world did not recover in time.</exception>
     public async Task<RecordedRun> RunAsync(CancellationToken cancellationToken)
     {
         var document = await _control.GetWorldAsync(cancellationToken);
@@ -64,7 +64,7 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
             await Task.WhenAll(clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        // A client that failed is a bug of this program: its history would be worth nothing.
+        // A failed client is a bug in this program: its history would be worthless.
         await Task.WhenAll(clients);
         var stopped = time.GetTimestamp();
         voice.Say($"clients have ended; every process is back. Waiting for both sites to agree");
@@ -158,32 +158,31 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
     }
 }
 
-/// <summary>What a user may choose about a run under a nemesis.</summary>
+/// <summary>The user's options for a run under a nemesis.</summary>
 internal sealed record ChaosOptions
 {
     /// <summary>Seed of the fault schedule.</summary>
     public required int Seed { get; init; }
 
-    /// <summary>How long faults are made; 5 s to an hour.</summary>
+    /// <summary>How long faults are injected; 5 s to an hour.</summary>
     public TimeSpan Length { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>What may be hurt; null: everything.</summary>
+    /// <summary>The areas to target; null for all.</summary>
     public IReadOnlyCollection<FaultArea>? Areas { get; init; }
 
     /// <summary>
-    /// Where, below the address of each silo, another application answers what the gateways' test endpoints answer; null when there is none.
+    /// The path under each silo's address where another application mirrors the gateways' test endpoints; null if there is none.
     /// </summary>
     public string? Application { get; init; }
 
-    /// <summary>What the names of its keys begin with: other than those of every run before on the same data.</summary>
+    /// <summary>Prefix of its keys; must differ from all earlier runs on the same data.</summary>
     public string KeyPrefix { get; init; } = "";
 
     /// <summary>Clients of each kind of state at each site.</summary>
     public int Clients { get; init; } = 4;
 
     /// <summary>
-    /// How long the world may take to be whole again, and then to come to rest: far longer than it does, since a busy machine is no
-    /// failure.
+    /// How long the world may take to recover, and then to settle: far longer than usual, since a busy machine is not a failure.
     /// </summary>
     public TimeSpan SettleWithin { get; init; } = TimeSpan.FromMinutes(5);
 }

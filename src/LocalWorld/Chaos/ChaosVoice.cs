@@ -6,7 +6,7 @@ using ActiveActive.Drills.Runs;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
-/// <summary>Tells a run to its audience: lines for people, or one JSON object per line.</summary>
+/// <summary>Reports a run: human-readable lines, or one JSON object per line.</summary>
 internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time)
 {
     private const int MostViolations = 10;
@@ -31,7 +31,7 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
             ["seconds"] = fault.Lasts.TotalSeconds, ["withheld"] = withheld
         });
 
-    /// <summary>How far the run is.</summary>
+    /// <summary>The run's progress.</summary>
     public void Say(string text) => Tell("progress", $"{text}", new JsonObject { ["text"] = text });
 
     /// <summary>The numbers of a run.</summary>
@@ -202,7 +202,7 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
 
     private static string KindOf(RecordedFault fault) => $"{fault.Kind} {Family(fault.Target)}";
 
-    /// <summary>What kind of thing a target is: its name without what tells it from its equals.</summary>
+    /// <summary>A target's kind: its name without the part that identifies the instance.</summary>
     private static string Family(string target) => target switch
     {
         _ when target.StartsWith("link:", StringComparison.Ordinal) =>

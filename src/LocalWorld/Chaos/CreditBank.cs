@@ -5,9 +5,9 @@ using ActiveActive.Drills.Runs;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
-/// <summary>Customers of the shop who send each other store credit, of which they have so little that it often does not suffice.</summary>
-/// <param name="prefix">What the names of its customers and transfers begin with: new to the world.</param>
-/// <remarks>Once it is open, safe for concurrent use.</remarks>
+/// <summary>Shop customers who send each other store credit. They have so little that it is often insufficient.</summary>
+/// <param name="prefix">Prefix of its customer and transfer names; must be new to the world.</param>
+/// <remarks>Once it is open, thread-safe.</remarks>
 internal sealed class CreditBank(string prefix)
 {
     private const string Transfers = "/shop/credit/transfers";
@@ -23,10 +23,10 @@ internal sealed class CreditBank(string prefix)
     private readonly ConcurrentQueue<RecordedAudit> _audits = new();
     private int _count;
 
-    /// <summary>What the clients were told.</summary>
+    /// <summary>What the clients observed.</summary>
     public RecordedLedger Ledger => new("store credit", _opening, [.. _transfers.Values.OrderBy(t => t.InvokedAt)], [.. _audits]);
 
-    /// <summary>Gives each customer credit, which also finds out whether the shop has any.</summary>
+    /// <summary>Gives each customer credit, which also shows whether the shop supports it.</summary>
     /// <returns>The last answer.</returns>
     public async Task<TestAnswer> OpenAsync(Attempts attempts, TimeSpan within, CancellationToken abort)
     {
@@ -42,7 +42,7 @@ internal sealed class CreditBank(string prefix)
         return answer!;
     }
 
-    /// <summary>Lets one client work until it is stopped; the call under way is finished.</summary>
+    /// <summary>Runs one client until stopped; the call in flight completes.</summary>
     public async Task RunAsync(string client, Attempts attempts, CancellationToken stop, CancellationToken abort)
     {
         while (!stop.IsCancellationRequested)
@@ -56,9 +56,9 @@ internal sealed class CreditBank(string prefix)
         }
     }
 
-    /// <summary>Asks for every transfer by its id, whatever its client was told.</summary>
-    /// <param name="newAttempts">Gives who asks, by a number.</param>
-    /// <param name="within">How long to wait for an answer. When one does not come, the others are asked for once.</param>
+    /// <summary>Looks up every transfer by id, whatever response its client got.</summary>
+    /// <param name="newAttempts">Returns the caller for a number.</param>
+    /// <param name="within">How long to wait for a response. After a timeout, the remaining lookups are tried once.</param>
     /// <param name="abort">Ends the run.</param>
     public Task SettleAsync(Func<int, Attempts> newAttempts, TimeSpan within, CancellationToken abort)
     {
@@ -77,7 +77,7 @@ internal sealed class CreditBank(string prefix)
         }
     }
 
-    /// <summary>Reads all customers when every transfer is settled: nothing changes any more, so that it is one audit.</summary>
+    /// <summary>Reads all customers once every transfer is settled: nothing changes any more, so the reads form one audit.</summary>
     public Task CloseAsync(string site, Attempts attempts, TimeSpan within, CancellationToken abort) =>
         attempts.UntilAsync(() => ReadAsync(RecordedRun.FinalReader(site), _customers, attempts, abort), within, abort);
 
@@ -121,14 +121,14 @@ internal sealed class CreditBank(string prefix)
             Body = new JsonObject { ["transferId"] = id, ["from"] = from, ["to"] = to, ["cents"] = cents },
         };
         var invokedAt = attempts.Now;
-        // Half of those in doubt are repeated, the others asked for at once, while their attempt may be under way.
+        // Half of the in-doubt transfers are retried; the rest are looked up at once, while their attempt may be in flight.
         var (outcome, body) = await attempts.WhileInDoubtAsync(call, random.Next(2) == 0 ? 1 : MostAttempts, stop, abort);
         var told = AnswerOf(outcome, body, attempts.Now);
-        // Asking ends the attempts that have begun. One may still lie before a gateway or a silo that is paused.
+        // A lookup aborts the attempts that have started. One may still be queued at a paused gateway or silo.
         if (outcome == RecordedOutcome.Unknown && await AskAsync(id, attempts, abort) is { Outcome: RecordedOutcome.Applied } found)
             told = found;
         _transfers[id] = new RecordedTransfer(id, from, to, cents, invokedAt, told);
-        // As if the answer had been lost: the balances show whether it counts again.
+        // Retry as if the response was lost: the balances show whether it counts twice.
         if (told.Outcome == RecordedOutcome.Applied && random.Next(10) == 0) await attempts.OnceAsync(call, abort);
         return told.Outcome == RecordedOutcome.Applied;
     }

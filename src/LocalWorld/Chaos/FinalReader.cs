@@ -7,10 +7,10 @@ using ActiveActive.LocalWorld.Demo.Calls;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
-/// <summary>Reads what the sites hold once the clients have ended, and what everybody who can be asked answers of it.</summary>
-/// <param name="operators">Asks for the digests of what stores hold.</param>
-/// <param name="callers">By site, who asks its gateway.</param>
-/// <param name="silos">Who asks each silo; none where each caller speaks for its site, and nobody else can be asked.</param>
+/// <summary>After the clients have stopped, reads what the sites hold and what every available source returns for it.</summary>
+/// <param name="operators">Fetches the stores' digests.</param>
+/// <param name="callers">The gateway caller for each site.</param>
+/// <param name="silos">A caller per silo; none if each caller represents its site and there is no other source.</param>
 /// <param name="memoryAge">How long sites trust the memory of their grains.</param>
 /// <param name="time">The clock.</param>
 internal sealed class FinalReader(
@@ -38,8 +38,8 @@ internal sealed class FinalReader(
     }
 
     /// <summary>Waits until nothing is left to be shipped and the stores hold the same.</summary>
-    /// <returns>What was not shipped in time (null: nothing), what the stores hold, and how long they took to hold the same (null when they
-    /// do not).</returns>
+    /// <returns>What was not shipped in time (null: nothing), what the stores hold, and how long they took to converge (null if they did
+    /// not).</returns>
     public async Task<(string? Unshipped, IReadOnlyList<SiteState> Stored, TimeSpan? After)> AgreeAsync(
         IReadOnlyList<ReplicatedOperation> history, TimeSpan within, CancellationToken cancellationToken)
     {
@@ -86,7 +86,7 @@ internal sealed class FinalReader(
                 var from = after;
                 var page = await polling.UntilAsync(() => PageAsync(site, partition, from, cancel), told => told is not null, cancel);
                 if (page is null) return; // the checks say what is missing
-                // A world may hold what earlier runs left: it was judged with them.
+                // A world may hold data from earlier runs, which was checked with those runs.
                 foreach (var item in page.Items)
                     if (keys.Contains(item.Grain[(item.Grain.IndexOf('/', StringComparison.Ordinal) + 1)..]))
                         stored[$"{item.Grain} {item.State}"] = item.Hash;
@@ -97,8 +97,8 @@ internal sealed class FinalReader(
     }
 
     /// <summary>
-    /// Asks everybody until all say what the stores hold, or until nobody may say anything else: the stores have changed no more since
-    /// longer ago than memory is trusted.
+    /// Polls all sources until they match the stores, or until a mismatch is no longer allowed: the stores have been unchanged for longer
+    /// than memory is trusted.
     /// </summary>
     private async Task<IReadOnlyList<SiteAnswer>> AnswersAsync(
         IReadOnlyList<ReplicatedOperation> reads, TimeSpan within, CancellationToken cancellationToken)
@@ -128,7 +128,7 @@ internal sealed class FinalReader(
     }
 
     /// <summary>
-    /// Everybody who can be asked for an object: each gateway for each site, each silo, and for what the store holds any silo of the site.
+    /// All sources for an object: each gateway for each site, each silo, and any silo of the site for the store's content.
     /// </summary>
     private IEnumerable<(string Site, string Name, Func<CancellationToken, Task<TestAnswer>> Ask)> Sources(ReplicatedOperation read)
     {

@@ -8,7 +8,7 @@ namespace ActiveActive.LocalWorld.Chaos;
 internal sealed class Nemesis(
     ControlClient control, StoreLoss losses, IReadOnlyList<PlannedFault> schedule, ChaosVoice voice, TimeProvider time)
 {
-    /// <summary>What of a world may be hurt. Membership databases fall with their sites only.</summary>
+    /// <summary>A world's fault targets. Membership databases go down only with their sites.</summary>
     public static NemesisTargets TargetsOf(WorldDocument world) => new(
         [.. world.Sites.Select(s => new NemesisSite(
             s.Site, Names(world.Silos, s.Site), Names(world.Gateways, s.Site), Names(world.Stores.Where(p => p.Kind != "postgres"), s.Site),
@@ -18,7 +18,7 @@ internal sealed class Nemesis(
         })],
         [.. world.Arbiters.Select(a => (a.Name, a.Site))]);
 
-    /// <summary>Makes the faults, and returns when the time is over. Faults that last are still active then.</summary>
+    /// <summary>Injects the faults and returns when the time is up. Lasting faults are still active then.</summary>
     public async Task<IReadOnlyList<RecordedFault>> RunAsync(TimeSpan length, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
@@ -32,9 +32,9 @@ internal sealed class Nemesis(
             var isDataMissing = lost > 0 && await losses.MissingAsync(cancellationToken) is not null;
             foreach (var order in engine.Step(
                          time.GetElapsedTime(began),
-                         // What is missing is known a few seconds after it was lost.
+                         // Missing data is reported only a few seconds after its loss.
                          fault => IsUp(fault, world) && !(IsLoss(fault) && (isDataMissing || time.GetElapsedTime(lost) < fault.Recovery)),
-                         // What is paused while it starts or stops is to be met like that.
+                         // A pause during startup or shutdown must hit the silo in that state.
                          fault => IsUp(fault, world) || fault is { Area: FaultArea.SiloRestart, Kind: FaultKinds.Pause }))
             {
                 made.Add(await MakeAsync(order, cancellationToken));
@@ -77,14 +77,14 @@ internal sealed class Nemesis(
         };
     }
 
-    /// <summary>Whether it leaves a store that lacks something, or has to be taken for one.</summary>
+    /// <summary>Whether it leaves a store that lost data, or must be assumed to have.</summary>
     private static bool IsLoss(PlannedFault fault) => fault.Area is FaultArea.StoreData or FaultArea.StoreRole;
 
     private static bool IsUp(PlannedFault fault, WorldDocument world) => fault.Area switch
     {
         FaultArea.Link => true,
         FaultArea.Site => Processes(world).Where(p => p.Site == fault.Site).All(p => p.Status == WorldStatus.Up),
-        // Silos that come back are not told of it.
+        // Restarted silos do not get this fault.
         FaultArea.Activation => world.Silos.Any(p => p.Site == fault.Site && p.Status == WorldStatus.Up),
         _ => Processes(world).Single(p => p.Name == fault.Target).Status == WorldStatus.Up,
     };

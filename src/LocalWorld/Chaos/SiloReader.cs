@@ -5,8 +5,8 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>
-/// Reads replicated state from one silo itself, one call after the other: whichever silo answers, what its site acknowledged some seconds
-/// ago has to be in the answer.
+/// Reads replicated state directly from one silo, sequentially: whichever silo answers, the response must include what its site
+/// acknowledged a few seconds ago.
 /// </summary>
 internal sealed class SiloReader(SiloCaller silo, ReplicatedRecorder recorder, KeyWindow sets, KeyWindow counters, Pace pace)
 {
@@ -41,10 +41,10 @@ internal sealed class SiloReader(SiloCaller silo, ReplicatedRecorder recorder, K
     }
 }
 
-/// <summary>Asks one silo itself, past every gateway. Safe for concurrent use.</summary>
+/// <summary>Calls one silo directly, bypassing the gateways. Thread-safe.</summary>
 internal sealed class SiloCaller(HttpClient http, OperationsKey key, WorldProcess silo)
 {
-    /// <summary>Longer than any pause: what a silo says first when it goes on is the most interesting.</summary>
+    /// <summary>Longer than any pause: a silo's first response after resuming is the most interesting.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     /// <summary>Name of the silo.</summary>
@@ -55,7 +55,7 @@ internal sealed class SiloCaller(HttpClient http, OperationsKey key, WorldProces
 
     /// <summary>Reads.</summary>
     /// <param name="path">Path below the address of its operations listener.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     public async Task<TestAnswer> ReadAsync(string path, CancellationToken cancellationToken)
     {
         var call = GatewayCall.Get(path) with { Key = key.Text };

@@ -4,12 +4,12 @@ using ActiveActive.LocalWorld.Demo.Calls;
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>
-/// Takes a store's data only when the world itself says that nothing would be lost with them: no write to replicated state that the other
-/// site does not have, and every group of strong state in both stores. What is then missing at the end was lost against that word (O2).
+/// Erases a store only when the world itself reports that nothing would be lost: the other site has every write to replicated state, and
+/// both stores have every group of strong state. Anything missing at the end was then lost despite that report (O2).
 /// </summary>
 /// <param name="operators">Asks the sites.</param>
-/// <param name="turns">Per site what its clients of replicated state take for each change: all of them are taken while a store is, since
-/// they write at any moment, and in either site.</param>
+/// <param name="turns">Per site, the turns its replicated-state clients take for each write. All are held while a store is erased, since
+/// clients write at any moment and to either site.</param>
 /// <param name="clients">Clients of replicated state in each site.</param>
 /// <param name="time">The clock.</param>
 internal sealed class StoreLoss(OperatorClient operators, IReadOnlyDictionary<string, SemaphoreSlim> turns, int clients, TimeProvider time)
@@ -17,11 +17,11 @@ internal sealed class StoreLoss(OperatorClient operators, IReadOnlyDictionary<st
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Makes the loss.</summary>
+    /// <summary>Injects the loss.</summary>
     /// <param name="site">The site whose store it is.</param>
-    /// <param name="inject">Takes the data; returns why it could not.</param>
+    /// <param name="inject">Erases the data; returns why it could not.</param>
     /// <param name="cancellationToken">Ends the run.</param>
-    /// <returns>Why it was withheld; null when it was made.</returns>
+    /// <returns>Why it was withheld; null if injected.</returns>
     public async Task<string?> MakeAsync(string site, Func<Task<string?>> inject, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
@@ -46,12 +46,12 @@ internal sealed class StoreLoss(OperatorClient operators, IReadOnlyDictionary<st
         }
     }
 
-    /// <summary>What a site's store has that the other's has not.</summary>
+    /// <summary>What one site's store has and the other's lacks.</summary>
     /// <param name="cancellationToken">Ends the run.</param>
-    /// <param name="dying">The site whose own writes must be in the other one, too; null when only what is known to be missing
-    /// counts.</param>
+    /// <param name="dying">The site whose own writes must also be in the other site; null to count only what is known to be
+    /// missing.</param>
     /// <param name="since">How old its report may be.</param>
-    /// <returns>The first that is found; null when there is nothing.</returns>
+    /// <returns>The first item found; null if there is none.</returns>
     public async Task<string?> MissingAsync(CancellationToken cancellationToken, string? dying = null, DateTimeOffset since = default)
     {
         try

@@ -6,18 +6,20 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>
-/// The clients of transactions, three in each site: one reads and writes several registers at once, one moves amounts between registers
-/// and audits them, and one sends store credit. All share few keys, so that they meet although they are few.
+/// The transaction clients, three per site: one reads and writes several registers at once, one transfers amounts between registers and
+/// audits them, and one sends store credit. They share few keys, so even these few clients contend.
 /// </summary>
 /// <param name="http">The connections.</param>
-/// <param name="addresses">Of the gateways.</param>
-/// <param name="options">Of the run.</param>
+/// <param name="addresses">Gateway addresses.</param>
+/// <param name="options">Run options.</param>
 /// <param name="time">The clock.</param>
 internal sealed class TransactionClients(HttpClient http, ShopAddresses addresses, ChaosOptions options, TimeProvider time)
 {
     private const int Registers = 5;
 
-    /// <summary>How long programs that may have no transactions get to show that they do, and clients to have a write taken.</summary>
+    /// <summary>
+    /// How long to wait for programs that may lack transactions to show support, and for clients to get a write accepted.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -27,12 +29,12 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
     private long _lastValue;
     private int _paces;
 
-    /// <summary>How many work; known once it is open.</summary>
+    /// <summary>How many clients run; known once it is open.</summary>
     public int Count => addresses.Sites.Count() * ((_registers is null ? 0 : 2) + (_credit is null ? 0 : 1));
 
-    /// <summary>Opens the accounts, before any fault. Clients whose routes are not served are left out, which is said.</summary>
+    /// <summary>Opens the accounts, before any fault. Clients whose routes are not served are skipped and reported.</summary>
     /// <param name="mayLack">Whether the world runs programs that may be of an earlier release, or have no shop.</param>
-    /// <param name="voice">Says what is left out.</param>
+    /// <param name="voice">Reports what is skipped.</param>
     /// <param name="abort">Ends the run.</param>
     /// <exception cref="WorldException">The world's own programs do not serve them.</exception>
     public async Task OpenAsync(bool mayLack, ChaosVoice voice, CancellationToken abort)
@@ -53,10 +55,10 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
     }
 
     /// <summary>
-    /// Lets the clients work. They are few and slow, and faults may cover all of a short run: then they go on a little, until a write was
-    /// acknowledged, so that a busy machine does not make the run red.
+    /// Runs the clients. They are few and slow, and faults may cover a whole short run: they then continue briefly until a write is
+    /// acknowledged, so a busy machine does not fail the run.
     /// </summary>
-    /// <param name="stop">Ends the clients; calls under way are finished.</param>
+    /// <param name="stop">Stops the clients; calls in flight complete.</param>
     /// <param name="abort">Ends the run.</param>
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {

@@ -8,9 +8,9 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>
-/// With everything at rest, has the activation of some grains fail in one site, and writes to them and to others in the other site: what is
-/// written for the others has to arrive meanwhile. What it writes is part of the history, so that the checks see whether anything of the
-/// unfit ones is missing once they are well again.
+/// With the system at rest, makes some grains fail to activate in one site, then writes to them and to healthy grains in the other site:
+/// the healthy grains' writes must arrive meanwhile. All writes go into the history, so the checks see whether the failing grains lack
+/// anything after recovery.
 /// </summary>
 internal sealed class UnfitGrains(
     ControlClient control, IReadOnlyDictionary<string, TestCaller> callers, ReplicatedRecorder recorder, string prefix, TimeProvider time)
@@ -20,15 +20,15 @@ internal sealed class UnfitGrains(
     private const int AtOnce = 8;
 
     /// <summary>
-    /// Some hundred times what it takes on a machine at rest. Longer would not do: once a minute the sites compare what they hold, and carry
-    /// over what was held up.
+    /// Several hundred times what an idle machine needs. It cannot be longer: once a minute the sites compare their state and repair what
+    /// was held up.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Does it.</summary>
-    /// <param name="seed">Chooses the site, and whether activations fail or do not end.</param>
+    /// <param name="seed">Chooses the site, and whether activations fail or hang.</param>
     /// <param name="cancellationToken">Ends the run.</param>
     /// <returns>What did not arrive in time; null when everything did.</returns>
     public async Task<string?> RunAsync(int seed, CancellationToken cancellationToken)
@@ -39,7 +39,7 @@ internal sealed class UnfitGrains(
         var order = new FaultRequest { Kind = kind, Target = $"site:{hurt}", DurationSeconds = 10 * Patience.TotalSeconds };
         try
         {
-            // A silo that was told to stop in the last moment of the run may still be on its way out and back.
+            // A silo told to stop at the very end of the run may still be restarting.
             var began = time.GetTimestamp();
             while (await control.InjectAsync(order, cancellationToken) is { } refused)
             {
@@ -63,7 +63,7 @@ internal sealed class UnfitGrains(
     private string[] Keys(string name, int count, string end) =>
         [.. Enumerable.Range(0, count).Select(n => string.Create(CultureInfo.InvariantCulture, $"{prefix}{name}{n}{end}"))];
 
-    /// <summary>Adds one, under one id until it is acknowledged.</summary>
+    /// <summary>Adds one, retrying under the same id until acknowledged.</summary>
     private async Task AddAsync(string site, string key, CancellationToken cancellationToken)
     {
         var intent = Intent(site, key, ReplicatedAction.AddNumber) with { Delta = 1, Operation = $"{key}-add" };

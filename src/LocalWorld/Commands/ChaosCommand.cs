@@ -31,7 +31,7 @@ internal static class ChaosCommand
     private static readonly Dictionary<string, FaultArea> Areas =
         Enum.GetValues<FaultArea>().ToDictionary(a => a.ToString().ToLowerInvariant(), StringComparer.Ordinal);
 
-    /// <summary>How long faults are made for each of many seeds: what it then costs is mostly healing.</summary>
+    /// <summary>Fault time per seed in a multi-seed run: most of a seed's cost is then healing.</summary>
     private const double SecondsOfMany = 10;
 
     private const int MostRuns = 10_000;
@@ -173,7 +173,7 @@ internal static class ChaosCommand
         return held ? 0 : 1;
     }
 
-    /// <summary>Tells the figures and the verdicts.</summary>
+    /// <summary>Reports the figures and the verdicts.</summary>
     /// <returns>What did not hold.</returns>
     private static string[] Judge(RecordedRun run, Anomaly? plant, ChaosVoice voice)
     {

@@ -34,7 +34,7 @@ internal static class DemoCommand
         }
 
         var folder = data ?? Exercise.TemporaryFolder("demo");
-        // Why the tour did not hold; null when it did. Said once more at the very end, after what stopping prints.
+        // Why the tour failed; null if it passed. Repeated at the very end, after the shutdown output.
         string? failure = "the tour did not come to its end";
         ITourVoice voice = json ? new JsonVoice(Console.Out) : new PlainVoice(Console.Out);
         await exercise.RunAsync(async () => failure = await exercise.OnWorldAsync(

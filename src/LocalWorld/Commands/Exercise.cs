@@ -12,7 +12,7 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
 {
     private readonly Interrupts _interrupts = new(time);
 
-    /// <summary>Reports what becomes of the world.</summary>
+    /// <summary>Reports the world's events.</summary>
     public IWorldReporter Reporter { get; } =
         json ? new JsonReporter(Console.Out, time) : new PlainReporter(Console.Out, Console.Error, time);
 
@@ -22,7 +22,7 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
     /// <summary>Cancelled by Ctrl-C.</summary>
     public CancellationToken Interrupted => _interrupts.First;
 
-    /// <summary>Does the work. A world that fails and an interruption are reported instead of thrown.</summary>
+    /// <summary>Does the work. World failures and interruptions are reported, not thrown.</summary>
     /// <returns>False when it was interrupted.</returns>
     public async Task<bool> RunAsync(Func<Task> work)
     {
@@ -43,10 +43,10 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
         return true;
     }
 
-    /// <summary>Starts a world, waits until it is whole, acts on it and stops it.</summary>
-    /// <param name="options">Of the world.</param>
+    /// <summary>Starts a world, waits until it is ready, acts on it and stops it.</summary>
+    /// <param name="options">World options.</param>
     /// <param name="act">What to do with it.</param>
-    /// <param name="stopsGracefully">False kills its processes at once, which suffices when nobody uses its data again.</param>
+    /// <param name="stopsGracefully">False kills its processes at once, which is fine if its data is not reused.</param>
     public async Task<T> OnWorldAsync<T>(WorldOptions options, Func<RunningWorld, Task<T>> act, bool stopsGracefully = false)
     {
         var world = await RunningWorld.StartAsync(options, Reporter, time, Interrupted);

@@ -2,11 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace ActiveActive.LocalWorld.Commands;
 
-/// <summary>
-/// Ctrl-C, a request to terminate and a closed terminal: the first asks to stop in good order, the second to stop at once.
-/// </summary>
-/// <remarks>Those that send a signal to a process and to its group, as timeout(1) does, deliver one intention twice within microseconds:
-/// what follows that closely is not a second one.</remarks>
+/// <summary>Handles Ctrl-C, termination requests and a closed terminal: the first stops gracefully, the second immediately.</summary>
+/// <remarks>Tools that signal both a process and its group, like timeout(1), deliver one request twice within microseconds: a signal that
+/// close does not count as a second one.</remarks>
 internal sealed class Interrupts : IDisposable
 {
     private static readonly TimeSpan OneIntention = TimeSpan.FromMilliseconds(300);

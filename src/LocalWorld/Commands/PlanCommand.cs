@@ -11,18 +11,18 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.LocalWorld.Commands;
 
 /// <summary>
-/// <c>plan</c>: for somebody else who runs the processes of a world, such as an Aspire app host. Prints them as JSON on one line, then
-/// holds the world's folder and ports until its input ends, and is the warden of what was started by the plan.
+/// <c>plan</c>: for an external runner of a world's processes, such as an Aspire app host. Prints them as JSON on one line, then holds the
+/// world's folder and ports until its input ends, and acts as warden of the processes started from the plan.
 /// </summary>
-/// <remarks>Whoever asked holds the writing end of the input. The kernel closes it however that one dies.</remarks>
+/// <remarks>The caller holds the write end of the input. The kernel closes it however the caller dies.</remarks>
 internal static class PlanCommand
 {
-    /// <summary>After that those that are being stopped in good order are killed.</summary>
+    /// <summary>After this, processes still stopping gracefully are killed.</summary>
     private static readonly TimeSpan GoodOrder = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Somebody who stops and starts again meets what is still ending.</summary>
+    /// <summary>A quick restart may find processes still shutting down.</summary>
     private static readonly TimeSpan Patience = GoodOrder + TimeSpan.FromSeconds(5);
 
     public static Command Create()
@@ -44,11 +44,11 @@ internal static class PlanCommand
     }
 
     /// <summary>Does it.</summary>
-    /// <returns>Exit code: 1 when the world cannot be prepared, which the errors then explain.</returns>
+    /// <returns>Exit code: 1 if the world cannot be prepared; the error output says why.</returns>
     internal static async Task<int> RunAsync(
         WorldOptions options, TextReader input, TextWriter output, TextWriter errors, TimeProvider time)
     {
-        // Whoever signals a terminal or a group means the one who asked for the plan; our time comes after that one.
+        // A signal to the terminal or group is meant for the plan's caller; we exit after it.
         using var interrupt = PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGINT, c => c.Cancel = true);
         using var hangUp = PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGHUP, c => c.Cancel = true);
         using var terminate = PosixSignalRegistration.Create(System.Runtime.InteropServices.PosixSignal.SIGTERM, c => c.Cancel = true);

@@ -7,7 +7,7 @@ namespace ActiveActive.LocalWorld.Commands;
 /// <summary>Options in seconds.</summary>
 internal static class SecondsOption
 {
-    /// <summary>Takes a time with its unit, or a number of seconds; refuses what is outside the range.</summary>
+    /// <summary>Takes a duration with a unit, or a number of seconds; rejects values out of range.</summary>
     public static void TakesSeconds<T>(this Option<T> option, double least, double most) => option.CustomParser = result =>
     {
         var text = result.Tokens[0].Value;

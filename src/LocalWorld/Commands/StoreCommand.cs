@@ -6,13 +6,12 @@ namespace ActiveActive.LocalWorld.Commands;
 
 /// <summary><c>store</c>: one site's store, Garnet, as a process of its own.</summary>
 /// <remarks>
-/// <para>What the options are for. RandomAccess: the default device wants libaio, and without it the process aborts on its first write.
-/// Commit wait: without it a write is acknowledged before it is on disk. Transaction mode: without it concurrent scripts lose each other's
+/// <para>Why these options. RandomAccess: the default device needs libaio, and without it the process aborts on its first write. Commit
+/// wait: without it a write is acknowledged before it is on disk. Transaction mode: without it concurrent scripts lose each other's
 /// updates.</para>
-/// <para>Storage tier: without it the memory bound works as in a cache, and records beyond it are forgotten although they were
-/// acknowledged. With it they are kept, but slow to read and to recover, and a scan may hang; hence a bound well above what a local world
-/// holds.</para>
-/// <para>Checkpoints cut the log, which grows without bound otherwise; it is cut in whole segments, hence small ones.</para>
+/// <para>Storage tier: without it the memory limit acts as in a cache, and acknowledged records beyond it are dropped. With it they are
+/// kept, but slow to read and recover, and a scan may hang; hence a limit well above what a local world holds.</para>
+/// <para>Checkpoints truncate the log, which otherwise grows without bound; only whole segments are dropped, hence small ones.</para>
 /// </remarks>
 internal static class StoreCommand
 {
@@ -48,8 +47,8 @@ internal static class StoreCommand
     [
         "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "-q", "--logger-level", "Warning",
         "--lua", "--lua-transaction-mode",
-        // A script that waits for another's locks keeps its thread busy. With as many threads as a small machine has cores all of them
-        // wait, and the one that holds the locks gets none.
+        // A script waiting for another's locks blocks its thread. With one thread per core on a small machine, all of them end up waiting
+        // and the lock holder starves.
         "--minthreads", "64",
         "--memory", memory, "--page", "4m", "--index", "8m",
         "--storage-tier", "--logdir", folder, "--checkpointdir", folder, "--device-type", "RandomAccess",

@@ -108,7 +108,7 @@ internal sealed class WorldOptionSet
             command.Options.Add(option);
     }
 
-    /// <summary>What was chosen.</summary>
+    /// <summary>The chosen options.</summary>
     public WorldOptions Read(ParseResult parsed, string data) => new()
     {
         Silos = parsed.GetValue(_silos),
@@ -127,7 +127,7 @@ internal sealed class WorldOptionSet
         StartWithin = TimeSpan.FromSeconds(parsed.GetValue(_startWithin)),
     };
 
-    /// <summary>Of a key that is given twice the last one counts.</summary>
+    /// <summary>If a key is given twice, the last one wins.</summary>
     private static Dictionary<string, string> Settings(string[]? given) =>
         (given ?? []).Select(s => s.Split('=', 2)).GroupBy(s => s[0], StringComparer.OrdinalIgnoreCase)
             .ToDictionary(g => g.Key, g => g.Last()[1], StringComparer.OrdinalIgnoreCase);

@@ -2,13 +2,13 @@ using System.Text.Json.Nodes;
 
 namespace ActiveActive.LocalWorld.Demo;
 
-/// <summary>Tells the tour to programs: one JSON object per line, <c>step</c> for each step and <c>tour</c> at the end.</summary>
+/// <summary>Reports the tour as one JSON object per line: <c>step</c> for each step and <c>tour</c> at the end.</summary>
 internal sealed class JsonVoice(TextWriter output) : ITourVoice
 {
     /// <inheritdoc/>
     public void Begin(int number, int count, IDemoStep step)
     {
-        // A step is told once, when it is over.
+        // A step is reported once, when it ends.
     }
 
     /// <inheritdoc/>

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActiveActive.LocalWorld.Demo;
 
-/// <summary>Tells the tour to people.</summary>
+/// <summary>Reports the tour as plain text.</summary>
 internal sealed class PlainVoice(TextWriter output) : ITourVoice
 {
     private const string Client = "./client";
@@ -49,7 +49,7 @@ internal sealed class PlainVoice(TextWriter output) : ITourVoice
     private static string Milliseconds(TimeSpan span) => string.Create(CultureInfo.InvariantCulture, $"{span.TotalMilliseconds:0} ms");
 }
 
-/// <summary>Tells the tour to its audience.</summary>
+/// <summary>Reports the tour's progress.</summary>
 internal interface ITourVoice
 {
     /// <summary>A step begins.</summary>

@@ -6,7 +6,7 @@ namespace ActiveActive.LocalWorld.Demo;
 /// <summary>The tour as data.</summary>
 internal static class Script
 {
-    /// <summary>Fewest silos of a site: of two, neither can tell whether it or the other is cut off.</summary>
+    /// <summary>Minimum silos per site: with two, neither can tell which of them is cut off.</summary>
     public const int MinSilos = 3;
 
     /// <summary>The steps in their order. A step may build on those before it.</summary>
@@ -49,8 +49,8 @@ internal static class Script
 }
 
 /// <summary>
-/// One step of the tour: an act on a running world, under load. What holds for every step (no call of the load fails, every acknowledged
-/// write is there exactly once) is checked by <see cref="Tour"/>; a step checks what is particular to it.
+/// One step of the tour: an action on a running world, under load. <see cref="Tour"/> checks the common invariants (no call of the load
+/// fails, every acknowledged write is applied exactly once); a step checks only its own.
 /// </summary>
 internal interface IDemoStep
 {
@@ -67,7 +67,7 @@ internal interface IDemoStep
     bool AllowsRetries => false;
 
     /// <summary>
-    /// A site that is gone at the end of the step, so that its carts can only be checked after a later one; null when both are there.
+    /// A site that is down at the end of the step, so its carts can only be checked after a later step; null if both are up.
     /// </summary>
     string? LostSite => null;
 

@@ -4,7 +4,7 @@ using ActiveActive.LocalWorld.Demo.Load;
 
 namespace ActiveActive.LocalWorld.Demo;
 
-/// <summary>What a step has at hand.</summary>
+/// <summary>The context of a step.</summary>
 internal sealed class StepContext(TourContext tour, LoadRun load)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -22,7 +22,7 @@ internal sealed class StepContext(TourContext tour, LoadRun load)
     /// <summary>What was measured, by name, in the order measured.</summary>
     public IReadOnlyDictionary<string, object> Measures => _measures;
 
-    /// <summary>Notes a span, in seconds.</summary>
+    /// <summary>Records a duration, in seconds.</summary>
     public void Measure(string name, TimeSpan span) => _measures[name] = Math.Round(span.TotalSeconds, 2);
 
     /// <summary>Notes a number.</summary>
@@ -31,11 +31,11 @@ internal sealed class StepContext(TourContext tour, LoadRun load)
     /// <summary>The timestamp of this moment.</summary>
     public long Now => tour.Time.GetTimestamp();
 
-    /// <summary>Waits for a second without a disturbed call, so that a fault does not get the blame for earlier trouble.</summary>
+    /// <summary>Waits for one second without a disturbed call, so a fault is not blamed for earlier trouble.</summary>
     public Task SteadyAsync(CancellationToken cancellationToken) =>
         load.CalmAsync(TimeSpan.FromSeconds(1), Now, TourContext.RecoverWithin, cancellationToken);
 
-    /// <summary>Waits until calls have been served at once for some seconds, all of them after <paramref name="since"/>.</summary>
+    /// <summary>Waits until calls have been served promptly for several seconds, all after <paramref name="since"/>.</summary>
     public Task CalmAsync(long since, CancellationToken cancellationToken) =>
         load.CalmAsync(TourContext.Calm, since, TourContext.RecoverWithin, cancellationToken);
 
@@ -51,7 +51,7 @@ internal sealed class StepContext(TourContext tour, LoadRun load)
     public TimeSpan Since(long timestamp) => tour.Time.GetElapsedTime(timestamp);
 
     /// <summary>
-    /// Waits until calls are served at once again, and notes how long after the fault the last call was due whose caller noticed anything.
+    /// Waits until calls are served promptly again, and records the time from the fault until the last disturbed call was due.
     /// </summary>
     public async Task<TimeSpan> RecoveredAsync(long fault, CancellationToken cancellationToken)
     {

@@ -3,8 +3,8 @@ using ActiveActive.LocalWorld.Demo.Load;
 namespace ActiveActive.LocalWorld.Demo;
 
 /// <summary>
-/// Runs the steps one after the other, each under its own load, and checks what has to hold in all of them: no call of the load fails, and
-/// every acknowledged write is there exactly once. The first step that does not hold ends the tour.
+/// Runs the steps in sequence, each under its own load, and checks the common invariants: no call of the load fails, and every acknowledged
+/// write is applied exactly once. The first failing step ends the tour.
 /// </summary>
 internal sealed class Tour(TourContext context, ITourVoice voice)
 {
@@ -63,7 +63,7 @@ internal sealed class Tour(TourContext context, ITourVoice voice)
             ? $"{load.Retried} of {load.Calls} calls had to be repeated: {load.LastTrouble}" : null;
     }
 
-    /// <summary>Checks the writes of this step, and of earlier ones during which a site was lost that is back now.</summary>
+    /// <summary>Checks this step's writes, and those of earlier steps whose lost site is back now.</summary>
     private async Task CheckEffectsAsync(IDemoStep step, LoadRun load, Dictionary<string, int> counted, CancellationToken cancellationToken)
     {
         _unchecked.Add(load.Writes);
@@ -89,12 +89,12 @@ internal sealed class Tour(TourContext context, ITourVoice voice)
     }
 }
 
-/// <summary>What a step came to.</summary>
+/// <summary>The result of a step.</summary>
 /// <param name="Number">1 for the first.</param>
 /// <param name="Step">The step.</param>
 /// <param name="Failure">Why it did not hold; null when it held.</param>
 /// <param name="Elapsed">How long it took.</param>
-/// <param name="Load">What the load came to.</param>
+/// <param name="Load">The load's results.</param>
 /// <param name="WritesChecked">Writes whose effect was compared, by site.</param>
 /// <param name="Measures">What the step measured.</param>
 internal sealed record StepResult(

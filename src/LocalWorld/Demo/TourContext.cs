@@ -7,22 +7,22 @@ namespace ActiveActive.LocalWorld.Demo;
 /// <summary>What the steps of one tour share.</summary>
 internal sealed class TourContext(ShopAddresses addresses, HttpClient http, TimeProvider time)
 {
-    /// <summary>Calls are calm after so long without a disturbed one.</summary>
+    /// <summary>Calls count as calm after this long without a disturbed one.</summary>
     public static readonly TimeSpan Calm = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Longest time for calls to become calm again, and for the sites to agree. How long it took is among the measures: this is only where
-    /// a tour gives up, on a busy machine as well.
+    /// Timeout for calls to become calm again and for the sites to converge. The actual time is measured; this is only when a tour gives
+    /// up, even on a busy machine.
     /// </summary>
     public static readonly TimeSpan RecoverWithin = TimeSpan.FromSeconds(120);
 
     /// <summary>Longest time for a process, or a site, to be replaced.</summary>
     public static readonly TimeSpan ReplaceWithin = TimeSpan.FromSeconds(180);
 
-    /// <summary>Between two looks at something that is waited for.</summary>
+    /// <summary>The polling interval.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Part of every key the tour writes, so that several tours can be made of one world.</summary>
+    /// <summary>Part of every key the tour writes, so several tours can run on one world.</summary>
     public string Id { get; } = Guid.NewGuid().ToString("N")[..6];
 
     /// <summary>Where the world is.</summary>
@@ -44,7 +44,7 @@ internal sealed class TourContext(ShopAddresses addresses, HttpClient http, Time
     /// <summary>Id of the fault that keeps a site down; null while none does.</summary>
     public string? SiteFault { get; set; }
 
-    /// <summary>Asks one gateway once, without the patience of a caller.</summary>
+    /// <summary>Calls one gateway once, without a caller's retries.</summary>
     public async Task<(string Site, string Reason)> WhoAnswersAsync(string gateway, string? preferSite, CancellationToken cancellationToken)
     {
         var reply = await GatewayCall.Get("/shop/products", preferSite)

@@ -7,10 +7,10 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.LocalWorld.Faults;
 
 /// <summary>
-/// Carries out the fault table: compares what it asks for with what was last done to each process, and does the difference, whenever a
-/// fault begins, ends, or a process it concerns is replaced.
+/// Enforces the fault table: applies the difference between desired and last applied state to each process, whenever a fault starts or
+/// ends, or an affected process is replaced.
 /// </summary>
-/// <remarks>Members may be called concurrently; changes are made one after the other. On disposal nothing stays stopped or held.</remarks>
+/// <remarks>Thread-safe; changes are serialized. Disposal leaves nothing stopped or held.</remarks>
 internal sealed partial class FaultInjector : IAsyncDisposable
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
@@ -32,10 +32,10 @@ internal sealed partial class FaultInjector : IAsyncDisposable
     private readonly Task _loop;
     private readonly List<Task> _releases = [];
     private IReadOnlySet<(string Process, int Incarnation)> _paused = new HashSet<(string, int)>();
-    /// <summary>Stands for what a silo does that could not be told: unlike anything wanted, so that it is told again.</summary>
+    /// <summary>The state of a silo that could not be reached: it matches no desired state, so the command is resent.</summary>
     private static readonly (string Mode, TimeSpan Ends) NotKnown = ("unknown", default);
 
-    /// <summary>What each silo was told last of its connections, and of the activations of some grains.</summary>
+    /// <summary>The last connection and activation modes sent to each silo.</summary>
     private readonly Dictionary<(string Process, int Incarnation), (string Mode, TimeSpan Ends)> _connections = [];
     private readonly Dictionary<(string Process, int Incarnation), (string Mode, TimeSpan Ends)> _activations = [];
 
@@ -71,12 +71,10 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         }
     }
 
-    /// <summary>Events that faults of kind <see cref="FaultKinds.Disorder"/> have made hubs deliver again.</summary>
+    /// <summary>Events that hubs redelivered due to <see cref="FaultKinds.Disorder"/> faults.</summary>
     public long EventsRepeated => _hubs.Repeated;
 
-    /// <summary>
-    /// What active faults make of the status of an incarnation: <c>paused</c>, <c>partitioned</c>, or null when they leave it alone.
-    /// </summary>
+    /// <summary>An incarnation's status under the active faults: <c>paused</c>, <c>partitioned</c>, or null if unaffected.</summary>
     public string? StatusOf(string process, int incarnation)
     {
         lock (_tableGate)
@@ -87,13 +85,13 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         }
     }
 
-    /// <summary>Does nothing when a fault could be made.</summary>
+    /// <summary>Validates a fault without injecting it.</summary>
     /// <exception cref="InvalidRequestException">It is not legal.</exception>
     public void Check(FaultRequest request) => _rules.Check(request);
 
-    /// <summary>Begins a fault, and returns when it is in force.</summary>
+    /// <summary>Starts a fault and returns once it is in effect.</summary>
     /// <exception cref="InvalidRequestException">It is not legal.</exception>
-    /// <exception cref="ConflictException">None of the processes it is about runs.</exception>
+    /// <exception cref="ConflictException">None of its target processes is running.</exception>
     /// <exception cref="OverloadedException">Too many are active.</exception>
     public async Task<FaultStatus> InjectAsync(FaultRequest request, CancellationToken cancellationToken)
     {
@@ -123,7 +121,7 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends a fault now. One that is over stays as it is.</summary>
+    /// <summary>Ends a fault now. A no-op if it has already ended.</summary>
     /// <exception cref="NotFoundException">There is none of that id.</exception>
     public async Task<FaultStatus> HealAsync(string id, CancellationToken cancellationToken)
     {
@@ -134,7 +132,7 @@ internal sealed partial class FaultInjector : IAsyncDisposable
             lock (_tableGate) fault = _table.Heal(id, Now) ?? throw new NotFoundException($"there is no fault '{id}'.");
             await ReconcileAsync();
             LogFault(fault.Id, fault.Order.Kind, fault.Order.Target, fault.State, fault.Detail);
-            // What could not be undone just now is tried again by the loop.
+            // The loop retries whatever could not be undone just now.
             Wake();
             return Publish(fault);
         }
@@ -201,11 +199,11 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
-            // The world ends; what is still stopped is resumed by DisposeAsync.
+            // The world is shutting down; DisposeAsync resumes whatever is still stopped.
         }
     }
 
-    /// <summary>Does the difference between what is wanted and what was done. Only for the holder of <see cref="_doing"/>.</summary>
+    /// <summary>Applies the difference between desired and applied state. The caller must hold <see cref="_doing"/>.</summary>
     /// <returns>What could not be done.</returns>
     private async Task<IReadOnlyList<string>> ReconcileAsync()
     {
@@ -249,15 +247,15 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The world ends while the site was coming back.
+            // The world shut down while the site was coming back.
         }
     }
 
-    /// <param name="told">What silos were told last; brought up to date.</param>
+    /// <param name="told">What was last sent to each silo; updated here.</param>
     /// <param name="wanted">What they are to do.</param>
-    /// <param name="none">What a silo is told that is to do nothing of it any more.</param>
-    /// <param name="desired">All that is wanted.</param>
-    /// <param name="tell">Tells a silo, by its address: the mode, and when that ends by itself.</param>
+    /// <param name="none">The mode that clears the fault on a silo.</param>
+    /// <param name="desired">All desired faults.</param>
+    /// <param name="tell">Sends a silo, by address, the mode and its expiry.</param>
     private async Task<IReadOnlyList<string?>> ReconcileSilosAsync(
         Dictionary<(string Process, int Incarnation), (string Mode, TimeSpan Ends)> told,
         IReadOnlyDictionary<(string Process, int Incarnation), (string Mode, TimeSpan Ends)> wanted, string none, DesiredFaults desired,
@@ -267,7 +265,7 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         var changes = told.Keys.Except(wanted.Keys).Select(k => (Key: k, Mode: none, For: ShortestSiloFault))
             .Concat(wanted.Where(w => !told.TryGetValue(w.Key, out var done) || done != w.Value)
                 .Select(w => (w.Key, w.Value.Mode, For: Max(w.Value.Ends - now, ShortestSiloFault)))).ToArray();
-        // A paused silo cannot be told anything; it is when it goes on.
+        // A paused silo cannot be reached; it is updated when it resumes.
         var tellable = changes.Where(c => !desired.Paused.Contains(c.Key)).ToArray();
         var failures = await Task.WhenAll(tellable.Select(c => TellAsync(
             c.Key.Process, c.Key.Incarnation, (url, cancel) => tell(url, c.Mode, c.For, cancel))));
@@ -317,7 +315,7 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         return failure;
     }
 
-    /// <summary>Null when it was told, or when that incarnation has ended and there is nothing left to tell.</summary>
+    /// <summary>Null on success, or if that incarnation has ended.</summary>
     private async Task<string?> TellAsync(string silo, int incarnation, Func<string, CancellationToken, Task> tell)
     {
         var process = _supervisor.Find(silo)!;
@@ -382,7 +380,7 @@ internal sealed partial class FaultInjector : IAsyncDisposable
         }
         catch (SemaphoreFullException)
         {
-            // Somebody else has woken it already.
+            // Already woken.
         }
     }
 

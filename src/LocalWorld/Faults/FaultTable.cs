@@ -4,16 +4,15 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Faults;
 
 /// <summary>
-/// The faults of this world, active and over, and what the active ones ask for together. Pure: the clocks are an input. Not for concurrent
-/// use.
+/// This world's active and ended faults, and the combined effect of the active ones. Pure: the clocks are an input. Not thread-safe.
 /// </summary>
 /// <remarks>Bounded: <see cref="MaxActive"/> active ones, and <see cref="MaxOver"/> that are over.</remarks>
 internal sealed class FaultTable
 {
-    /// <summary>Most faults at one time.</summary>
+    /// <summary>Maximum active faults.</summary>
     public const int MaxActive = 32;
 
-    /// <summary>Faults that are over and still told.</summary>
+    /// <summary>Ended faults that are still listed.</summary>
     public const int MaxOver = 100;
 
     private readonly List<Fault> _faults = [];
@@ -25,9 +24,9 @@ internal sealed class FaultTable
     /// <summary>When the next one ends by itself; null when none is active.</summary>
     public TimeSpan? NextEnd => _faults.Where(f => f.State == Fault.Active).Min(f => (TimeSpan?)f.Ends);
 
-    /// <summary>Enters a fault that begins now.</summary>
+    /// <summary>Adds a fault that starts now.</summary>
     /// <param name="order">What is ordered.</param>
-    /// <param name="incarnations">The running incarnations of the processes it is ordered against.</param>
+    /// <param name="incarnations">The running incarnations of its target processes.</param>
     /// <param name="now">The time.</param>
     /// <exception cref="OverloadedException">Too many are active.</exception>
     public Fault Add(FaultOrder order, IReadOnlyDictionary<string, int> incarnations, FaultTime now)
@@ -47,7 +46,7 @@ internal sealed class FaultTable
     /// <summary>The fault of that id; null when there is none.</summary>
     public Fault? Find(string id) => _faults.Find(f => f.Id == id);
 
-    /// <summary>Ends a fault before its time. One that is over stays as it is.</summary>
+    /// <summary>Ends a fault early. A no-op if it has already ended.</summary>
     /// <returns>The fault as it is now; null when there is none of that id.</returns>
     public Fault? Heal(string id, FaultTime now) =>
         Find(id) is { } fault ? fault.State == Fault.Active ? Replace(fault with { State = Fault.Healed, Until = now.Wall }) : fault : null;
@@ -56,13 +55,13 @@ internal sealed class FaultTable
     public Fault? Fail(string id, string detail, FaultTime now) =>
         Find(id) is { } fault ? Replace(fault with { State = Fault.Failed, Detail = detail, Until = now.Wall }) : null;
 
-    /// <summary>Ends what has run its time.</summary>
+    /// <summary>Ends the expired faults.</summary>
     /// <returns>The faults that ended.</returns>
     public IReadOnlyList<Fault> Expire(FaultTime now) =>
         [.. _faults.Where(f => f.State == Fault.Active && f.Ends <= now.Running).ToArray()
             .Select(f => Replace(f with { State = Fault.Expired }))];
 
-    /// <summary>What the active faults ask for together.</summary>
+    /// <summary>The combined effect of the active faults.</summary>
     public DesiredFaults Desired()
     {
         var active = _faults.Where(f => f.State == Fault.Active).ToArray();
@@ -78,7 +77,7 @@ internal sealed class FaultTable
             ToldTo(active, FaultKinds.Abort, FaultKinds.Hold), links, disordered.ToHashSet(), stores.ToHashSet());
     }
 
-    /// <summary>What each silo is to do while one of two kinds of faults is active: the later one counts.</summary>
+    /// <summary>Each silo's mode while a fault of either of two kinds is active: the later fault wins.</summary>
     private static Dictionary<(string, int), (string, TimeSpan)> ToldTo(Fault[] active, string one, string other)
     {
         var told = new Dictionary<(string, int), (string, TimeSpan)>();
@@ -88,7 +87,7 @@ internal sealed class FaultTable
     }
 
     /// <summary>
-    /// A direction is cut while any fault cuts it, and late by the longest delay; each end of one of them is a new combination.
+    /// A direction is cut while any fault cuts it, and delayed by the longest delay; the combination changes whenever one of them ends.
     /// </summary>
     private static LinkFault Combine(IEnumerable<Fault> faults)
     {
@@ -107,10 +106,10 @@ internal sealed class FaultTable
 /// <summary>One fault of the table. Immutable.</summary>
 /// <param name="Id">Its id.</param>
 /// <param name="Order">What was ordered.</param>
-/// <param name="Incarnations">The incarnations it was ordered against: what replaces them is healthy.</param>
-/// <param name="Since">When it began, for people.</param>
-/// <param name="Until">When it ends by itself, or did end, for people: nothing is decided by it.</param>
-/// <param name="Ends">When it ends by itself, on the clock that does not step.</param>
+/// <param name="Incarnations">The incarnations it targets: their replacements are healthy.</param>
+/// <param name="Since">When it began, for display.</param>
+/// <param name="Until">When it expires or ended; for display only.</param>
+/// <param name="Ends">When it expires, on the monotonic clock.</param>
 /// <param name="State">As in <see cref="FaultStatus.State"/>.</param>
 /// <param name="Detail">As in <see cref="FaultStatus.Detail"/>.</param>
 internal sealed record Fault(
@@ -138,19 +137,19 @@ internal sealed record Fault(
 }
 
 /// <summary>One moment on both clocks.</summary>
-/// <param name="Wall">The wall clock, which may step: for people to read.</param>
-/// <param name="Running">Time since an origin on the clock that does not step: what the length of a fault is counted on.</param>
+/// <param name="Wall">The wall clock, which may jump: for display.</param>
+/// <param name="Running">Time since an origin on the monotonic clock, which measures fault durations.</param>
 internal readonly record struct FaultTime(DateTimeOffset Wall, TimeSpan Running);
 
 /// <summary>
-/// What all active faults together ask for at one moment. Overlapping faults are resolved here, so that the end of one never lifts another.
+/// The combined effect of all active faults at one moment. Overlaps are resolved here, so ending one fault never lifts another.
 /// </summary>
 /// <param name="HeldSites">Sites whose processes are kept down.</param>
 /// <param name="Paused">Incarnations that are stopped.</param>
 /// <param name="Connections">Per incarnation of a silo: the mode of its cluster connections, and when it ends, as
 /// <see cref="FaultTime.Running"/>.</param>
-/// <param name="Activations">Per incarnation of a silo: what becomes of the activations of some grains, and until when, likewise.</param>
-/// <param name="Links">Per direction of the site link: what it suffers, and until when.</param>
+/// <param name="Activations">Per silo incarnation: the activation mode of some grains, and when it ends, likewise.</param>
+/// <param name="Links">Per direction of the site link: its fault, and when it ends.</param>
 /// <param name="Disordered">Hubs that deliver old events again.</param>
 /// <param name="Stores">Stores that are replicas, or full: the store and the kind of its fault.</param>
 internal sealed record DesiredFaults(
@@ -162,8 +161,8 @@ internal sealed record DesiredFaults(
     IReadOnlySet<string> Disordered,
     IReadOnlySet<(string Store, string Kind)> Stores);
 
-/// <summary>What one direction of the site link suffers.</summary>
+/// <summary>The fault on one direction of the site link.</summary>
 /// <param name="Cut">Nothing gets through.</param>
-/// <param name="Delay">Everything is late by this.</param>
+/// <param name="Delay">The added delay.</param>
 /// <param name="Ends">When this ends or changes by itself, as <see cref="FaultTime.Running"/>.</param>
 internal sealed record LinkFault(bool Cut, TimeSpan Delay, TimeSpan Ends);

@@ -73,12 +73,12 @@ internal interface ISiloFaults
     /// <summary>Sets the mode of its connections to the other silos of its cluster.</summary>
     /// <param name="operationsUrl">The silo's operations address.</param>
     /// <param name="mode"><c>open</c>, <c>stall</c> or <c>refuse</c>.</param>
-    /// <param name="duration">When the silo opens them by itself.</param>
+    /// <param name="duration">When the silo reopens them by itself.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
     /// <exception cref="HttpRequestException">It does not answer, or refuses.</exception>
     Task SetConnectionsAsync(string operationsUrl, string mode, TimeSpan duration, CancellationToken cancellationToken);
 
-    /// <summary>Sets what becomes of the activation of grains whose keys end with <see cref="DrillFaultKinds.UnfitKeys"/>.</summary>
+    /// <summary>Sets the activation mode of grains whose keys end with <see cref="DrillFaultKinds.UnfitKeys"/>.</summary>
     /// <param name="operationsUrl">The silo's operations address.</param>
     /// <param name="mode"><c>allow</c>, <c>abort</c> or <c>hold</c>.</param>
     /// <param name="duration">When the silo allows them by itself.</param>
@@ -86,7 +86,7 @@ internal interface ISiloFaults
     /// <exception cref="HttpRequestException">It does not answer, or refuses.</exception>
     Task SetActivationsAsync(string operationsUrl, string mode, TimeSpan duration, CancellationToken cancellationToken);
 
-    /// <summary>Sets what happens to what it sends to a peer over the site link.</summary>
+    /// <summary>Sets the fault on its site link traffic to a peer.</summary>
     /// <exception cref="HttpRequestException">It does not answer, or refuses.</exception>
     Task SetLinkAsync(string operationsUrl, string peer, bool cut, TimeSpan delay, TimeSpan duration, CancellationToken cancellationToken);
 }

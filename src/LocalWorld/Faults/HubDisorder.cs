@@ -5,9 +5,9 @@ using Confluent.Kafka;
 namespace ActiveActive.LocalWorld.Faults;
 
 /// <summary>
-/// Disorder at one hub: an ordinary client that reads what the hub holds and writes copies of it again, shuffled and several times, until
-/// it is disposed. It needs nothing of the broker. The copies are signed like the originals, so that their readers take them for authentic.
-/// What comes for the first time keeps its place: only a broker could change that.
+/// Disorder at one hub: an ordinary client that reads the hub's events and rewrites copies of them, shuffled and repeatedly, until
+/// disposed. It needs no broker support. The copies are signed like the originals, so readers accept them as authentic. First deliveries
+/// keep their order: only a broker could change that.
 /// </summary>
 internal sealed class HubDisorder : IAsyncDisposable
 {
@@ -17,18 +17,16 @@ internal sealed class HubDisorder : IAsyncDisposable
     /// <summary>Copies written at once: 500 a second, which the readers must digest beside everything else.</summary>
     private const int Burst = 50;
 
-    /// <summary>Events before the end of each partition with which reading begins.</summary>
+    /// <summary>How many events before each partition's end reading starts.</summary>
     private const int OldPerPartition = 30;
 
-    /// <summary>What librdkafka reads as "so many before the end", less the number (RD_KAFKA_OFFSET_TAIL).</summary>
+    /// <summary>Subtract n for librdkafka's "n before the end" (RD_KAFKA_OFFSET_TAIL).</summary>
     private const int TailBase = -2000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WriteWithin = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// How long a disorder that is to end goes on when it has repeated nothing yet: its client may have begun to read just now.
-    /// </summary>
+    /// <summary>Extra time for an ending disorder that has repeated nothing yet: its client may have only just started reading.</summary>
     private static readonly TimeSpan LateStart = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _ending = new();
@@ -42,7 +40,7 @@ internal sealed class HubDisorder : IAsyncDisposable
     /// <param name="site">The site whose hub it is.</param>
     /// <param name="random">Draws which events are repeated, and in which order.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="onRepeated">Told of every copy that the hub took, by any thread.</param>
+    /// <param name="onRepeated">Called for every copy the hub accepted, on any thread.</param>
     public HubDisorder(SitePlan site, Random random, TimeProvider time, Action onRepeated)
     {
         (_time, _onRepeated) = (time, onRepeated);
@@ -68,7 +66,7 @@ internal sealed class HubDisorder : IAsyncDisposable
         var reading = new ConsumerConfig(client)
         { GroupId = "disorder", EnableAutoCommit = false, AutoOffsetReset = AutoOffsetReset.Earliest };
         var writing = new ProducerConfig(client) { MessageTimeoutMs = (int)WriteWithin.TotalMilliseconds };
-        // A hub may be down meanwhile: the clients come back by themselves, and what they say of it tells nobody anything.
+        // A hub may be down meanwhile: the clients reconnect automatically, and their errors are just noise.
         using var consumer = new ConsumerBuilder<byte[], byte[]>(reading).SetErrorHandler((_, _) => { }).SetLogHandler((_, _) => { })
             .Build();
         using var producer = new ProducerBuilder<byte[], byte[]>(writing).SetErrorHandler((_, _) => { }).SetLogHandler((_, _) => { })
@@ -85,7 +83,7 @@ internal sealed class HubDisorder : IAsyncDisposable
             }
             catch (KafkaException)
             {
-                // Away, or its queue is full: the next round tries again.
+                // It is down, or its queue is full: the next round retries.
             }
 
             await Task.Delay(Pause, _time, _hasRepeated ? _ending.Token : default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

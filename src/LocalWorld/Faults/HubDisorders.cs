@@ -3,8 +3,7 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.LocalWorld.Faults;
 
 /// <summary>
-/// Begins and ends <see cref="HubDisorder"/> as the fault table asks for it. Changes come one after the other; the count may be read at any
-/// time.
+/// Starts and stops <see cref="HubDisorder"/> according to the fault table. Changes are serialized; the count may be read at any time.
 /// </summary>
 /// <param name="siteOf">The site of a hub, by the name of its process.</param>
 /// <param name="time">The clock.</param>
@@ -15,10 +14,10 @@ internal sealed class HubDisorders(Func<string, SitePlan> siteOf, TimeProvider t
     private int _begun;
     private long _repeated;
 
-    /// <summary>Events that the hubs took again since the world began.</summary>
+    /// <summary>Copies the hubs have accepted since the world started.</summary>
     public long Repeated => Interlocked.Read(ref _repeated);
 
-    /// <summary>Does the difference between the hubs that are to be in disorder and those that are.</summary>
+    /// <summary>Reconciles the hubs in disorder with the desired set.</summary>
     public void Reconcile(IReadOnlySet<string> hubs)
     {
         foreach (var hub in _running.Keys.Except(hubs).ToArray())

@@ -6,14 +6,14 @@ using ActiveActive.LocalWorld.Supervision;
 
 namespace ActiveActive.LocalWorld.Faults;
 
-/// <summary>Makes redis-servers replicas, or full, as the fault table asks for it, and ends that again. Not for concurrent use.</summary>
+/// <summary>Makes redis-servers replicas, or full, according to the fault table, and reverts that. Not thread-safe.</summary>
 internal sealed class StoreFaults(Supervisor supervisor)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private HashSet<(string Store, string Kind)> _made = [];
 
-    /// <summary>Does the difference between what is wanted and what was done.</summary>
-    /// <returns>For each change what went wrong; null when it was made.</returns>
+    /// <summary>Applies the difference between desired and applied state.</summary>
+    /// <returns>Each change's error; null if it succeeded.</returns>
     public async Task<IReadOnlyList<string?>> ReconcileAsync(
         IReadOnlySet<(string Store, string Kind)> wanted, CancellationToken cancellationToken)
     {
@@ -21,12 +21,12 @@ internal sealed class StoreFaults(Supervisor supervisor)
             .Concat(_made.Except(wanted).Select(fault => (Fault: fault, Begins: false))).ToArray();
         var failures = await Task.WhenAll(changes.Select(
             change => ChangeAsync(supervisor.Find(change.Fault.Store)!, change.Fault.Kind, change.Begins, cancellationToken)));
-        // What could not be ended is tried again.
+        // Faults that could not be ended are retried.
         _made = [.. wanted, .. changes.Where((change, i) => !change.Begins && failures[i] is not null).Select(change => change.Fault)];
         return failures;
     }
 
-    /// <summary>Null when it was done, or when no process is left for which it would have to end: its successor starts without it.</summary>
+    /// <summary>Null on success, or if the process to revert is gone: its successor starts without the fault.</summary>
     private static async Task<string?> ChangeAsync(SupervisedProcess store, string kind, bool begins, CancellationToken cancellationToken)
     {
         try
@@ -42,8 +42,8 @@ internal sealed class StoreFaults(Supervisor supervisor)
     }
 
     /// <summary>
-    /// A server that is to be a replica follows itself: it refuses writes, never comes to replace its data by a master's, and has all of
-    /// them when it is promoted. One that is to be full may use less memory than an empty one does.
+    /// A demoted server replicates from itself: it rejects writes, never replaces its data with a master's, and still has all of it when
+    /// promoted. A full server gets a memory limit below what an empty one uses.
     /// </summary>
     private static string Command(string kind, bool begins, IPEndPoint address) => (kind, begins) switch
     {

@@ -14,7 +14,7 @@ using Microsoft.IdentityModel.Tokens;
 namespace ActiveActive.LocalWorld.Issuer;
 
 /// <summary>
-/// An OpenID Connect issuer for trying things out. It gives anybody any token, so it listens on loopback only, and its key ends with it.
+/// An OpenID Connect issuer for experiments. It gives anyone any token, so it listens on loopback only, and its key dies with it.
 /// </summary>
 internal sealed class TestIssuer : IAsyncDisposable
 {
@@ -75,7 +75,7 @@ internal sealed class TestIssuer : IAsyncDisposable
         _key.Rsa.Dispose();
     }
 
-    /// <summary>Asks who the person wants to be, and then sends them back with a code.</summary>
+    /// <summary>Asks who the user wants to be, then redirects back with a code.</summary>
     private IResult Authorize(IQueryCollection asked)
     {
         if (!Uri.TryCreate(asked["redirect_uri"], UriKind.Absolute, out var back) || asked["code_challenge_method"] != "S256")

@@ -5,15 +5,15 @@ using ActiveActive.Operations;
 
 namespace ActiveActive.LocalWorld.Launch;
 
-/// <summary>Asks every gateway for an answer from every cluster: a world is ready when all of them have come.</summary>
+/// <summary>Probes every cluster through every gateway: a world is ready when all of them respond.</summary>
 internal sealed class ClusterProbe(HttpClient http, IReadOnlyList<SitePlan> sites, OperationsKey key, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Completes when every gateway has brought an answer of every cluster.</summary>
-    /// <param name="missing">Told what the last try of a pair came to, while it does not come.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <summary>Completes when every gateway has returned a response from every cluster.</summary>
+    /// <param name="missing">Receives a pair's latest result while it is still failing.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     public Task WaitAsync(Action<string> missing, CancellationToken cancellationToken) => Task.WhenAll(
         from gateway in sites
         from cluster in sites

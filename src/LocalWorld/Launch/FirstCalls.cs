@@ -4,31 +4,31 @@ using ActiveActive.LocalWorld.Demo.Calls;
 namespace ActiveActive.LocalWorld.Launch;
 
 /// <summary>
-/// Makes calls of each kind through every gateway in every site, so that the first callers do not wait while silos and gateways compile
-/// what they need.
+/// Warms up: makes each kind of call through every gateway in every site, so the first callers do not wait for silos and gateways to
+/// compile code.
 /// </summary>
-/// <remarks>What it leaves are empty carts: everything else is read, or refused.</remarks>
+/// <remarks>It leaves only empty carts behind: all other calls are reads, or are rejected.</remarks>
 internal sealed class FirstCalls(HttpClient http, ShopAddresses addresses, TimeProvider time)
 {
     private const string Name = "first-calls";
 
-    /// <summary>After so many rounds more of them make no difference that a caller would notice.</summary>
+    /// <summary>Beyond this, more rounds make no noticeable difference.</summary>
     private const int Rounds = 12;
 
-    /// <summary>Among so many carts each silo has several.</summary>
+    /// <summary>With this many carts, each silo gets several.</summary>
     private const int Everywhere = 24;
 
-    /// <summary>On a busy machine the first callers wait after all, and not the start.</summary>
+    /// <summary>On a busy machine, delay the first callers rather than startup.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
 
-    /// <summary>Makes them, where each site has one silo.</summary>
+    /// <summary>Warms up while each site has one silo.</summary>
     public Task MakeAsync(CancellationToken cancellationToken) => MakeAsync([.. Enumerable.Repeat(Name, Rounds)], cancellationToken);
 
-    /// <summary>Makes them in silos that have joined since, too.</summary>
+    /// <summary>Also warms up silos that have joined since.</summary>
     public Task MakeEverywhereAsync(CancellationToken cancellationToken) => MakeAsync(
         [.. Enumerable.Range(0, 2 * Everywhere).Select(round => $"{Name}-{round % Everywhere}")], cancellationToken);
 
-    /// <summary>An answer that does not come is none of its business: whoever needs one asks for it.</summary>
+    /// <summary>Missing responses are ignored: code that needs one makes its own call.</summary>
     private async Task MakeAsync(string[] rounds, CancellationToken cancellationToken)
     {
         using var limit = new CancellationTokenSource(Longest, time);

@@ -4,11 +4,11 @@ using ActiveActive.LocalWorld.Services;
 
 namespace ActiveActive.LocalWorld.Launch;
 
-/// <summary>What an operator does to a world with the program that speaks to arbiter and stores themselves.</summary>
+/// <summary>Operator actions on a world, via the program that talks directly to arbiter and stores.</summary>
 internal static class OperatorRun
 {
     /// <summary>Creates the groups of strong state, once the arbiter and both stores serve and before any silo starts.</summary>
-    /// <remarks>It changes nothing when they are there, and refuses where the arbiter has forgotten groups that a store knows.</remarks>
+    /// <remarks>A no-op if they exist; refuses if the arbiter has lost groups that a store knows.</remarks>
     /// <exception cref="WorldException">It is refused; the message says why.</exception>
     public static Task CreateGroupsAsync(WorldPlan plan, CancellationToken cancellationToken) =>
         RunAsync("the creation of the groups of strong state", plan, ["create"], cancellationToken);

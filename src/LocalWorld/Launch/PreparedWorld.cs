@@ -7,7 +7,7 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.LocalWorld.Launch;
 
 /// <summary>
-/// A world of which nothing runs yet: its folder and ports are held, keys and certificates are there, and what is to run is known.
+/// A world that is not running yet: its folder and ports are reserved, keys and certificates exist, and its processes are planned.
 /// </summary>
 internal sealed class PreparedWorld : IDisposable
 {
@@ -20,11 +20,11 @@ internal sealed class PreparedWorld : IDisposable
     /// <summary>The key of its operating endpoints.</summary>
     public OperationsKey Key { get; }
 
-    /// <summary>What is to run.</summary>
+    /// <summary>The processes to run.</summary>
     public IReadOnlyList<ProcessSpec> Processes { get; }
 
     /// <summary>Prepares one.</summary>
-    /// <exception cref="WorldException">It cannot be; the message says what is unusable. Nothing is held.</exception>
+    /// <exception cref="WorldException">It cannot be prepared; the message says what is unusable. Nothing is held.</exception>
     public static async Task<PreparedWorld> OpenAsync(
         WorldOptions options, HttpClient http, TimeProvider time, CancellationToken cancellationToken)
     {

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.LocalWorld.Launch;
 
-/// <summary>A world from its start to its end. Whatever way it ends, nothing of it is left running.</summary>
+/// <summary>A world from start to end. However it ends, nothing is left running.</summary>
 internal sealed class RunningWorld
 {
     private readonly TimeProvider _time;
@@ -34,11 +34,11 @@ internal sealed class RunningWorld
     /// <summary>The key of its operating endpoints.</summary>
     public OperationsKey Key { get; private set; } = null!;
 
-    /// <summary>Events that hubs were made to deliver again.</summary>
+    /// <summary>Events that hubs were made to redeliver.</summary>
     public long EventsRepeated => _faults?.EventsRepeated ?? 0;
 
     /// <summary>
-    /// Starts a world, and returns when both clusters have answered through both gateways. Its other silos join behind: see
+    /// Starts a world, and returns when both clusters have answered through both gateways. The other silos join later: see
     /// <see cref="WholeAsync"/>.
     /// </summary>
     /// <exception cref="WorldException">It does not start; the message says what is unusable. Nothing is left running.</exception>
@@ -60,16 +60,14 @@ internal sealed class RunningWorld
         }
     }
 
-    /// <summary>
-    /// Completes when every process serves and nothing is missing in either site: what is judged by its answers begins here.
-    /// </summary>
-    /// <exception cref="WorldException">It does not become so within the time a start may take.</exception>
+    /// <summary>Completes when every process serves and neither site lacks anything: checks of its responses start here.</summary>
+    /// <exception cref="WorldException">That did not happen within the startup timeout.</exception>
     public Task WholeAsync(CancellationToken cancellationToken) => InTimeAsync(
         "whole", (missing, stop) => WholeWorld.WaitAsync(
             new OperatorClient(_http!, ShopAddresses.Of(Plan, Key.Text), _time), missing, _time, stop), cancellationToken);
 
-    /// <summary>Ends everything in good order: callers first, stores last.</summary>
-    /// <param name="hurry">Cancelled when there is no more time for good order; what then still runs is killed.</param>
+    /// <summary>Stops everything gracefully: callers first, stores last.</summary>
+    /// <param name="hurry">Cancelled when the grace period is over; anything still running is then killed.</param>
     public async Task StopAsync(CancellationToken hurry)
     {
         List<Exception> failures = [];
@@ -81,7 +79,7 @@ internal sealed class RunningWorld
             }
             catch (Exception error)
             {
-                // One part that does not end in order must not keep the others from ending.
+                // One part failing to stop must not keep the others from stopping.
                 failures.Add(error);
             }
         }
@@ -158,7 +156,7 @@ internal sealed class RunningWorld
         await new FirstCalls(http, ShopAddresses.Of(Plan, Key.Text), _time).MakeAsync(cancellationToken);
     }
 
-    /// <summary>Waits no longer than a start may take.</summary>
+    /// <summary>Waits at most for the startup timeout.</summary>
     private async Task InTimeAsync(
         string what, Func<Action<string>, CancellationToken, Task> waitAsync, CancellationToken cancellationToken)
     {
@@ -205,10 +203,10 @@ internal sealed class RunningWorld
     }
 }
 
-/// <summary>Tells the user what happens to the world. Members may be called concurrently.</summary>
+/// <summary>Reports the world's events to the user. Thread-safe.</summary>
 internal interface IWorldReporter
 {
-    /// <summary>The start begins.</summary>
+    /// <summary>Startup begins.</summary>
     void Starting(WorldPlan plan, int? warden);
 
     /// <summary>A process has changed.</summary>

@@ -2,13 +2,13 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.LocalWorld.Launch;
 
-/// <summary>What the processes of one site have to know. The roles of backing services fill it in, the hosts read it.</summary>
+/// <summary>The settings for one site's processes. The roles of backing services fill it in; the hosts read it.</summary>
 internal sealed class SitePlan(string site, string clusterId, string folder)
 {
     /// <summary>Id of the site.</summary>
     public string Site { get; } = site;
 
-    /// <summary>Orleans cluster of this run. Rows of silos that died with an earlier run belong to another one.</summary>
+    /// <summary>This run's Orleans cluster. Rows of silos that died with an earlier run belong to another cluster.</summary>
     public string ClusterId { get; } = clusterId;
 
     /// <summary>Folder of the site's data.</summary>
@@ -44,7 +44,7 @@ internal sealed class SitePlan(string site, string clusterId, string folder)
     /// <summary>The site's Orleans dashboard.</summary>
     public Uri? DashboardUrl { get; set; }
 
-    /// <summary>Operations listeners of the silos: where a silo of one's own has its endpoints.</summary>
+    /// <summary>The silos' operations listeners, where a custom silo has its endpoints.</summary>
     public List<Uri> SiloUrls { get; } = [];
 
     /// <summary>HTTP contract of the site's gateway.</summary>
@@ -56,6 +56,6 @@ internal sealed class SitePlan(string site, string clusterId, string folder)
     /// <summary>Where the gateway answers the site's name server; null when there is none.</summary>
     public Uri? NamesUrl { get; set; }
 
-    /// <summary>The site's name server as <c>dig</c> takes it; null when there is none.</summary>
+    /// <summary>The site's name server in <c>dig</c> syntax; null if there is none.</summary>
     public string? NameServer { get; set; }
 }

@@ -19,9 +19,9 @@ internal static class WholeWorld
 
     /// <summary>Completes when nothing is missing.</summary>
     /// <param name="admin">Any of the world's operators.</param>
-    /// <param name="missing">Told what is missing, while something is.</param>
-    /// <param name="time">Paces the questions.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <param name="missing">Receives what is missing, until nothing is.</param>
+    /// <param name="time">Paces the polling.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     public static async Task WaitAsync(OperatorClient admin, Action<string> missing, TimeProvider time, CancellationToken cancellationToken)
     {
         while (await LookAsync(admin, cancellationToken) is { } trouble)

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.LocalWorld.Launch;
 
 /// <summary>
-/// What runs where, as a document, in memory and in <c>world.json</c>. The file is replaced whole, so that a reader never sees half of it.
+/// What runs where, as a document in memory and in <c>world.json</c>. The file is replaced atomically, so readers never see half of it.
 /// </summary>
 internal sealed partial class WorldBoard : IAsyncDisposable
 {
@@ -191,7 +191,7 @@ internal sealed class WorldPlan
     /// <summary>The arbiter; set by the role that serves it.</summary>
     public ArbiterPlan? Arbiter { get; set; }
 
-    /// <summary>Where alerts are seen; null where nobody watches.</summary>
+    /// <summary>Where to see alerts; null without monitoring.</summary>
     public AlertsPlan? Alerts { get; set; }
 
     /// <summary>The control endpoint.</summary>

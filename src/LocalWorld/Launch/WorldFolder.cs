@@ -9,7 +9,7 @@ internal sealed class WorldFolder : IDisposable
     private static readonly TimeSpan ReapWithin = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>EWOULDBLOCK of Linux, which .NET hands on: somebody else holds the lock.</summary>
+    /// <summary>Linux's EWOULDBLOCK, passed through by .NET: another process holds the lock.</summary>
     private const int WouldBlock = 11;
 
     private readonly FileStream _lock;
@@ -41,15 +41,15 @@ internal sealed class WorldFolder : IDisposable
     /// <summary>Log of a process.</summary>
     public string LogOf(string process) => System.IO.Path.Combine(Path, "logs", process + ".log");
 
-    /// <summary>Settings of a silo that somebody else starts.</summary>
+    /// <summary>Settings of an externally started silo.</summary>
     public string SettingsOf(string silo) => System.IO.Path.Combine(Path, "silos", silo + ".env");
 
-    /// <summary>Folder of a site's data; made when it does not exist.</summary>
+    /// <summary>Folder of a site's data; created if missing.</summary>
     public string OfSite(string site) => Directory.CreateDirectory(System.IO.Path.Combine(Path, "sites", site)).FullName;
 
-    /// <summary>Takes the folder, making it when it does not exist, and ends what a dead launcher has left running on it.</summary>
+    /// <summary>Locks the folder, creating it if missing, and kills what a dead launcher left running on it.</summary>
     /// <param name="path">The folder.</param>
-    /// <param name="patience">How long another launcher that has it may take to end.</param>
+    /// <param name="patience">How long to wait for another launcher to release it.</param>
     /// <param name="time">The clock.</param>
     /// <exception cref="WorldException">It cannot be used, or another launcher has it.</exception>
     public static async Task<WorldFolder> OpenAsync(string path, TimeSpan patience, TimeProvider time)
@@ -62,14 +62,14 @@ internal sealed class WorldFolder : IDisposable
     }
 
     /// <summary>
-    /// Checks that the folder's data belong to this service id. Under another id the stores would seem to have lost everything, and the
+    /// Checks that the folder's data belongs to this service id. Under another id the stores would appear to have lost everything, and the
     /// arbiter would never grant ownership again.
     /// </summary>
-    /// <exception cref="WorldException">They are another's.</exception>
+    /// <exception cref="WorldException">It belongs to another id.</exception>
     public void Require(string serviceId)
     {
         var file = System.IO.Path.Combine(Path, "service-id");
-        // Folders of earlier versions do not say so, and had no other.
+        // Folders of earlier versions lack the id; all used the default.
         var known = File.Exists(file) ? File.ReadAllText(file) : "";
         if (known == serviceId) return;
         if (known.Length == 0 && Directory.Exists(System.IO.Path.Combine(Path, "sites"))) known = new WorldOptions().ServiceId;
@@ -120,5 +120,5 @@ internal sealed class WorldFolder : IDisposable
     }
 }
 
-/// <summary>The world cannot start or go on as asked: the message says what is unusable and what to do, and is all a user needs.</summary>
+/// <summary>The world cannot start or continue: the message says what is unusable and what to do, which is all a user needs.</summary>
 internal sealed class WorldException(string message) : Exception(message);

@@ -1,6 +1,6 @@
 namespace ActiveActive.LocalWorld.Launch;
 
-/// <summary>What a user may choose about a world.</summary>
+/// <summary>The user's options for a world.</summary>
 internal sealed record WorldOptions
 {
     /// <summary>Profile of Garnet, SQLite and the small Raft arbiter: nothing but the .NET SDK is needed.</summary>
@@ -9,7 +9,7 @@ internal sealed record WorldOptions
     /// <summary>Profile of redis-server, PostgreSQL and etcd, from installed packages.</summary>
     public const string Services = "services";
 
-    /// <summary>Most silos of one site.</summary>
+    /// <summary>Maximum silos per site.</summary>
     public const int MaxSilos = 9;
 
     /// <summary>Sites of a local world.</summary>
@@ -26,7 +26,7 @@ internal sealed record WorldOptions
     /// <summary>Folder of the world's data.</summary>
     public string Data { get; init; } = ".world";
 
-    /// <summary>How long another launcher that has the folder may take to end; by default it is a mistake.</summary>
+    /// <summary>How long to wait for another launcher to release the folder; by default that is an error.</summary>
     public TimeSpan FolderPatience { get; init; }
 
     /// <summary><see cref="Embedded"/> or <see cref="Services"/>.</summary>
@@ -35,15 +35,15 @@ internal sealed record WorldOptions
     /// <summary>First port of the world's block; null to choose a free block.</summary>
     public int? Port { get; init; }
 
-    /// <summary>Settings of all silos besides those that the world makes itself, e.g. <c>Replication:TombstoneAge</c>.</summary>
+    /// <summary>Extra settings for all silos, besides the generated ones, e.g. <c>Replication:TombstoneAge</c>.</summary>
     public IReadOnlyDictionary<string, string> SiloSettings { get; init; } = new Dictionary<string, string>(
         StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Likewise of all gateways, e.g. <c>Gateway:AttemptTimeout</c>.</summary>
+    /// <summary>The same for all gateways, e.g. <c>Gateway:AttemptTimeout</c>.</summary>
     public IReadOnlyDictionary<string, string> GatewaySettings { get; init; } = new Dictionary<string, string>(
         StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Whether silos are started by somebody else, e.g. from an editor, with the settings that the world writes for them.</summary>
+    /// <summary>Whether silos are started externally, e.g. from an editor, with the settings the world writes for them.</summary>
     public bool OwnSilos { get; init; }
 
     /// <summary>Whether another tool runs the world from a printed plan, with its own silo and gateway programs.</summary>
@@ -67,6 +67,6 @@ internal sealed record WorldOptions
     /// <summary>A backup that is restored before the silos start; null for none.</summary>
     public string? Restore { get; init; }
 
-    /// <summary>How long the start may take.</summary>
+    /// <summary>The startup timeout.</summary>
     public TimeSpan StartWithin { get; init; } = TimeSpan.FromSeconds(170);
 }

@@ -6,11 +6,11 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.LocalWorld.Ports;
 
 /// <summary>
-/// The ports of one world: a block below the ephemeral range, where no outgoing connection of the machine can land between choosing a port
-/// and listening on it. Whoever listens on the first port of a block (the control endpoint does) owns the block: the kernel lets one have
-/// it, and takes it back when its owner dies.
+/// The ports of one world: a block below the ephemeral range, so no outgoing connection can take a port between choosing it and listening
+/// on it. The listener on a block's first port (the control endpoint) owns the block: the kernel allows only one, and frees the port when
+/// its owner dies.
 /// </summary>
-/// <remarks>Ports inside the block that another process listens on are skipped. Not for concurrent use.</remarks>
+/// <remarks>Ports inside the block that another process listens on are skipped. Not thread-safe.</remarks>
 internal sealed class PortBlock : IDisposable
 {
     /// <summary>Ports in a block.</summary>
@@ -35,12 +35,10 @@ internal sealed class PortBlock : IDisposable
     /// <summary>The socket that listens on the first port.</summary>
     public Socket Anchor { get; }
 
-    /// <summary>
-    /// Takes the block that begins with a port, or, without one, the first free block from the one that belongs to the seed on.
-    /// </summary>
+    /// <summary>Reserves the block starting at a port or, without one, the first free block at or after the seed's.</summary>
     /// <param name="first">The port the user chose; null to choose.</param>
-    /// <param name="seed">Anything constant for the world, so that it gets its addresses again when it can.</param>
-    /// <exception cref="WorldException">There is none to be had.</exception>
+    /// <param name="seed">Any per-world constant, so the world keeps its addresses when possible.</param>
+    /// <exception cref="WorldException">No block is available.</exception>
     public static PortBlock Reserve(int? first, string seed)
     {
         foreach (var port in first is { } chosen ? [chosen] : Candidates(seed))
@@ -75,7 +73,7 @@ internal sealed class PortBlock : IDisposable
         for (var i = 0; i < blocks; i++) yield return Lowest + (int)((hash + (uint)i) % (uint)blocks) * Size;
     }
 
-    /// <summary>A socket that listens on the port of the loopback address; null when it cannot be had.</summary>
+    /// <summary>A socket listening on this loopback port; null if the port is unavailable.</summary>
     private static Socket? TryListen(int port)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -98,7 +96,7 @@ internal sealed class PortBlock : IDisposable
         const string file = "/proc/sys/net/ipv4/ip_local_port_range";
         var first = File.Exists(file)
             ? File.ReadAllText(file).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).FirstOrDefault() : null;
-        // A range that leaves nothing below it is ignored: a port that an outgoing connection has taken shows when it is tried.
+        // Ignore a range that leaves no ports below it: a port taken by an outgoing connection is detected when tried.
         return int.TryParse(first, CultureInfo.InvariantCulture, out var start) && start >= Lowest + Size ? start : DefaultEphemeralStart;
     }
 }

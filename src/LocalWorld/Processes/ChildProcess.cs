@@ -6,8 +6,8 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.LocalWorld.Processes;
 
 /// <summary>
-/// One incarnation of a process. It runs in a session of its own, so that Ctrl-C reaches the launcher alone and the launcher decides in
-/// which order things stop. What it writes goes to its log.
+/// One incarnation of a process. It runs in its own session, so Ctrl-C reaches only the launcher, which decides the shutdown order. Its
+/// output goes to its log.
 /// </summary>
 internal sealed class ChildProcess : IDisposable
 {
@@ -18,18 +18,18 @@ internal sealed class ChildProcess : IDisposable
     private static readonly string? SessionTool = new[] { "/usr/bin/setsid", "/bin/setsid" }.FirstOrDefault(File.Exists);
 
     /// <summary>
-    /// What a process is told that has not been told otherwise. A world is many processes on one machine: that each is up soon matters
-    /// more than the last tenth of its speed.
+    /// Default environment of a process. A world is many processes on one machine: fast startup matters more than the last tenth of their
+    /// speed.
     /// </summary>
     public static IReadOnlyDictionary<string, string> ManyOnOneMachine { get; } = new Dictionary<string, string>
     {
-        // A world starts a fifth earlier, and is quicker in its first minute, when it does not watch its code to compile it better later.
+        // Without profiling for later recompilation, a world starts a fifth sooner and is faster in its first minute.
         ["DOTNET_TieredPGO"] = "0",
-        // It takes a tenth of a silo's start to keep what is being compiled from being run, for which nobody needs it here.
+        // Keeping code non-executable while it is compiled costs a tenth of a silo's startup, and is not needed here.
         ["DOTNET_EnableWriteXorExecute"] = "0",
         ["DOTNET_gcServer"] = "0", // one heap, not one for each processor
         ["DOTNET_TC_CallCountThreshold"] = "200", // in hexadecimal
-        // What was used once and is free again adds up over so many processes.
+        // Freed but retained memory adds up across so many processes.
         ["MALLOC_ARENA_MAX"] = "2",
         ["GOGC"] = "40",
     };
@@ -76,7 +76,7 @@ internal sealed class ChildProcess : IDisposable
             throw new WorldException($"{spec.Name} cannot be started: {spec.FileName}: {error.Message}");
         }
 
-        // One that has ended already is known by its exit; there is nothing left to identify.
+        // A process that has already exited is known by its exit; there is nothing left to identify.
         child.Identity = ProcessIdentity.Of(process.Id) ?? new ProcessIdentity(process.Id, 0);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
@@ -96,7 +96,7 @@ internal sealed class ChildProcess : IDisposable
             RedirectStandardError = true,
         };
 
-        // Settings meant for somebody else's silo must not reach ours.
+        // Settings meant for another silo must not leak into ours.
         foreach (DictionaryEntry variable in Environment.GetEnvironmentVariables())
             if (OwnSections.Any(s => ((string)variable.Key).StartsWith(s, StringComparison.OrdinalIgnoreCase)))
                 start.Environment.Remove((string)variable.Key);
@@ -107,7 +107,7 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>Sends a signal; false when it has ended.</summary>
     public bool Signal(PosixSignal signal) => !Exit.IsCompleted && Identity.Signal(signal);
 
-    /// <summary>Lets go of it once all that it wrote is read: its end is known sooner than its last words.</summary>
+    /// <summary>Releases it once all its output is read: its exit is reported before its last lines.</summary>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 0) Leave();

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ActiveActive.LocalWorld.Processes;
 
-/// <summary>The <c>dotnet</c> program that runs us, to run other assemblies with: it need not be on the path.</summary>
+/// <summary>The <c>dotnet</c> executable that runs us, used to run other assemblies: it need not be on the path.</summary>
 internal static class DotnetHost
 {
     /// <summary>Full path of <c>dotnet</c>.</summary>

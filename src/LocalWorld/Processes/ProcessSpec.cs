@@ -14,7 +14,7 @@ internal sealed record ProcessSpec
     /// <summary>What serves it, as in <see cref="World.WorldProcess.Kind"/>.</summary>
     public required string Kind { get; init; }
 
-    /// <summary>Part of the world document that lists it.</summary>
+    /// <summary>The section of the world document listing it.</summary>
     public required ProcessRole Role { get; init; }
 
     /// <summary>Program.</summary>
@@ -23,10 +23,10 @@ internal sealed record ProcessSpec
     /// <summary>Its arguments.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
-    /// <summary>Environment variables over the inherited ones.</summary>
+    /// <summary>Environment variables added to the inherited ones.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Folder that holds everything it keeps, and nothing else; null when its data cannot be lost by itself.</summary>
+    /// <summary>Folder with all its data and nothing else; null if its data cannot be lost separately.</summary>
     public string? DataFolder { get; init; }
 
     /// <summary>Main address, as in <see cref="World.WorldProcess.Endpoint"/>.</summary>
@@ -38,17 +38,14 @@ internal sealed record ProcessSpec
     /// <summary>Tells when it serves.</summary>
     public required IReadinessProbe Probe { get; init; }
 
-    /// <summary>Asks it to end in good order.</summary>
+    /// <summary>The signal for a graceful stop.</summary>
     public PosixSignal StopSignal { get; init; } = PosixSignal.Terminate;
 
     /// <summary>How long it may take to end before it is killed.</summary>
     public TimeSpan StopWithin { get; init; } = TimeSpan.FromSeconds(10);
 }
 
-/// <summary>
-/// What a process is to the world. The order is the order of starting: each stage serves before the next one starts; stopping goes
-/// backwards.
-/// </summary>
+/// <summary>A process's role in the world, in start order: each stage serves before the next one starts; stopping is in reverse.</summary>
 internal enum ProcessRole
 {
     /// <summary>Keeps grain state.</summary>
@@ -66,7 +63,7 @@ internal enum ProcessRole
     /// <summary>Runs grains.</summary>
     Silo,
 
-    /// <summary>Takes callers in.</summary>
+    /// <summary>Accepts calls.</summary>
     Gateway,
 
     /// <summary>Tells callers where to go.</summary>
@@ -79,9 +76,9 @@ internal enum ProcessRole
 /// <summary>Asks a process whether it serves.</summary>
 internal interface IReadinessProbe
 {
-    /// <summary>How somebody else can ask the same; null when nobody can.</summary>
+    /// <summary>How another tool can run the same probe; null if none can.</summary>
     PlannedQuestion? Question => null;
 
-    /// <summary>Null when it does, otherwise what is missing. An answer that does not come is a reason, not an exception.</summary>
+    /// <summary>Null if it does, otherwise what is missing. A missing response is returned as a reason, not thrown.</summary>
     Task<string?> CheckAsync(CancellationToken cancellationToken);
 }

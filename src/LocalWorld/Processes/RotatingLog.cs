@@ -3,9 +3,8 @@ using System.Globalization;
 namespace ActiveActive.LocalWorld.Processes;
 
 /// <summary>
-/// A log file of bounded size: at the bound it becomes <c>{name}.1</c>, in place of the one before, and a new one begins. Safe for
-/// concurrent use. Losing the log does not stop the process that is logged: write errors are counted and told with the next line that gets
-/// through.
+/// A log file of bounded size: at the limit it replaces <c>{name}.1</c> and a new file starts. Thread-safe. Losing the log does not stop
+/// the logged process: write errors are counted and reported with the next successful line.
 /// </summary>
 internal sealed class RotatingLog : IDisposable
 {

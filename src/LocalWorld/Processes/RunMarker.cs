@@ -4,15 +4,15 @@ using System.Text;
 namespace ActiveActive.LocalWorld.Processes;
 
 /// <summary>
-/// An environment variable that every child of one run carries, and hands on to its own children. It finds the child that was started in
-/// the instant before its launcher died, which no ledger knows yet.
+/// An environment variable that every child of one run carries and passes on to its own children. It finds a child started just before its
+/// launcher died, which is not yet in the ledger.
 /// </summary>
 internal static class RunMarker
 {
     /// <summary>Name of the variable.</summary>
     public const string Variable = "ACTIVEACTIVE_WORLD_RUN";
 
-    /// <summary>Every living process that carries the marker of a run and may be read by us, except ourselves.</summary>
+    /// <summary>Every other live process that carries a run's marker and that we may inspect.</summary>
     public static IEnumerable<ProcessIdentity> Find(string runId)
     {
         var wanted = Encoding.UTF8.GetBytes($"{Variable}={runId}\0");
@@ -38,16 +38,16 @@ internal static class RunMarker
 }
 
 /// <summary>
-/// One process of this boot of the machine. A pid alone is reused; together with its start time, in clock ticks since boot, it is not.
+/// Identifies a process within one boot. A pid alone is reused; a pid plus its start time, in clock ticks since boot, is not.
 /// </summary>
 /// <param name="Pid">Process id.</param>
-/// <param name="StartTicks">Field 22 of <c>/proc/{pid}/stat</c>. Survives <c>exec</c>, so it names the process whatever it has
-/// become.</param>
+/// <param name="StartTicks">Field 22 of <c>/proc/{pid}/stat</c>. Survives <c>exec</c>, so it still identifies the process
+/// afterwards.</param>
 internal readonly record struct ProcessIdentity(int Pid, ulong StartTicks)
 {
     private const int StartTicksAfterName = 19;
 
-    /// <summary>The process that has this pid now; null when there is none, or only its unreaped remains.</summary>
+    /// <summary>The process that has this pid now; null if there is none, or only a zombie.</summary>
     public static ProcessIdentity? Of(int pid)
     {
         string stat;
@@ -63,10 +63,10 @@ internal readonly record struct ProcessIdentity(int Pid, ulong StartTicks)
         return Parse(pid, stat);
     }
 
-    /// <summary>True while it runs; a stopped process runs.</summary>
+    /// <summary>True while it is alive, even if stopped.</summary>
     public bool IsAlive => Of(Pid) == this;
 
-    /// <summary>Sends a signal, unless the process is gone or its pid names another one by now.</summary>
+    /// <summary>Sends a signal, unless the process is gone or its pid has been reused.</summary>
     /// <returns>True when it was delivered.</returns>
     public bool Signal(PosixSignal signal) => IsAlive && Posix.Signal(Pid, signal);
 
@@ -81,7 +81,7 @@ internal readonly record struct ProcessIdentity(int Pid, ulong StartTicks)
         }
     }
 
-    /// <summary>Deletes what the runtime of a process that was killed could not.</summary>
+    /// <summary>Deletes the runtime files that a killed process left behind.</summary>
     public void RemoveRuntimeFiles()
     {
         foreach (var file in RuntimeFiles)
@@ -92,12 +92,12 @@ internal readonly record struct ProcessIdentity(int Pid, ulong StartTicks)
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                // Somebody else's. It is empty, and its name never comes again before the next boot.
+                // Another user's file. It is empty, and its name is not reused before the next boot.
             }
         }
     }
 
-    /// <summary>The name of the program may hold blanks and parentheses: what follows its last parenthesis is regular.</summary>
+    /// <summary>The program name may contain spaces and parentheses: the fields after the last parenthesis are regular.</summary>
     internal static ProcessIdentity? Parse(int pid, string stat)
     {
         var fields = stat[(stat.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);

@@ -5,8 +5,8 @@ using ActiveActive.LocalWorld.Services;
 namespace ActiveActive.LocalWorld.Roles;
 
 /// <summary>
-/// Services profile: Prometheus with the alert rules of a deployment, and Alertmanager with its routes, where both are installed. They
-/// watch the world and are no part of it: they start when all silos have joined.
+/// Services profile: Prometheus with a deployment's alert rules and Alertmanager with its routes, if both are installed. They monitor the
+/// world but are not part of it: they start once all silos have joined.
 /// </summary>
 internal sealed class AlertsRole(HttpClient http) : IWorldRole
 {
@@ -97,6 +97,6 @@ internal sealed class AlertsRole(HttpClient http) : IWorldRole
 }
 
 /// <summary>Where the alerts of a world are seen.</summary>
-/// <param name="Prometheus">What is measured, and which rules hold.</param>
-/// <param name="Alertmanager">Who was told.</param>
+/// <param name="Prometheus">Shows the metrics, and which rules fire.</param>
+/// <param name="Alertmanager">Shows who was notified.</param>
 internal sealed record AlertsPlan(Uri Prometheus, Uri Alertmanager);

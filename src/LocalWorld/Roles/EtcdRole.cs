@@ -7,9 +7,9 @@ namespace ActiveActive.LocalWorld.Roles;
 
 /// <summary>Services profile: three members of etcd, at A, at B, and at W, which belongs to no site.</summary>
 /// <remarks>
-/// <para>Pre-vote: without it a one-way loss or a cut between two members makes the cut-off one raise the term again and again, and every
-/// client stops. The default since 3.5, but the packages of a machine may be older.</para>
-/// <para>Heartbeat and election are etcd's own defaults: shorter ones change leaders on a machine that is merely busy.</para>
+/// <para>Pre-vote: without it, after a one-way loss or a cut between two members, the isolated one keeps raising the term and every client
+/// stalls. The default since 3.5, but installed packages may be older.</para>
+/// <para>Heartbeat and election timeouts are etcd's defaults: shorter ones cause leader changes on a merely busy machine.</para>
 /// <para>Compaction: sessions are renewed every second, and etcd keeps every revision of them until told otherwise. Entries kept in memory
 /// before a snapshot are bounded for the same reason.</para>
 /// </remarks>
@@ -45,9 +45,9 @@ internal sealed class EtcdRole(HttpClient http) : IWorldRole
         ],
         Endpoint = member.ClientUrl.Origin(),
         OperationsUrl = member.ClientUrl.Origin(),
-        // Asks for a linearizable read, so that only a member of a majority is healthy.
+        // Does a linearizable read, so only a member of a quorum is healthy.
         Probe = new HttpProbe(http, member.ClientUrl, "/health"),
-        // All members end together, and the leader would wait 7 s for one that takes its place. What it acknowledged is on disk.
+        // All members stop together, and the leader would wait 7 s for a successor. What it acknowledged is on disk.
         StopWithin = TimeSpan.FromSeconds(1),
     };
 

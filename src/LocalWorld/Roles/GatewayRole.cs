@@ -42,7 +42,7 @@ internal sealed class GatewayRole(HttpClient http) : IWorldRole
             settings["World__ControlKeyFile"] = plan.Folder.KeyFile;
         }
 
-        // The sites share this machine: a call that moves because it is busy frees nothing. A given program may be older than the setting.
+        // The sites share this machine, so rerouting a call due to load frees nothing. A user-supplied program may predate the setting.
         if (plan.Options.GatewayProgram is null) settings["Gateway__BusyLimit"] = "1";
         foreach (var cluster in plan.Sites)
         {
@@ -73,7 +73,7 @@ internal sealed class GatewayRole(HttpClient http) : IWorldRole
             Environment = settings,
             Endpoint = site.GatewayUrl!.Origin(),
             OperationsUrl = site.AdminUrl!.Origin(),
-            // With no silos there it runs all the same, and is ready for nobody.
+            // Without silos it still runs, but is not ready.
             Probe = new HttpProbe(http, site.GatewayUrl!, plan.Options.OwnSilos ? "/healthz" : "/readyz"),
         };
     }

@@ -6,10 +6,10 @@ using ActiveActive.Planning;
 
 namespace ActiveActive.LocalWorld.Roles;
 
-/// <summary>Asks a process over HTTP whether it is ready: any answer of the 200s says so.</summary>
+/// <summary>An HTTP readiness probe: any 2xx response means ready.</summary>
 /// <param name="http">Shared client.</param>
 /// <param name="address">Base address of the listener that serves it.</param>
-/// <param name="path">What to ask; of our hosts <c>/readyz</c>.</param>
+/// <param name="path">The path to probe; <c>/readyz</c> for our hosts.</param>
 internal sealed class HttpProbe(HttpClient http, Uri address, string path = "/readyz") : IReadinessProbe
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -48,7 +48,7 @@ internal sealed class HttpProbe(HttpClient http, Uri address, string path = "/re
         }
         catch (JsonException)
         {
-            // Not one of our hosts' answers: the status says what there is to say.
+            // Not a response from one of our hosts: the status is all there is.
         }
 
         return $"answers {(int)response.StatusCode}";

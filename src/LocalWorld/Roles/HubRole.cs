@@ -6,7 +6,7 @@ using ActiveActive.Operations;
 namespace ActiveActive.LocalWorld.Roles;
 
 /// <summary>
-/// The event log of each site, in both profiles: the local broker, since no Kafka can be had as a package. Log-in is required, as it is in
+/// Each site's event log, in both profiles: the local broker, since Kafka is not available as a package. Login is required, as in
 /// production.
 /// </summary>
 internal sealed class HubRole : IWorldRole
@@ -23,7 +23,7 @@ internal sealed class HubRole : IWorldRole
     /// <summary>Its partitions.</summary>
     public const int ApplicationPartitions = 2;
 
-    /// <summary>Bytes kept of a partition; 1 GiB a site in all.</summary>
+    /// <summary>Bytes retained per partition; 1 GiB per site in total.</summary>
     private const int RetentionBytes = 128 << 20;
 
     /// <inheritdoc/>

@@ -6,8 +6,8 @@ using ActiveActive.LocalWorld.Services;
 namespace ActiveActive.LocalWorld.Roles;
 
 /// <summary>
-/// Services profile: a name server per site, where PowerDNS is installed. It asks its gateway where the shop's name leads; the addresses
-/// stand for the sites, because a name carries no port.
+/// Services profile: a name server per site, if PowerDNS is installed. It asks its gateway how to resolve the shop's name; each site is
+/// represented by an address, because a name carries no port.
 /// </summary>
 internal sealed class NamesRole : IWorldRole
 {

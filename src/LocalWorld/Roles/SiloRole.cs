@@ -21,12 +21,12 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         return Task.FromResult<IReadOnlyList<ProcessSpec>>([]);
     }
 
-    /// <summary>As editors and shells read them: a variable on each line.</summary>
+    /// <summary>In the format editors and shells read: one variable per line.</summary>
     private static void WriteSettings(WorldPlan plan, ProcessSpec silo)
     {
         var file = plan.Folder.SettingsOf(silo.Name);
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        // It names the database's password.
+        // It contains the database password.
         using var written = new StreamWriter(
             file, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
         foreach (var (key, value) in silo.Environment.OrderBy(setting => setting.Key, StringComparer.Ordinal)) written.WriteLine($"{key}={value}");

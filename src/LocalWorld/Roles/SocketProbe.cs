@@ -6,11 +6,11 @@ using ActiveActive.Planning;
 
 namespace ActiveActive.LocalWorld.Roles;
 
-/// <summary>Sends a few bytes to a port of this machine and judges the first bytes that come back.</summary>
+/// <summary>Sends a few bytes to a local port and checks the first bytes of the response.</summary>
 /// <param name="port">The port.</param>
 /// <param name="question">What to send.</param>
-/// <param name="at">Where in the answer the bytes begin that matter.</param>
-/// <param name="expected">These bytes, as a server answers that serves.</param>
+/// <param name="at">Offset of the relevant bytes in the response.</param>
+/// <param name="expected">Those bytes from a ready server.</param>
 /// <param name="otherwise">What another answer means.</param>
 internal sealed class SocketProbe(int port, byte[] question, int at, byte[] expected, string otherwise) : IReadinessProbe
 {
@@ -26,9 +26,7 @@ internal sealed class SocketProbe(int port, byte[] question, int at, byte[] expe
     public static SocketProbe Redis(int port) => new(
         port, "*1\r\n$4\r\nPING\r\n"u8.ToArray(), 0, "+PONG"u8.ToArray(), "is loading its data");
 
-    /// <summary>
-    /// Asks PostgreSQL to let a user in. One that serves asks for a password (R); one that starts answers with an error (E).
-    /// </summary>
+    /// <summary>Starts a PostgreSQL login. A ready server asks for a password (R); a starting one returns an error (E).</summary>
     public static SocketProbe Postgres(int port, string user, string database) => new(
         port, StartupMessage(user, database), 0, [(byte)'R'], "is starting up");
 
@@ -37,7 +35,7 @@ internal sealed class SocketProbe(int port, byte[] question, int at, byte[] expe
         port, [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 0xff, 0xff], 4, [0, 0, 0, 7, 0, 0], "does not answer as a broker")
     { Timeout = timeout ?? TimeSpan.FromSeconds(2) };
 
-    /// <summary>Asks a name server who is responsible for a zone. That it answers is enough: whom it asks may be away.</summary>
+    /// <summary>Asks a name server for a zone's authority. Any response is enough: its backend may be down.</summary>
     public static SocketProbe Dns(int port, string zone)
     {
         byte[] query =

@@ -31,8 +31,8 @@ internal static class WorldRoles
 }
 
 /// <summary>
-/// One kind of process of the world. A new kind is one class: it takes the ports it needs, tells the sites' plans what others must know,
-/// and says what to run. Roles are asked in the order in which <see cref="WorldRoles"/> lists them.
+/// One kind of process in the world. A new kind is one class: it takes the ports it needs, adds what others must know to the sites' plans,
+/// and returns what to run. Roles are called in the order <see cref="WorldRoles"/> lists them.
 /// </summary>
 internal interface IWorldRole
 {
@@ -41,7 +41,7 @@ internal interface IWorldRole
     Task<IReadOnlyList<ProcessSpec>> PlanAsync(WorldPlan plan, CancellationToken cancellationToken);
 }
 
-/// <summary>Services profile: a redis-server per site that has each write on disk before it acknowledges it.</summary>
+/// <summary>Services profile: a redis-server per site that flushes each write to disk before acknowledging it.</summary>
 internal sealed class RedisRole : IWorldRole
 {
     /// <inheritdoc/>
@@ -86,7 +86,7 @@ internal sealed class PostgresRole : IWorldRole
     private const string User = "orleans";
     private const string Database = "postgres";
 
-    /// <summary>Connections of one process to it; four silos and two gateways stay far below the server's 100.</summary>
+    /// <summary>Connections per process; four silos and two gateways stay far below the server's 100.</summary>
     private const int PoolSize = 10;
 
     /// <inheritdoc/>
@@ -120,7 +120,7 @@ internal sealed class PostgresRole : IWorldRole
     }
 }
 
-/// <summary>Embedded profile: a store per site, Garnet in a process of its own. A silo that is killed takes no state with it.</summary>
+/// <summary>Embedded profile: a store per site, Garnet in its own process. Killing a silo loses no state.</summary>
 internal sealed class StoreRole : IWorldRole
 {
     /// <inheritdoc/>

@@ -14,8 +14,8 @@ internal static class InstalledProgram
         (Environment.GetEnvironmentVariable("PATH")?.Split(':') ?? []).Concat(Folders)
             .Where(f => f.Length > 0).Select(f => Path.Combine(f, name)).FirstOrDefault(File.Exists);
 
-    /// <summary>Runs a program to its end.</summary>
-    /// <exception cref="WorldException">It fails; the message carries what it said.</exception>
+    /// <summary>Runs a program to completion.</summary>
+    /// <exception cref="WorldException">It failed; the message includes its output.</exception>
     public static async Task RunAsync(string what, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
         var start = ChildProcess.StartInfo(command[0], [.. command.Skip(1)]);

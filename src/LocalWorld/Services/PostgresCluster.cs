@@ -16,7 +16,7 @@ internal sealed class PostgresCluster
     private readonly ServiceUser? _user;
     private readonly string _setpriv;
 
-    /// <param name="folder">Folder of the cluster; made when it does not exist.</param>
+    /// <param name="folder">Folder of the cluster; created if missing.</param>
     /// <exception cref="WorldException">PostgreSQL, or what is needed to run it as another user, is missing.</exception>
     public PostgresCluster(string folder)
     {
@@ -29,7 +29,7 @@ internal sealed class PostgresCluster
                 "PostgreSQL does not run as root, and setpriv (package util-linux), which runs it as another user, is missing.");
     }
 
-    /// <summary>Makes the cluster when it is not there yet.</summary>
+    /// <summary>Creates the cluster if it does not exist.</summary>
     /// <param name="superuser">Name of its one user.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
     /// <returns>The user's password.</returns>
@@ -44,7 +44,7 @@ internal sealed class PostgresCluster
         if (_user is not null) Posix.ChangeOwner(_folder, _user.UserId, _user.GroupId);
         await WritePasswordAsync(passwordFile, cancellationToken);
 
-        // Made beside its place and then moved: a start that was interrupted here is a start that has not been.
+        // Created next to its destination, then moved: a start interrupted here leaves no partial cluster.
         var draft = Path.Combine(_folder, "draft");
         if (Directory.Exists(draft)) Directory.Delete(draft, recursive: true);
         await InstalledProgram.RunAsync("initdb", AsUser(
@@ -56,7 +56,7 @@ internal sealed class PostgresCluster
         return (await File.ReadAllTextAsync(passwordFile, cancellationToken)).Trim();
     }
 
-    /// <summary>The command that serves it on a port of the loopback address, and nowhere else.</summary>
+    /// <summary>The command that serves it on a loopback port only.</summary>
     public IReadOnlyList<string> Command(int port) => AsUser(
     [
         _binaries.Program("postgres"), "-D", _data, "-p", port.ToString(CultureInfo.InvariantCulture),
@@ -78,7 +78,7 @@ internal sealed class PostgresCluster
         if (_user is not null) Posix.ChangeOwner(file, _user.UserId, _user.GroupId);
     }
 
-    /// <summary>The other user must be able to walk down to the folder.</summary>
+    /// <summary>The other user must be able to traverse to the folder.</summary>
     private void RequireAccess()
     {
         if (_user is null) return;
@@ -128,7 +128,7 @@ internal sealed record PostgresBinaries(string Folder, int Major)
     public string Program(string name) => Path.Combine(Folder, name);
 }
 
-/// <summary>The user a server runs as that refuses to run as root: <c>postgres</c> where there is one, <c>nobody</c> otherwise.</summary>
+/// <summary>The user for servers that refuse to run as root: <c>postgres</c> if it exists, otherwise <c>nobody</c>.</summary>
 /// <param name="Name">Name.</param>
 /// <param name="UserId">Its number.</param>
 /// <param name="GroupId">Number of its group.</param>
@@ -147,7 +147,7 @@ internal sealed record ServiceUser(string Name, uint UserId, uint GroupId)
             user[0], uint.Parse(user[2], CultureInfo.InvariantCulture), uint.Parse(user[3], CultureInfo.InvariantCulture));
     }
 
-    /// <summary>A command that runs another as this user. It replaces itself by it, so that the pid stays.</summary>
+    /// <summary>Wraps a command to run as this user. The wrapper execs it, so the pid stays the same.</summary>
     public IReadOnlyList<string> Run(string setpriv, IEnumerable<string> command) =>
     [
         setpriv, string.Create(CultureInfo.InvariantCulture, $"--reuid={UserId}"),

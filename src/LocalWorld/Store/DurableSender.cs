@@ -53,7 +53,7 @@ internal sealed unsafe class DurableSender(INetworkSender inner, StoreApi store)
 
     public void Dispose() => inner.Dispose();
 
-    // The session works on the thread that reads the connection and has nothing else to do until it has answered.
+    // The session runs on the connection's reader thread, which has nothing else to do until it has responded.
     private void WaitForDisk()
     {
         var flushed = store.WaitForCommitAsync();

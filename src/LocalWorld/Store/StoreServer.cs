@@ -5,9 +5,9 @@ using Garnet.server;
 
 namespace ActiveActive.LocalWorld.Store;
 
-/// <summary>Garnet whose answers wait until everything written is on disk.</summary>
-/// <remarks>Its own switch for that, <c>--aof-commit-wait</c>, waits after every command of a script, too: one that changes a thousand
-/// fields keeps its locks for a thousand flushes.</remarks>
+/// <summary>A Garnet server that holds responses until all writes are on disk.</summary>
+/// <remarks>Garnet's own switch, <c>--aof-commit-wait</c>, also waits after every command of a script: a script that changes a thousand
+/// fields holds its locks for a thousand flushes.</remarks>
 internal sealed class StoreServer : GarnetServer
 {
     public StoreServer(string[] arguments) : base(arguments)
@@ -21,7 +21,7 @@ internal sealed class StoreServer : GarnetServer
         Register.NewProcedure(CommitsFirst.Name, () => new CommitsFirst());
     }
 
-    /// <summary>Tells whoever connects what <c>CONFIG GET aof-commit-wait</c> denies.</summary>
+    /// <summary>Tells clients what <c>CONFIG GET aof-commit-wait</c> denies.</summary>
     private sealed class CommitsFirst : CustomProcedure
     {
         public const string Name = "COMMITSFIRST";

@@ -1,16 +1,16 @@
 namespace ActiveActive.LocalWorld.Store;
 
 /// <summary>
-/// Garnet ends its log with a record of what is committed, and writes in whole sectors. When it is killed while such a record reaches over
-/// the end of the last one, the part that is there reads as a valid record of an empty log, and the store comes back with nothing.
+/// Garnet ends its log with a commit record, and writes whole sectors. If it is killed while such a record straddles the end of the last
+/// sector, the written part reads as a valid record of an empty log, and the store restarts empty.
 /// </summary>
-/// <remarks>Only a record whose first eight bytes are the last of the log is mistaken so. What it would have committed was not acknowledged
-/// yet. Seen with 2.2.8 and 2.2.13.</remarks>
+/// <remarks>This only happens when the record's first eight bytes are the last of the log. What it would have committed was not yet
+/// acknowledged. Seen with 2.2.8 and 2.2.13.</remarks>
 internal static class TornCommit
 {
     private const int HeadBytes = 2 * sizeof(int);
 
-    /// <summary>A record of 40 bytes, marked by its sign as one of a commit, in version 1.</summary>
+    /// <summary>A 40-byte record, marked as a commit by its sign, version 1.</summary>
     private static readonly byte[] Head = [0xd8, 0xff, 0xff, 0xff, 1, 0, 0, 0];
 
     /// <summary>Takes such a record out of the log, before a server reads it.</summary>

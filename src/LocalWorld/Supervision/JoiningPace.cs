@@ -3,12 +3,12 @@ using System.Globalization;
 namespace ActiveActive.LocalWorld.Supervision;
 
 /// <summary>
-/// When the next silo of a world that serves already is started. One that starts takes a processor for seconds; callers who keep the
-/// machine busy meanwhile get it to themselves for as long, before the next one does.
+/// Paces the start of further silos in a world that already serves. A starting silo takes a processor for seconds; if callers keep the
+/// machine busy meanwhile, they get it to themselves for as long before the next silo starts.
 /// </summary>
 internal sealed class JoiningPace(TimeProvider time, Func<ProcessorTimes?> read)
 {
-    /// <summary>Part of the processors that is idle beside a silo that starts, when there are few other calls.</summary>
+    /// <summary>Idle fraction of the processors while a silo starts and there are few other calls.</summary>
     private const double LeastIdle = 0.1;
 
     /// <summary>A machine may stay busy, and the silos have to join anyway.</summary>
@@ -27,21 +27,21 @@ internal sealed class JoiningPace(TimeProvider time, Func<ProcessorTimes?> read)
         return pause > TimeSpan.Zero ? Task.Delay(pause, time, cancellationToken) : Task.CompletedTask;
     }
 
-    /// <summary>How long callers are left alone after a silo that took so long to join.</summary>
+    /// <summary>How long to leave the machine to callers, given the last silo's join time.</summary>
     public static TimeSpan PauseAfter(TimeSpan took, double idle) =>
         idle >= LeastIdle ? TimeSpan.Zero : took < Longest ? took : Longest;
 }
 
-/// <summary>What the processors of this machine have done since it started, in ticks.</summary>
-/// <param name="Idle">Nothing, or waiting for a disk.</param>
-/// <param name="All">Anything.</param>
+/// <summary>This machine's processor times since boot, in ticks.</summary>
+/// <param name="Idle">Idle, or waiting for a disk.</param>
+/// <param name="All">Total.</param>
 internal readonly record struct ProcessorTimes(long Idle, long All)
 {
-    /// <summary>The part that was idle between a moment before and this one; 1 when no time has passed.</summary>
+    /// <summary>The idle fraction since an earlier reading; 1 if no time has passed.</summary>
     public double IdleSince(ProcessorTimes before) =>
         All > before.All ? (double)(Idle - before.Idle) / (All - before.All) : 1;
 
-    /// <summary>As the kernel tells it; null where it does not.</summary>
+    /// <summary>As reported by the kernel; null if unavailable.</summary>
     public static ProcessorTimes? Read()
     {
         const string file = "/proc/stat";
@@ -54,7 +54,7 @@ internal readonly record struct ProcessorTimes(long Idle, long All)
         const int idle = 3;
         var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (fields is not ["cpu", .. var counts] || counts.Length <= idle + 1) return null;
-        // Guests come last, and are counted as users before.
+        // Guest times come last, and are already included in user time.
         var ticks = counts.Take(8).Select(c => long.TryParse(c, CultureInfo.InvariantCulture, out var value) ? value : 0).ToArray();
         return new ProcessorTimes(ticks[idle] + ticks[idle + 1], ticks.Sum());
     }

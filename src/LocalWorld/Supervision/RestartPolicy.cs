@@ -1,12 +1,12 @@
 namespace ActiveActive.LocalWorld.Supervision;
 
 /// <summary>
-/// Decides whether and when a process that ended is started again. Pure: time and ends are inputs. One per process; not for concurrent use.
+/// Decides whether and when to restart a process that exited. Pure: time and exits are inputs. One per process; not thread-safe.
 /// </summary>
 /// <remarks>
-/// A silo that its cluster declared dead aborts itself, and a process that a fault ended was healthy: both are replaced at once. Everything
-/// else waits twice as long each time, until it has run for <see cref="Stable"/>. Whatever the reason, more than <see cref="MaxRestarts"/>
-/// ends that nobody commanded within <see cref="Window"/> mean that starting again does not help.
+/// A silo that its cluster declared dead aborts itself, and a process ended by a fault was healthy: both are replaced at once. Anything
+/// else backs off, doubling each time, until it has run for <see cref="Stable"/>. Whatever the reason, more than <see cref="MaxRestarts"/>
+/// unrequested exits within <see cref="Window"/> mean that restarting does not help.
 /// </remarks>
 internal sealed class RestartPolicy
 {
@@ -16,16 +16,16 @@ internal sealed class RestartPolicy
     /// <summary>Exit code of a host whose configuration cannot work.</summary>
     public const int ConfigurationError = 2;
 
-    /// <summary>Wait before the first restart of a row.</summary>
+    /// <summary>Delay before the first restart of a series.</summary>
     public static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Longest wait.</summary>
     public static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(15);
 
-    /// <summary>A process that ran so long has recovered from whatever ended the ones before.</summary>
+    /// <summary>A process that ran this long has recovered from whatever ended its predecessors.</summary>
     public static readonly TimeSpan Stable = TimeSpan.FromSeconds(30);
 
-    /// <summary>Span in which ends are counted.</summary>
+    /// <summary>The window for counting exits.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(2);
 
     /// <summary>Most restarts within <see cref="Window"/>.</summary>
@@ -34,7 +34,7 @@ internal sealed class RestartPolicy
     private readonly Queue<TimeSpan> _ends = new();
     private int _row;
 
-    /// <summary>Takes note of an end and decides.</summary>
+    /// <summary>Records an exit and decides.</summary>
     /// <param name="end">How it ended.</param>
     /// <param name="now">Monotonic time of the end.</param>
     public RestartDecision Decide(ProcessEnd end, TimeSpan now)
@@ -61,7 +61,7 @@ internal sealed class RestartPolicy
 /// <summary>What follows the end of a process.</summary>
 /// <param name="Restart">False: give up.</param>
 /// <param name="Delay">How long to wait before the restart.</param>
-/// <param name="Reason">For people.</param>
+/// <param name="Reason">For display.</param>
 internal readonly record struct RestartDecision(bool Restart, TimeSpan Delay, string Reason)
 {
     public static RestartDecision After(TimeSpan delay, string reason) => new(true, delay, reason);

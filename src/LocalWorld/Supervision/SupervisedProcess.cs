@@ -8,13 +8,13 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.LocalWorld.Supervision;
 
 /// <summary>
-/// Keeps one process running: starts it, asks it whether it serves, starts it again as its <see cref="RestartPolicy"/> says, keeps it down
-/// while it is held, and ends it in good order.
+/// Keeps one process running: starts it, probes it, restarts it according to its <see cref="RestartPolicy"/>, keeps it down while it is
+/// held, and stops it gracefully.
 /// </summary>
 /// <remarks>
-/// <para>Life: <see cref="Start"/> once, then any number of <see cref="Hold"/>, <see cref="Release"/> and <see cref="StartAgain"/>, then
+/// <para>Usage: <see cref="Start"/> once, then any number of <see cref="Hold"/>, <see cref="Release"/> and <see cref="StartAgain"/>, then
 /// <see cref="StopAsync"/> once.</para>
-/// <para>Members may be called concurrently.</para>
+/// <para>Thread-safe.</para>
 /// </remarks>
 internal sealed partial class SupervisedProcess(
     ProcessSpec spec, RotatingLog log, IChildRegistry registry, TimeProvider time, ILogger logger) : IDisposable
@@ -23,7 +23,7 @@ internal sealed partial class SupervisedProcess(
     private static readonly TimeSpan ProbeWhileUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ProbeAfterMiss = TimeSpan.FromSeconds(1);
 
-    /// <summary>Failed probes in a row after which a process that served counts as not serving: one may be chance.</summary>
+    /// <summary>Consecutive failed probes before a serving process counts as degraded: one may be a fluke.</summary>
     private const int MissesUntilDegraded = 2;
 
     private const int LastWords = 3;
@@ -40,7 +40,7 @@ internal sealed partial class SupervisedProcess(
     private bool _erased;
     private bool _everUp;
 
-    /// <summary>Since when it has not served after an end that nobody commanded, and how it ended last.</summary>
+    /// <summary>Since when it has been down after an unrequested exit, and how it last exited.</summary>
     private (DateTimeOffset Since, string Why)? _ended;
     private IReadOnlyList<string> _saidBefore = [];
 
@@ -65,7 +65,7 @@ internal sealed partial class SupervisedProcess(
     /// <summary>Where it logs.</summary>
     public string LogPath => log.Path;
 
-    /// <summary>How it has ended by itself; null when it has not, or has served since.</summary>
+    /// <summary>How it exited on its own; null if it has not, or has served since.</summary>
     public EndedProcess? Ended
     {
         get
@@ -73,7 +73,7 @@ internal sealed partial class SupervisedProcess(
             lock (_gate)
             {
                 if (_ended is not var (since, why)) return null;
-                // What it wrote last may arrive after the news of its end. The lines of a stack trace would leave no room for their reason.
+                // Its last output may arrive after its exit is reported. Stack trace lines would crowd out the error message.
                 var said = (_state.Identity is null ? log.Tail : _saidBefore).Select(line => Secrets.Mask(line.Trim()))
                     .Where(line => line.Length > 0
                         && !line.StartsWith("at ", StringComparison.Ordinal) && !line.StartsWith("--- End", StringComparison.Ordinal));
@@ -84,7 +84,7 @@ internal sealed partial class SupervisedProcess(
         }
     }
 
-    /// <summary>Keeps it running again after it was given up, with as many restarts as at first. False when it is not given up.</summary>
+    /// <summary>Resumes supervision after giving up, with a fresh restart budget. False if it was not given up.</summary>
     public bool StartAgain()
     {
         lock (_gate)
@@ -102,7 +102,7 @@ internal sealed partial class SupervisedProcess(
         }
     }
 
-    /// <summary>Begins to keep it running. Does nothing when it is kept already.</summary>
+    /// <summary>Starts supervising it. A no-op if already started.</summary>
     public void Start()
     {
         lock (_gate)
@@ -128,7 +128,7 @@ internal sealed partial class SupervisedProcess(
     }
 
     /// <summary>Sends a signal to the incarnation that runs; false when that one is gone.</summary>
-    /// <param name="incarnation">The incarnation that is meant.</param>
+    /// <param name="incarnation">The target incarnation.</param>
     /// <param name="signal">The signal.</param>
     public bool Signal(int incarnation, Processes.PosixSignal signal)
     {
@@ -138,7 +138,7 @@ internal sealed partial class SupervisedProcess(
     /// <summary>Kills the running incarnation; it is replaced at once. False when none runs.</summary>
     public bool Kill() => End(Processes.PosixSignal.Kill);
 
-    /// <summary>Asks the running incarnation to end in good order; it is replaced as soon as it has. False when none runs.</summary>
+    /// <summary>Stops the running incarnation gracefully; it is replaced once it exits. False if none is running.</summary>
     public bool Restart() => End(spec.StopSignal);
 
     private bool End(Processes.PosixSignal signal)
@@ -151,7 +151,7 @@ internal sealed partial class SupervisedProcess(
         }
     }
 
-    /// <summary>Kills the running incarnation, which is replaced by one that finds none of its data. False when none runs.</summary>
+    /// <summary>Kills the running incarnation; its replacement starts without data. False if none is running.</summary>
     public bool Erase()
     {
         lock (_gate) return _erased = Kill();
@@ -179,8 +179,8 @@ internal sealed partial class SupervisedProcess(
         }
     }
 
-    /// <summary>Asks it to end, resumes it should it be stopped, and kills it when it takes too long. It is not started again.</summary>
-    /// <param name="hurry">Cancelled when there is no more time for good order.</param>
+    /// <summary>Asks it to stop, resumes it if it is paused, and kills it if it takes too long. It is not restarted.</summary>
+    /// <param name="hurry">Cancelled when the grace period is over.</param>
     public async Task StopAsync(CancellationToken hurry)
     {
         lock (_gate)
@@ -190,7 +190,7 @@ internal sealed partial class SupervisedProcess(
             _child?.Signal(Processes.PosixSignal.Continue);
         }
 
-        // One that starts at this moment is asked by whoever starts it.
+        // A process that is starting right now is signalled by its starter.
         var patience = Task.Delay(spec.StopWithin, time, hurry);
         if (await Task.WhenAny(_keeping, patience) != _keeping)
             lock (_gate)
@@ -272,7 +272,7 @@ internal sealed partial class SupervisedProcess(
         Set(s => new ProcessState(WorldStatus.Starting, child.Identity, s.Incarnation + 1, s.Incarnation, "started, not answering yet"));
         log.Note($"started as process {child.Identity.Pid}");
 
-        // A hold or a stop that came between the last look and the start has found nothing to act on.
+        // A hold or stop between the last check and the start found no process to act on.
         bool held;
         lock (_gate) held = _held;
         if (held) Kill();
@@ -325,7 +325,7 @@ internal sealed partial class SupervisedProcess(
         }
         catch (OperationCanceledException) when (gone.IsCancellationRequested)
         {
-            // The process has ended; whoever waits for its exit goes on from here.
+            // The process has exited; the code awaiting its exit takes over.
         }
     }
 
@@ -382,13 +382,13 @@ internal interface IChildRegistry
 }
 
 /// <summary>What is known about a supervised process at one moment. Immutable.</summary>
-/// <param name="Status">One of <see cref="World.WorldStatus"/>, faults on command left aside.</param>
+/// <param name="Status">One of <see cref="World.WorldStatus"/>, ignoring injected faults.</param>
 /// <param name="Identity">The running process; null when none runs.</param>
 /// <param name="Incarnation">1 for the first start, and so on; 0 before it.</param>
 /// <param name="Restarts">Starts after the first one.</param>
-/// <param name="Detail">Why it is not up, for people; null when it is.</param>
-/// <param name="Final">True once nobody keeps it running any more: stopped, or given up.</param>
-/// <param name="IsHeld">Whether a fault on command keeps it down.</param>
+/// <param name="Detail">Why it is not up, for display; null if it is.</param>
+/// <param name="Final">True once it is no longer supervised: stopped, or given up.</param>
+/// <param name="IsHeld">Whether an injected fault keeps it down.</param>
 internal sealed record ProcessState(
     string Status, ProcessIdentity? Identity, int Incarnation, int Restarts, string? Detail, bool Final = false, bool IsHeld = false);
 
@@ -396,5 +396,5 @@ internal sealed record ProcessState(
 /// <param name="ExitCode">128 plus the signal's number when a signal ended it.</param>
 /// <param name="Lifetime">How long it ran.</param>
 /// <param name="WasUp">Whether it, or an earlier incarnation in this world, ever served.</param>
-/// <param name="Commanded">Whether a fault on command ended it; such an end says nothing about the process.</param>
+/// <param name="Commanded">Whether an injected fault ended it; such an exit says nothing about the process.</param>
 internal readonly record struct ProcessEnd(int ExitCode, TimeSpan Lifetime, bool WasUp, bool Commanded);

@@ -23,7 +23,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
 
     private readonly Lock _holding = new();
 
-    /// <summary>Per site the release that is under way; whoever holds or releases the site next ends it.</summary>
+    /// <summary>Each site's release in progress; the site's next hold or release cancels it.</summary>
     private readonly Dictionary<string, CancellationTokenSource> _releasing = [];
 
     /// <summary>The processes, in the order of their plan.</summary>
@@ -32,7 +32,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
     /// <summary>The process of that name; null when there is none.</summary>
     public SupervisedProcess? Find(string name) => processes.FirstOrDefault(p => p.Spec.Name == name);
 
-    /// <summary>Starts a process again that was given up.</summary>
+    /// <summary>Restarts a process that was given up.</summary>
     /// <exception cref="NotFoundException">There is none of that name.</exception>
     /// <exception cref="ConflictException">It is not given up.</exception>
     public SupervisedProcess StartAgain(string name)
@@ -52,7 +52,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
     /// Starts what has to run before both sites can answer: the backing services, then the gateways and one silo of each site.
     /// </summary>
     /// <param name="prepare">What has to be done once the backing services serve, before anybody uses them.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="WorldException">A process cannot be started or gives up.</exception>
     public async Task StartAsync(Func<CancellationToken, Task> prepare, CancellationToken cancellationToken)
     {
@@ -63,8 +63,8 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
     }
 
     /// <summary>
-    /// Starts the other silos, one after the other and the sites in turn, and then whoever watches: a silo that starts keeps a processor
-    /// busy, and callers are there already. One that is held down meanwhile, or gives up, is no reason not to start the next.
+    /// Starts the other silos one at a time, alternating between sites, and then the monitoring: a starting silo keeps a processor busy,
+    /// and callers are already there. A silo that is held down or gives up does not block the next.
     /// </summary>
     public async Task StartOthersAsync(JoiningPace pace, CancellationToken cancellationToken)
     {
@@ -81,7 +81,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
         foreach (var watcher in processes.Where(p => p.Spec.Role == ProcessRole.Alerts)) watcher.Start();
     }
 
-    /// <summary>Kills all processes of a site and keeps them down. Ends a release of the site that is under way.</summary>
+    /// <summary>Kills all processes of a site and keeps them down. Cancels any release of the site in progress.</summary>
     public void HoldSite(string site)
     {
         lock (_holding)
@@ -91,9 +91,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
         }
     }
 
-    /// <summary>
-    /// Lets the processes of a site run again, stage by stage. Of a hold and a release of the same site the last one wins, whole.
-    /// </summary>
+    /// <summary>Restarts a site's processes, stage by stage. Between a hold and a release of one site, the later wins completely.</summary>
     /// <returns>True when everything is up or given up; false when the site was held or released again meanwhile.</returns>
     public async Task<bool> ReleaseSiteAsync(string site, CancellationToken cancellationToken)
     {
@@ -108,7 +106,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
         {
             foreach (var members in StagesOf(OfSite(site)))
             {
-                // A hold that comes now comes before this stage or after all of it.
+                // A concurrent hold takes effect before this stage or after all of it.
                 lock (_holding)
                 {
                     if (!IsUnderWay()) return false;
@@ -133,8 +131,8 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
         bool IsUnderWay() => _releasing.TryGetValue(site, out var current) && current == release;
     }
 
-    /// <summary>Ends everything in good order, callers first and stores last.</summary>
-    /// <param name="hurry">Cancelled when there is no more time for good order.</param>
+    /// <summary>Stops everything gracefully, callers first and stores last.</summary>
+    /// <param name="hurry">Cancelled when the grace period is over.</param>
     public async Task StopAsync(CancellationToken hurry)
     {
         foreach (var stage in StopOrder)

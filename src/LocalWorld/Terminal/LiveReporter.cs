@@ -6,7 +6,7 @@ using Spectre.Console.Rendering;
 
 namespace ActiveActive.LocalWorld.Terminal;
 
-/// <summary>A table that shows the state of every process in place, for people at a terminal.</summary>
+/// <summary>A live table of every process's state, for interactive terminals.</summary>
 internal sealed class LiveReporter(IAnsiConsole console, TextWriter errors, TimeProvider time) : IWorldReporter, IAsyncDisposable
 {
     private const int RecentFaults = 3;

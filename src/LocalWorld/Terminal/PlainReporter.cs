@@ -5,7 +5,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Terminal;
 
-/// <summary>One line per event, for people who read a log.</summary>
+/// <summary>One human-readable line per event, for logs.</summary>
 internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimeProvider time) : IWorldReporter
 {
     private readonly Lock _gate = new();
@@ -21,7 +21,7 @@ internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimePr
         var pid = process.Pid is { } number ? string.Create(CultureInfo.InvariantCulture, $"pid {number}") : "no process";
         lock (_gate)
         {
-            // What a starting process still waits for changes often; its log has it.
+            // What a starting process is waiting for changes often; see its log.
             var now = $"{process.Status} {pid}";
             if (_shown.TryGetValue(process.Name, out var before) && before == now) return;
             _shown[process.Name] = now;

@@ -11,12 +11,12 @@ internal static class OrphanReaper
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Kills, stopped ones included, until none is left or the time is over.</summary>
+    /// <summary>Kills processes, including stopped ones, until none is left or time is up.</summary>
     /// <param name="known">The processes that were recorded.</param>
     /// <param name="runId">Marker of the run; empty to go by the record alone.</param>
     /// <param name="within">How long to try.</param>
     /// <param name="time">The clock.</param>
-    /// <returns>How many were killed, and how many live on all the same (stuck in the kernel, or not ours to kill).</returns>
+    /// <returns>How many were killed, and how many survived (stuck in the kernel, or not ours to kill).</returns>
     public static async Task<(int Killed, int Left)> ReapAsync(
         IReadOnlyCollection<ProcessIdentity> known, string runId, TimeSpan within, TimeProvider time)
     {
@@ -38,7 +38,7 @@ internal static class OrphanReaper
     }
 }
 
-/// <summary>Starts children under the eyes of the warden and in the ledger.</summary>
+/// <summary>Starts children and registers them with the warden and the ledger.</summary>
 internal sealed class WardedChildren(string runId, WardenClient warden, ProcessLedger ledger) : IChildRegistry
 {
     /// <inheritdoc/>

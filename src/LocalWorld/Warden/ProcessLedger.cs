@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.LocalWorld.Warden;
 
 /// <summary>
-/// The processes of the current run, on disk: what a launcher that finds itself in a dead launcher's folder ends before it starts its own.
-/// Normally the warden has done it; this is for the case that the warden was killed too.
+/// The current run's processes, on disk: a launcher that takes over a dead launcher's folder kills them before starting its own. Normally
+/// the warden has done that; this covers the warden being killed too.
 /// </summary>
 /// <remarks>
-/// Every write is of the whole ledger. A failed one is logged, and the next one makes up for it. Safe for concurrent use.
+/// Every write stores the whole ledger. A failed one is logged, and the next one makes up for it. Thread-safe.
 /// </remarks>
 internal sealed partial class ProcessLedger
 {
@@ -20,7 +20,7 @@ internal sealed partial class ProcessLedger
     private readonly string _runId;
     private readonly ILogger _logger;
 
-    /// <summary>Begins an empty ledger for a run, in place of the one before.</summary>
+    /// <summary>Starts an empty ledger for a run, replacing the previous one.</summary>
     /// <exception cref="IOException">It cannot be written.</exception>
     public ProcessLedger(string path, string runId, ILogger logger)
     {
@@ -49,9 +49,9 @@ internal sealed partial class ProcessLedger
     }
 
     /// <summary>
-    /// Ends what the ledger at <paramref name="path"/> names and still runs. A ledger of an earlier boot names nothing any more.
+    /// Kills the running processes listed in the ledger at <paramref name="path"/>. A ledger from an earlier boot is ignored.
     /// </summary>
-    /// <returns>How many were killed, and how many live on all the same.</returns>
+    /// <returns>How many were killed, and how many survived.</returns>
     public static async Task<(int Killed, int Left)> ReapAsync(string path, TimeSpan within, TimeProvider time)
     {
         if (!File.Exists(path)) return (0, 0);

@@ -58,7 +58,7 @@ internal sealed class WardenClient : IDisposable
     }
 
     /// <summary>
-    /// Closes the pipe: the warden ends what is left of the run, and then itself. Returns when it has, or after a bounded wait.
+    /// Closes the pipe: the warden kills what is left of the run, then exits. Returns when it has, or after a bounded wait.
     /// </summary>
     public void Dispose()
     {
@@ -74,7 +74,7 @@ internal sealed class WardenClient : IDisposable
         }
         catch (IOException)
         {
-            // It is gone already; so is everything it was to end, or the launcher has seen to it.
+            // It has already exited; its processes are gone too, or the launcher has dealt with them.
         }
 
         _process!.WaitForExit(EndsWithin);
@@ -114,7 +114,7 @@ internal sealed class WardenClient : IDisposable
         }
         catch (IOException)
         {
-            // The pipe is broken: the warden has died and the one that replaces it is told everything.
+            // Broken pipe: the warden has died, and its replacement gets the full list.
         }
     }
 }

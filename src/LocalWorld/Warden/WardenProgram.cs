@@ -5,8 +5,8 @@ using ActiveActive.LocalWorld.Processes;
 namespace ActiveActive.LocalWorld.Warden;
 
 /// <summary>
-/// The warden: a process that ends every child when the launcher dies, however it dies. It holds the reading end of a pipe whose only
-/// writer is the launcher, so that the kernel itself tells it.
+/// The warden: a process that kills every child when the launcher dies, however it dies. It holds the read end of a pipe whose only writer
+/// is the launcher, so the kernel itself notifies it.
 /// </summary>
 /// <remarks>
 /// <para>Lines it reads: <c>run ID</c> once; <c>+ PID TICKS</c> for a process to end; <c>- PID TICKS</c> for one that has ended.</para>

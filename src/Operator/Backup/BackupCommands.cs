@@ -79,7 +79,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
             var stores = found.AllStores();
             var (site, connection) = SiteOf(parsed, stores);
-            // Without strong state the other site may have been restored before, from a backup of its own.
+            // Without strong state, the other site may already have been restored from its own backup.
             if (parsed.GetValue(_withoutStrong)) stores = [(site, connection)];
             return await BackupFile.ReadAsync(parsed.GetValue(from)!, async (header, _, records) =>
             {
@@ -107,7 +107,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             ?? throw new UsageException($"the store of site {name} is not known: name it with --store {name}=CONNECTION.");
     }
 
-    /// <summary>One that has just started may still be choosing its leader.</summary>
+    /// <summary>An arbiter that has just started may still be electing a leader.</summary>
     private async Task<IArbiter> ConnectAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var arbiter = access(parsed).Connect(common.Timeout(parsed));
@@ -144,7 +144,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         _ => "state of the site alone",
     };
 
-    /// <summary>Says now and then how far something is.</summary>
+    /// <summary>Reports progress periodically.</summary>
     private static async Task<T> TellingAsync<T>(Screen screen, Func<string> progress, Task<T> work)
     {
         while (await Task.WhenAny(work, Task.Delay(TellEvery, TimeProvider.System, CancellationToken.None)).ConfigureAwait(false) != work)

@@ -3,11 +3,11 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Operator.Backup;
 
-/// <summary>A backup on disk: under its name only when it is whole, and for its owner's eyes.</summary>
+/// <summary>A backup on disk: it gets its name only when complete, and only its owner can read it.</summary>
 internal static class BackupFile
 {
     /// <summary>Writes one.</summary>
-    /// <exception cref="UsageException">It is there already, or cannot be written.</exception>
+    /// <exception cref="UsageException">It already exists, or cannot be written.</exception>
     public static async Task<T> WriteAsync<T>(string path, bool replaces, Func<Stream, Task<T>> write)
     {
         if (File.Exists(path) && !replaces)
@@ -37,9 +37,7 @@ internal static class BackupFile
         }
     }
 
-    /// <summary>
-    /// Reads one from its beginning to its end, and then does something with it: so nothing is begun with one that is not whole.
-    /// </summary>
+    /// <summary>Reads the whole backup before acting on it, so nothing is started with an incomplete one.</summary>
     /// <exception cref="UsageException">It cannot be read.</exception>
     /// <exception cref="BackupException">It cannot be used.</exception>
     public static async Task<T> ReadAsync<T>(
@@ -52,7 +50,7 @@ internal static class BackupFile
             using var whole = await BackupReader.OpenAsync(stream, cancellationToken).ConfigureAwait(false);
             await foreach (var _ in whole.ReadAsync(cancellationToken).ConfigureAwait(false))
             {
-                // Each block is held against its checksum.
+                // Each block is verified against its checksum.
             }
 
             stream.Position = 0;

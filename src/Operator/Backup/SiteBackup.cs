@@ -6,25 +6,25 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operator.Backup;
 
-/// <summary>Copies all grain state of a site, while its silos go on.</summary>
+/// <summary>Copies all grain state of a site while its silos keep running.</summary>
 /// <param name="site">The site.</param>
 /// <param name="connection">Its store.</param>
 /// <param name="serviceId">Constant for the life of the data.</param>
-/// <param name="arbiter">Records who has strong state; null to leave that out.</param>
+/// <param name="arbiter">Records who owns strong state; null to omit it.</param>
 /// <param name="time">The clock.</param>
 internal sealed class SiteBackup(SiteId site, string connection, string serviceId, IArbiter? arbiter, TimeProvider time)
 {
-    /// <summary>Nobody waits for these calls, and the store has others to serve.</summary>
+    /// <summary>Nobody is waiting for these calls, and the store has other clients to serve.</summary>
     public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private BackupWriter? _writer;
 
-    /// <summary>How far it is.</summary>
+    /// <summary>Its progress.</summary>
     public string Progress => _writer is { } writer ? $"{writer.Count:N0} states, {writer.Bytes / 1e6:N0} MB" : "connecting";
 
     /// <summary>Copies.</summary>
-    /// <returns>What the backup says of itself, and the states that the store had damaged: they are not in it.</returns>
-    /// <exception cref="ActiveActiveException">The store or the arbiter does not answer, or the store lacks something.</exception>
+    /// <returns>The backup's metadata, and the states that were corrupt in the store and are left out.</returns>
+    /// <exception cref="ActiveActiveException">The store or the arbiter does not respond, or the store is missing data.</exception>
     public async Task<(BackupHeader Header, BackupSummary Summary, IReadOnlyList<string> Damaged)> SaveAsync(
         Stream stream, CancellationToken cancellationToken)
     {
@@ -40,7 +40,7 @@ internal sealed class SiteBackup(SiteId site, string connection, string serviceI
             Epoch = epoch.Value,
         };
         using var writer = _writer = await BackupWriter.CreateAsync(stream, header, cancellationToken).ConfigureAwait(false);
-        // Strong state last: a cart that was emptied by an order is never there without the order.
+        // Strong state last, so the backup never has a cart emptied by an order without that order.
         await states.SaveAsync(writer, cancellationToken).ConfigureAwait(false);
         var damaged = await ReplicatedBackup.SaveAsync(store, serviceId, writer, cancellationToken).ConfigureAwait(false);
         if (arbiter is not null)

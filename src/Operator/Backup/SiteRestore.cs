@@ -10,9 +10,9 @@ namespace ActiveActive.Operator.Backup;
 
 /// <summary>Writes a backup into the empty store of a site, while no silo runs.</summary>
 /// <param name="site">The site.</param>
-/// <param name="stores">That of the site, and those of others that are to be empty, too.</param>
+/// <param name="stores">The site's store, and any others that must also be empty.</param>
 /// <param name="serviceId">Constant for the life of the data.</param>
-/// <param name="arbiter">Gets the groups of strong state; null to leave that out.</param>
+/// <param name="arbiter">Receives the groups of strong state; null to omit them.</param>
 /// <param name="time">The clock.</param>
 internal sealed class SiteRestore(
     SiteId site, IReadOnlyList<(SiteId Site, string Connection)> stores, string serviceId, IArbiter? arbiter, TimeProvider time)
@@ -20,14 +20,14 @@ internal sealed class SiteRestore(
     private const int StatesAtOnce = 64;
     private long _count;
 
-    /// <summary>How far it is.</summary>
+    /// <summary>Its progress.</summary>
     public string Progress => $"{_count:N0} states";
 
-    /// <summary>Restores. May be done again after any failure.</summary>
-    /// <param name="backup">What the backup says of itself.</param>
+    /// <summary>Restores. Safe to rerun after any failure.</summary>
+    /// <param name="backup">The backup's header.</param>
     /// <param name="records">What it holds.</param>
-    /// <param name="cancellationToken">Gives up: the store stays closed until it is done again.</param>
-    /// <exception cref="ActiveActiveException">A store is not empty or does not answer, or the arbiter does not.</exception>
+    /// <param name="cancellationToken">Cancels it: the store stays closed until a rerun.</param>
+    /// <exception cref="ActiveActiveException">A store is not empty, or a store or the arbiter does not respond.</exception>
     public async Task<long> RunAsync(BackupHeader backup, IAsyncEnumerable<BackupRecord> records, CancellationToken cancellationToken)
     {
         if (backup.ServiceId != serviceId)
@@ -63,7 +63,7 @@ internal sealed class SiteRestore(
         return _count;
     }
 
-    /// <summary>What a store has would be merged with the backup, or would be lost.</summary>
+    /// <summary>Existing data would be merged with the backup, or lost.</summary>
     private async Task RequireEmptyAsync(SiteId other, string connection, string? restored, CancellationToken cancellationToken)
     {
         await using var store = await ScriptedStore.ConnectAsync(

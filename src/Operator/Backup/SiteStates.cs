@@ -4,8 +4,7 @@ using StackExchange.Redis;
 namespace ActiveActive.Operator.Backup;
 
 /// <summary>
-/// What grains keep with Orleans' own <c>[PersistentState]</c> in a site's store: a hash each, which that provider reads and writes as a
-/// whole.
+/// State kept with Orleans' own <c>[PersistentState]</c> in a site's store: one hash each, which that provider reads and writes whole.
 /// </summary>
 internal sealed class SiteStates : IAsyncDisposable
 {
@@ -27,7 +26,7 @@ internal sealed class SiteStates : IAsyncDisposable
         return new SiteStates(await ConnectionMultiplexer.ConnectAsync(options).ConfigureAwait(false), serviceId);
     });
 
-    /// <summary>Copies them. One that is there all the time is copied; it may be copied twice, and then the later one counts.</summary>
+    /// <summary>Copies them. Every state that exists throughout is copied, possibly twice; the later copy wins.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task SaveAsync(BackupWriter backup, CancellationToken cancellationToken) => TryAsync(async () =>
     {
@@ -52,7 +51,7 @@ internal sealed class SiteStates : IAsyncDisposable
     });
 
     /// <summary>Writes one.</summary>
-    /// <exception cref="StoreException">The store did not carry it out.</exception>
+    /// <exception cref="StoreException">The store did not execute it.</exception>
     public Task RestoreAsync(BackupRecord record) => TryAsync(async () =>
     {
         await _connection.GetDatabase().HashSetAsync(

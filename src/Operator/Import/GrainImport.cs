@@ -23,7 +23,7 @@ internal sealed class GrainImport(IReadOnlyList<AdminClient> sites, string grain
     /// <summary>Keys with the reason.</summary>
     public ConcurrentQueue<FailedGrain> Failed { get; } = [];
 
-    /// <summary>Grains that were asked.</summary>
+    /// <summary>Grains processed.</summary>
     public int Done => Taken + Empty + Failed.Count;
 
     /// <summary>Imports them, in all sites at once.</summary>
@@ -45,13 +45,13 @@ internal sealed class GrainImport(IReadOnlyList<AdminClient> sites, string grain
         }
         catch (AdminException error) when (error.Slug != ErrorSlugs.InvalidRequest)
         {
-            // A silo that ends takes nothing with it but its answer.
+            // If a silo dies, only its response is lost.
             foreach (var key in keys) Failed.Enqueue(new(key, error.Message));
         }
     }
 }
 
-/// <summary>A grain that did not take over its state.</summary>
+/// <summary>A grain that failed to import its state.</summary>
 /// <param name="Key">Its key.</param>
 /// <param name="Reason">Why.</param>
 internal sealed record FailedGrain(string Key, string Reason);

@@ -9,20 +9,20 @@ using Spectre.Console;
 
 namespace ActiveActive.Operator.Import;
 
-/// <summary><c>import</c>: has all grains of a type take over what they had before their application moved in.</summary>
+/// <summary><c>import</c>: makes all grains of a type import their state from before the application was migrated.</summary>
 /// <param name="common">The options of every command.</param>
 internal sealed class ImportCommand(CommonOptions common)
 {
     private const int Portion = 200;
 
-    /// <summary>How many keys are listed one by one; a file has them all.</summary>
+    /// <summary>How many keys are listed on screen; a file has them all.</summary>
     private const int Told = 20;
 
     private static readonly string[] Columns = ["grain", "state", "storage", "storedAs"];
 
     private static readonly TimeSpan TellEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>To look through a database of millions, or to wait for a slow one, may take so long.</summary>
+    /// <summary>Scanning a database of millions, or waiting for a slow one, can take this long.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private readonly Argument<string?> _grain = new("GRAIN")
@@ -96,7 +96,7 @@ internal sealed class ImportCommand(CommonOptions common)
         return ClientProgram.Ok;
     }
 
-    /// <summary>A site that is forgotten, or that lacks a setting, would count as one that had nothing: for good.</summary>
+    /// <summary>A site that is left out, or lacks a setting, would permanently count as having had no data.</summary>
     private static void RequireAll(JsonElement[] sites, string grain, string? without)
     {
         var asked = sites.Select(site => site.GetProperty("site").GetString()).ToHashSet();
@@ -113,7 +113,7 @@ internal sealed class ImportCommand(CommonOptions common)
         }
     }
 
-    /// <summary>What the storages of all sites have, each key once.</summary>
+    /// <summary>The distinct keys in the storages of all sites.</summary>
     private static async Task<(IReadOnlyCollection<string> Keys, IReadOnlyCollection<string> Unsure)> FindAsync(
         IEnumerable<AdminClient> sites, string grain, CancellationToken stop)
     {

@@ -5,19 +5,18 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Operator.Ownership;
 
 /// <summary>
-/// Gives a group to a store that is not in its in-sync set, because those that are will not come back. Acknowledged writes may be lost:
-/// what is known of that is said before and kept at the arbiter.
+/// Gives a group to a store outside its in-sync set, whose members will not come back. Acknowledged writes may be lost: what is known about
+/// the loss is shown first and recorded at the arbiter.
 /// </summary>
 /// <param name="register">The records.</param>
-/// <param name="leaseSpan">How long a session must not have moved for its lease to be over:
-/// <see cref="LeaseTimings.ChallengerSpan"/>.</param>
+/// <param name="leaseSpan">How long a session must be unchanged for its lease to expire: <see cref="LeaseTimings.ChallengerSpan"/>.</param>
 /// <param name="time">The clock.</param>
 public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpan, TimeProvider time)
 {
-    /// <summary>Looks what a take-over would cost. Changes nothing.</summary>
+    /// <summary>Assesses what a takeover would cost. Changes nothing.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="store">The store that is to have it.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="store">The store to take it over.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="AdminException">There is no such group, or no take-over is possible or needed.</exception>
     public async Task<TakeOverCost> LookAsync(GroupId group, IGroupLogs store, CancellationToken cancellationToken)
     {
@@ -35,14 +34,14 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
         return new TakeOverCost(group, record, member, fence);
     }
 
-    /// <summary>Does it, once the holder's lease is known to be over.</summary>
+    /// <summary>Takes over once the holder's lease is known to have expired.</summary>
     /// <param name="cost">What <see cref="LookAsync"/> found.</param>
-    /// <param name="expected">The epoch the operator means.</param>
+    /// <param name="expected">The epoch the operator expects.</param>
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <returns>The epoch the group is at now.</returns>
-    /// <exception cref="AdminException">The epoch is another one, the holder lives, something changed meanwhile, or the outcome is
+    /// <exception cref="AdminException">The epoch differs, the holder is alive, something changed meanwhile, or the outcome is
     /// unknown.</exception>
     public async Task<Epoch> DoAsync(TakeOverCost cost, Epoch expected, string by, string reason, CancellationToken cancellationToken)
     {
@@ -60,9 +59,7 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
         return OwnershipRecords.DecodeGroup(transaction.Writes.Single(w => w.Key == entry.Key).Value.Span).Epoch;
     }
 
-    /// <summary>
-    /// The holder may go on answering reads until its lease is over, whatever is recorded: so the lease is waited for first.
-    /// </summary>
+    /// <summary>The holder may serve reads until its lease expires, whatever is recorded, so wait for that first.</summary>
     private async Task<ArbiterEntry> EndedAsync(SiloIncarnation holder, CancellationToken cancellationToken)
     {
         var key = OwnershipKeys.Session(holder.Site, holder.Silo);
@@ -93,8 +90,8 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
 
 /// <summary>What is known about what a forced take-over may lose.</summary>
 /// <param name="Group">The group.</param>
-/// <param name="Record">Its record: the stores of its set have every acknowledged write.</param>
-/// <param name="Store">The store that would have it.</param>
+/// <param name="Record">Its record: the in-sync stores have every acknowledged write.</param>
+/// <param name="Store">The store that would take over.</param>
 /// <param name="Fence">The epoch that store was last written under.</param>
 public sealed record TakeOverCost(GroupId Group, GroupRecord Record, InSyncMember Store, Epoch Fence)
 {

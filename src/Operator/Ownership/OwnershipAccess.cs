@@ -3,7 +3,7 @@ using ActiveActive.Client.World;
 
 namespace ActiveActive.Operator.Ownership;
 
-/// <summary>Finds the arbiter and the stores: from what the operator said, and else from the <c>world.json</c> of a local world.</summary>
+/// <summary>Finds the arbiter and the stores: from the operator's options, or else from a local world's <c>world.json</c>.</summary>
 internal sealed class OwnershipAccess
 {
     /// <summary>Addresses of the arbiter's members.</summary>
@@ -12,32 +12,32 @@ internal sealed class OwnershipAccess
     /// <summary><c>etcd</c> or <c>embedded</c>.</summary>
     public string? ArbiterKind { get; init; }
 
-    /// <summary><c>SITE=CONNECTION</c>; or <c>SITE=@FILE</c> or <c>SITE=$VARIABLE</c>, which have the connection string.</summary>
+    /// <summary><c>SITE=CONNECTION</c>; or <c>SITE=@FILE</c> or <c>SITE=$VARIABLE</c>, which hold the connection string.</summary>
     public IReadOnlyList<string> Stores { get; init; } = [];
 
     /// <summary>Looks up an environment variable.</summary>
     public required Func<string, string?> Environment { get; init; }
 
-    /// <summary>PEM file of the authority of the members' certificates.</summary>
+    /// <summary>PEM file of the CA for the members' certificates.</summary>
     public string? AuthorityFile { get; init; }
 
     /// <summary>PEM file of the client certificate, and of its key.</summary>
     public (string? Certificate, string? PrivateKey) Certificate { get; init; }
 
-    /// <summary>User of etcd, and the file with its password.</summary>
+    /// <summary>The etcd user and its password file.</summary>
     public (string? Name, string? PasswordFile) User { get; init; }
 
-    /// <summary>What all keys at etcd begin with.</summary>
+    /// <summary>Prefix of all etcd keys.</summary>
     public string KeyPrefix { get; init; } = new EtcdArbiterOptions().KeyPrefix;
 
     /// <summary>Constant for the life of the data.</summary>
     public string ServiceId { get; init; } = "shop";
 
-    /// <summary>The local world, where nothing else was said.</summary>
+    /// <summary>The local world, used as the fallback.</summary>
     public required WorldLocator World { get; init; }
 
     /// <summary>A client of the arbiter.</summary>
-    /// <exception cref="UsageException">It cannot be found, or not so.</exception>
+    /// <exception cref="UsageException">Not found, or misconfigured.</exception>
     public IArbiter Connect(TimeSpan timeout)
     {
         var world = Arbiter.Count > 0 ? null : World.TryReadWorld();
@@ -98,7 +98,7 @@ internal sealed class OwnershipAccess
 
     private T Fill<T>(T options, TimeSpan timeout) where T : ArbiterHttpOptions
     {
-        // A person waits: longer than a silo may, so that an election does not end the command.
+        // An operator can wait longer than a silo, so an election does not fail the command.
         options.RequestTimeout = timeout;
         options.AttemptTimeout = timeout / 4;
         (options.AuthorityFile, options.CertificateFile, options.PrivateKeyFile) =

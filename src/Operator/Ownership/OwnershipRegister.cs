@@ -5,7 +5,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Operator.Ownership;
 
-/// <summary>The records of ownership as an operator reads and changes them: what the arbiter does not answer is an error here.</summary>
+/// <summary>An operator's access to the ownership records: here, no response from the arbiter is an error.</summary>
 /// <param name="arbiter">The arbiter.</param>
 public sealed class OwnershipRegister(IArbiter arbiter)
 {
@@ -33,8 +33,8 @@ public sealed class OwnershipRegister(IArbiter arbiter)
     ];
 
     /// <summary>Sends a transaction once.</summary>
-    /// <returns>False when it conflicts with what has happened meanwhile.</returns>
-    /// <exception cref="AdminException">It is known not to have been applied, or unknown.</exception>
+    /// <returns>False if it conflicts with a concurrent change.</returns>
+    /// <exception cref="AdminException">It was not applied, or its outcome is unknown.</exception>
     public async Task<bool> CommitAsync(ArbiterTransaction transaction, CancellationToken cancellationToken)
     {
         var commit = await arbiter.CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
@@ -52,14 +52,14 @@ public sealed class OwnershipRegister(IArbiter arbiter)
     }
 
     /// <summary>
-    /// Changes one key however often it moves meanwhile, or an answer is lost: reads it, and sends what follows from it, until one such
-    /// transaction is known to have been applied or there is nothing to do any more. Only for changes that may be made twice.
+    /// Changes one key despite concurrent updates and lost responses: retries read-modify-write until a transaction is known to be applied
+    /// or there is nothing left to do. Only for changes that are safe to apply twice.
     /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="change">What follows from the entry; null when nothing does.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="change">Derives the transaction from the entry; null for none.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <returns>The transaction that was applied; null when there was nothing to do.</returns>
-    /// <exception cref="AdminException">The arbiter does not answer, or the key moves faster than it can be followed.</exception>
+    /// <exception cref="AdminException">The arbiter does not respond, or the key changes too fast to keep up.</exception>
     public async Task<ArbiterTransaction?> ChangeAsync(
         string key, Func<ArbiterEntry, ArbiterTransaction?> change, CancellationToken cancellationToken)
     {

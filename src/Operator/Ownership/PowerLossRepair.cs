@@ -8,18 +8,17 @@ namespace ActiveActive.Operator.Ownership;
 /// <param name="register">The records.</param>
 /// <param name="first">One site's logs.</param>
 /// <param name="second">The other's.</param>
-/// <param name="leaseSpan">How long a session must not have moved for its lease to be over:
-/// <see cref="LeaseTimings.ChallengerSpan"/>.</param>
+/// <param name="leaseSpan">How long a session must be unchanged for its lease to expire: <see cref="LeaseTimings.ChallengerSpan"/>.</param>
 /// <param name="nonce">Chosen at random for this repair.</param>
 /// <param name="time">The clock.</param>
 public sealed class PowerLossRepair(
     OwnershipRegister register, IGroupLogs first, IGroupLogs second, TimeSpan leaseSpan, string nonce, TimeProvider time)
 {
-    /// <summary>Repairs. Can be done again after any failure.</summary>
+    /// <summary>Repairs. Safe to rerun after any failure.</summary>
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>
-    /// <param name="progress">Told what is done next.</param>
-    /// <param name="cancellationToken">Gives up; groups that are closed by then stay closed until it is done again.</param>
+    /// <param name="progress">Receives each next step.</param>
+    /// <param name="cancellationToken">Cancels it; groups already closed stay closed until a rerun.</param>
     /// <exception cref="ActiveActiveException">The arbiter or a store does not answer.</exception>
     public async Task<IReadOnlyList<RepairedGroup>> RunAsync(
         string by, string reason, Action<string> progress, CancellationToken cancellationToken)
@@ -49,7 +48,7 @@ public sealed class PowerLossRepair(
 
     private async Task<Closed> CloseAsync(GroupId group, string by, string reason, CancellationToken cancellationToken)
     {
-        // Both stores must answer before anything is closed: with one of them nothing could be opened again.
+        // Both stores must respond before anything is closed: with only one, nothing could be reopened.
         var (_, one) = await first.ReadAsync(group, cancellationToken).ConfigureAwait(false);
         var (_, other) = await second.ReadAsync(group, cancellationToken).ConfigureAwait(false);
         var fence = one > other ? one : other;
@@ -83,7 +82,7 @@ public sealed class PowerLossRepair(
         return new RepairedGroup(closed.Group, closed.Epoch, closed.Before, difference, stores, $"{oneSays}; {otherSays}");
     }
 
-    /// <summary>An earlier try whose answer was lost may have opened it, and a holder may have come since.</summary>
+    /// <summary>An earlier attempt whose response was lost may have opened it, and it may have a holder by now.</summary>
     private static bool IsOpen(ArbiterEntry entry, Closed closed, IReadOnlyList<InSyncMember> stores)
     {
         var record = OwnershipRecords.DecodeGroup(entry.Value.Span);
@@ -122,7 +121,7 @@ public sealed class PowerLossRepair(
     private sealed record Closed(GroupId Group, Epoch Epoch, GroupRecord Before);
 }
 
-/// <summary>What became of a group in a repair.</summary>
+/// <summary>The result of repairing a group.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Epoch">The epoch it was closed at.</param>
 /// <param name="Before">Its record before.</param>

@@ -7,9 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operator.Ownership;
 
-/// <summary>
-/// The logs in a site's Redis. Looks and fences; it writes nothing else, and does not judge which life of the store is the valid one.
-/// </summary>
+/// <summary>The logs in a site's Redis. Only reads and fences, and does not decide which store incarnation is valid.</summary>
 public sealed class RedisGroupLogs : IGroupLogs, IAsyncDisposable
 {
     private readonly ScriptedStore _store;
@@ -29,10 +27,10 @@ public sealed class RedisGroupLogs : IGroupLogs, IAsyncDisposable
 
     /// <summary>Connects.</summary>
     /// <param name="site">Whose store it is.</param>
-    /// <param name="connection">Where, in the syntax of StackExchange.Redis.</param>
+    /// <param name="connection">Its StackExchange.Redis connection string.</param>
     /// <param name="serviceId">Constant for the life of the data.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="StoreException">It cannot be reached, or its settings do not keep what it acknowledges.</exception>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <exception cref="StoreException">It is unreachable, or not configured to keep acknowledged writes.</exception>
     public static async Task<RedisGroupLogs> ConnectAsync(
         SiteId site, string connection, string serviceId, CancellationToken cancellationToken) => new(
         site,
@@ -44,8 +42,8 @@ public sealed class RedisGroupLogs : IGroupLogs, IAsyncDisposable
     /// <inheritdoc/>
     public async Task<(string Incarnation, Epoch Fence)> ReadAsync(GroupId group, CancellationToken cancellationToken)
     {
-        // Fields of group-log.lua: which life, and the epoch of the fence. Without the second it was told its store's life, and nobody has
-        // made it yet.
+        // Fields of group-log.lua: the incarnation and the fence's epoch. Without the epoch, the log knows its store incarnation but has
+        // not been created yet.
         var fields = await _store.ReadAsync(_keys.Log(group), ["i", "e"], cancellationToken).ConfigureAwait(false);
         return fields[1].IsNull
             ? ("", default) : ((string)fields[0]!, new Epoch(long.Parse((string)fields[1]!, CultureInfo.InvariantCulture)));
@@ -61,9 +59,7 @@ public sealed class RedisGroupLogs : IGroupLogs, IAsyncDisposable
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 }
 
-/// <summary>
-/// For whom it is no matter which life of a store answers: who only reads, or who names the life that is meant with every request.
-/// </summary>
+/// <summary>For callers that accept any store incarnation: they only read, or name the intended incarnation in every request.</summary>
 internal sealed class AdmitAny : IStoreAdmission
 {
     public ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken) =>
@@ -76,24 +72,24 @@ public interface IGroupLogs
     /// <summary>Whose store it is.</summary>
     SiteId Site { get; }
 
-    /// <summary>Reads which life of the store a group's log is of, and the epoch its fence stands at.</summary>
+    /// <summary>Reads the store incarnation of a group's log, and the epoch of its fence.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The life, empty when the store has no log of the group; and the epoch.</returns>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <returns>The incarnation (empty if the store has no log of the group) and the epoch.</returns>
     /// <exception cref="ActiveActiveException">The store does not answer.</exception>
     Task<(string Incarnation, Epoch Fence)> ReadAsync(GroupId group, CancellationToken cancellationToken);
 
-    /// <summary>Fences a group's log and returns it. May be repeated.</summary>
+    /// <summary>Fences a group's log and returns it. Idempotent.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="incarnation">The life of the store that is meant.</param>
+    /// <param name="incarnation">The intended store incarnation.</param>
     /// <param name="epoch">The epoch.</param>
     /// <param name="nonce">Who fences.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="ActiveActiveException">The store does not answer.</exception>
     Task<LogReply> FenceAsync(GroupId group, string incarnation, Epoch epoch, string nonce, CancellationToken cancellationToken);
 }
 
-/// <summary>Every site's store, for the creation of groups. Connected to when it is first needed.</summary>
+/// <summary>Every site's store, for creating groups. Connects on first use.</summary>
 internal sealed class SiteStores(
     IArbiter arbiter, IReadOnlyList<(SiteId Site, string Connection)> sites, string serviceId, int groups, TimeSpan timeout)
     : IAsyncDisposable

@@ -4,7 +4,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Demo.Calls;
 
-/// <summary>What an operator can do: through any admin listener that answers, so also while a site is gone.</summary>
+/// <summary>An operator's actions, sent to any admin listener that responds, so they work while a site is down.</summary>
 internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, TimeProvider time)
 {
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(5);
@@ -20,31 +20,31 @@ internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, T
     public Task<OwnershipDocument> OwnershipAsync(CancellationToken cancellationToken) =>
         AskAsync("who owns what", (admin, stop) => admin.GetOwnershipAsync(stop), cancellationToken);
 
-    /// <summary>How replication stands in all sites.</summary>
+    /// <summary>The replication status of all sites.</summary>
     public Task<ReplicationDocument> ReplicationAsync(CancellationToken cancellationToken) =>
         AskAsync("how replication stands", (admin, stop) => admin.GetReplicationAsync(stop), cancellationToken);
 
-    /// <summary>A page of the digests of what a site holds of a partition of replicated state.</summary>
+    /// <summary>A page of a site's digests for one partition of replicated state.</summary>
     public Task<DigestPage> DigestsAsync(string site, int partition, string after, CancellationToken cancellationToken) =>
         AskAsync($"the digests of site {site}", (admin, stop) => admin.GetDigestsAsync(site, partition, after, stop), cancellationToken);
 
-    /// <summary>The conflicts of a grain, as both sites have them on record.</summary>
+    /// <summary>A grain's conflicts, as recorded by both sites.</summary>
     public Task<ConflictListing> ConflictsAsync(string grain, CancellationToken cancellationToken) =>
         AskAsync("conflicts", (admin, stop) => admin.GetConflictsAsync(new ConflictQuery { Grain = grain }, stop), cancellationToken);
 
-    /// <summary>Writes a discarded value again.</summary>
+    /// <summary>Reapplies a discarded value.</summary>
     public Task<ConflictReplayed> ReplayConflictAsync(ListedConflict conflict, CancellationToken cancellationToken) =>
         AskAsync(
             "the replay",
             (admin, stop) => admin.ReplayConflictAsync(new ConflictReplayRequest(conflict.Grain, conflict.State, conflict.Id), stop),
             cancellationToken);
 
-    /// <summary>Waits until the world is as asked.</summary>
-    /// <param name="what">What is waited for, for the failure.</param>
-    /// <param name="condition">Null when it is so, otherwise what it is instead.</param>
+    /// <summary>Waits until the world meets a condition.</summary>
+    /// <param name="what">What is awaited, for the error message.</param>
+    /// <param name="condition">Null if it holds, otherwise the actual state.</param>
     /// <param name="within">How long to wait.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <exception cref="StepFailedException">It did not become so in time.</exception>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="StepFailedException">It did not hold in time.</exception>
     public async Task<WorldDocument> WaitAsync(
         string what, Func<WorldDocument, string?> condition, TimeSpan within, CancellationToken cancellationToken)
     {
@@ -56,7 +56,7 @@ internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, T
     }
 
     /// <summary>
-    /// Begins a fault. One that takes a site or its gateway down is ordered in another site: the answer could not get out of what dies.
+    /// Starts a fault. One that takes down a site or its gateway is sent via another site: the dying one could not respond.
     /// </summary>
     public async Task<FaultStatus> InjectAsync(FaultRequest request, CancellationToken cancellationToken)
     {
@@ -67,9 +67,7 @@ internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, T
             ? throw new StepFailedException($"{request.Kind} {request.Target} failed: {status.Detail}") : status;
     }
 
-    /// <summary>
-    /// Ends a fault, and whatever of the same kind is active at its target: an order that was answered late has been given twice.
-    /// </summary>
+    /// <summary>Ends a fault and any others of its kind on its target: a request that was answered late has been sent twice.</summary>
     public async Task HealAsync(string id, CancellationToken cancellationToken)
     {
         await EndAsync(id, cancellationToken);
@@ -96,9 +94,7 @@ internal sealed class OperatorClient(HttpClient http, ShopAddresses addresses, T
         },
         cancellationToken);
 
-    /// <summary>
-    /// Tries the admin listeners one after the other. Commands are safe to repeat: a fault that began twice is one fault more to end.
-    /// </summary>
+    /// <summary>Tries the admin listeners in turn. Commands are safe to retry: a fault started twice is just one more to end.</summary>
     private async Task<T> AskAsync<T>(
         string what, Func<AdminClient, CancellationToken, Task<T>> ask, CancellationToken cancellationToken, string? avoid = null)
     {

@@ -6,10 +6,10 @@ using ActiveActive.LocalWorld.Roles;
 namespace ActiveActive.LocalWorld.Demo.Calls;
 
 /// <summary>
-/// A caller of one site who knows both gateways: uses its own while that answers, the other one after it did not, and its own again once
-/// that says it is ready. Repeats what is harmless to repeat (reads, and writes under the same idempotency key) until a deadline.
+/// A caller in one site that knows both gateways: it uses its own, fails over to the other if its own does not respond, and returns once
+/// its own reports ready. Retries what is safe to retry (reads, and writes under the same idempotency key) until a deadline.
 /// </summary>
-/// <remarks>Safe for concurrent use.</remarks>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, string home, TimeProvider time)
 {
     /// <summary>How long the caller keeps trying.</summary>
@@ -26,9 +26,9 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
     /// <summary>Site whose gateway it uses first.</summary>
     public string Home => home;
 
-    /// <summary>Makes a call, attempt by attempt.</summary>
+    /// <summary>Makes a call, with retries.</summary>
     /// <param name="call">The call.</param>
-    /// <param name="due">Timestamp at which it was due; what it waits before it is sent counts.</param>
+    /// <param name="due">Timestamp at which it was due; time spent waiting to be sent counts.</param>
     /// <param name="cancellationToken">Ends it.</param>
     public async Task<ShopAnswer> SendAsync(GatewayCall call, long due, CancellationToken cancellationToken)
     {
@@ -52,8 +52,8 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
         SendAsync(call, time.GetTimestamp(), cancellationToken);
 
     /// <summary>
-    /// Makes a call that one site has to answer, and repeats it until it does. A read that this site leaves unanswered for too long is
-    /// answered by the other one, rightly.
+    /// Makes a call that a specific site must answer, retrying until it does. If that site is too slow with a read, the other one rightly
+    /// answers it.
     /// </summary>
     public Task<ShopAnswer> SendToAsync(string site, GatewayCall call, CancellationToken cancellationToken)
     {
@@ -66,25 +66,25 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
         GatewayCall call, HashSet<string> doubtful, CancellationToken cancellationToken)
     {
         var atHome = Volatile.Read(ref _away) == 0;
-        // Wherever the call enters, the caller would like its own site, as a name service close to it would send it there.
+        // At either gateway the caller prefers its own site, where nearby DNS would send it.
         var meant = call.PreferSite is null && !atHome ? call with { PreferSite = home } : call;
         var gateway = atHome ? home : _other;
         var reply = await meant.SendAsync(http, addresses.Gateways[gateway], AttemptTimeout, cancellationToken);
         if (reply.Error is { } error)
         {
-            // The connection may have carried the call, and the gateway may have taken it to either site.
+            // The call may have been sent, and the gateway may have routed it to either site.
             doubtful.UnionWith(addresses.Sites);
             if (atHome && Interlocked.Exchange(ref _away, 1) == 0) _ = ReturnAsync();
             return (reply, $"gateway-{gateway}: {error.Message}");
         }
 
         if (reply.Status is not (429 or >= 500)) return (reply, null);
-        // 429 and 503 say that it was not applied; anything else of this kind does not.
+        // 429 and 503 mean not applied; other such statuses do not.
         if (reply.Status is not (429 or 503)) Doubt(doubtful, reply.Site);
         return (reply, $"{reply.Status} {reply.Body?["type"]} from site {reply.Site}");
     }
 
-    /// <summary>Looks after the own gateway until it is ready. Calls do not find out for it: each would pay with a delay.</summary>
+    /// <summary>Probes the home gateway until it is ready. Calls are not used as probes: each would be delayed.</summary>
     private async Task ReturnAsync()
     {
         do await Task.Delay(LookEvery, time);
@@ -102,7 +102,7 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
         }
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException or ObjectDisposedException)
         {
-            // The tour is over when the client is disposed: then there is nobody left to return.
+            // Once the client is disposed the tour is over, and no caller is left to return.
             return error is ObjectDisposedException;
         }
     }
@@ -114,7 +114,7 @@ internal sealed class ShopCaller(HttpClient http, ShopAddresses addresses, strin
     }
 }
 
-/// <summary>What a caller knows of the world: a gateway and an admin address per site. Nothing else of it is used.</summary>
+/// <summary>All that a caller knows of the world: a gateway and an admin address per site.</summary>
 /// <param name="Gateways">HTTP contract, by site.</param>
 /// <param name="Admins">Admin listener, by site.</param>
 /// <param name="Key">The admin key.</param>
@@ -128,7 +128,7 @@ internal sealed record ShopAddresses(IReadOnlyDictionary<string, string> Gateway
         plan.Sites.ToDictionary(s => s.Site, s => s.GatewayUrl!.Origin()), plan.Sites.ToDictionary(s => s.Site, s => s.AdminUrl!.Origin()),
         key);
 
-    /// <summary>Gateways as callers of a site try them: its own first.</summary>
+    /// <summary>Gateways in a site's failover order: its own first.</summary>
     public IReadOnlyList<string> From(string site) => [Gateways[site], .. Gateways.Where(g => g.Key != site).Select(g => g.Value)];
 
     /// <summary>A new caller of a site that makes single attempts.</summary>
@@ -138,7 +138,7 @@ internal sealed record ShopAddresses(IReadOnlyDictionary<string, string> Gateway
     public string OtherThan(string site) => Sites.First(s => s != site);
 }
 
-/// <summary>What became of a call after all its attempts.</summary>
+/// <summary>The result of a call after all its attempts.</summary>
 /// <param name="Status">Status of the last answer; 0 when none came.</param>
 /// <param name="Site">Site that executed it; empty when no answer came.</param>
 /// <param name="Reason">Why that site.</param>

@@ -6,10 +6,10 @@ using ActiveActive.LocalWorld.Demo.Calls;
 namespace ActiveActive.LocalWorld.Demo.Load;
 
 /// <summary>
-/// Shoppers in every site who fill a cart and check it out, again and again, and repeat an order until they know what became of it. One of
-/// the SKUs is scarce, so that orders are rejected too. <see cref="RequireExactAsync"/> then holds every order against the stock.
+/// Shoppers in every site who repeatedly fill a cart and check out, retrying each order until they know its outcome. One SKU is scarce, so
+/// some orders are rejected. <see cref="RequireExactAsync"/> then checks every order against the stock.
 /// </summary>
-/// <remarks>Life: <see cref="StartAsync"/>, then <see cref="StopAsync"/>.</remarks>
+/// <remarks>Usage: <see cref="StartAsync"/>, then <see cref="StopAsync"/>.</remarks>
 internal sealed class CheckoutRun : IDisposable
 {
     private const int ShoppersOfASite = 3;
@@ -51,7 +51,7 @@ internal sealed class CheckoutRun : IDisposable
         return run;
     }
 
-    /// <summary>Waits until so many more orders were confirmed.</summary>
+    /// <summary>Waits until this many more orders are confirmed.</summary>
     public async Task ProceedAsync(int orders, TimeSpan within, CancellationToken cancellationToken)
     {
         var from = Confirmed;
@@ -60,7 +60,7 @@ internal sealed class CheckoutRun : IDisposable
         StepContext.Require(more >= orders, $"waited {within.TotalSeconds:0} s for {orders} more confirmed orders; {more} were");
     }
 
-    /// <summary>Lets every shopper finish the order under way.</summary>
+    /// <summary>Lets every shopper finish its current order.</summary>
     public async Task StopAsync()
     {
         await _ending.CancelAsync();
@@ -68,8 +68,8 @@ internal sealed class CheckoutRun : IDisposable
     }
 
     /// <summary>
-    /// Checks that every order whose outcome was told is what was told, that none is undecided, and that of each SKU exactly what confirmed
-    /// orders took is reserved, and no more than there is.
+    /// Checks that every order matches its reported outcome, that none is undecided, and that each SKU's reserved quantity equals what
+    /// confirmed orders took and does not exceed the stock.
     /// </summary>
     /// <exception cref="StepFailedException">An order was lost or doubled, or the stock is not exact.</exception>
     public async Task RequireExactAsync(ShopCaller caller, CancellationToken cancellationToken)
@@ -108,8 +108,7 @@ internal sealed class CheckoutRun : IDisposable
     public void Dispose() => _ending.Dispose();
 
     /// <summary>
-    /// Asks until it is told and decided: who owns the order may just be changing, and an order that nobody waits for any more is finished
-    /// by its reminder.
+    /// Polls until the order is returned and decided: its owner may be changing, and an abandoned order is finished by its reminder.
     /// </summary>
     private Task<ShopAnswer> AskAsync(string order, ShopCaller caller, CancellationToken cancellationToken) =>
         new Polling(_step.Tour.Time, TourContext.RecoverWithin, TourContext.Pause).UntilAsync(

@@ -4,15 +4,15 @@ using ActiveActive.LocalWorld.Demo.Calls;
 namespace ActiveActive.LocalWorld.Demo.Load;
 
 /// <summary>
-/// Compares what writers were told with what carts hold. Carts are in both sites and add up: once every write whose outcome in a site is
-/// not known has been repeated there under its key until that site acknowledged it, which must not apply it twice, every site comes to hold
-/// exactly one unit for each write and each site that acknowledged it.
+/// Compares the writers' responses with the carts. Carts are replicated and additive. A write of unknown outcome at a site is retried there
+/// under its key until acknowledged, which must not apply it twice; every site then converges to exactly one unit per write and
+/// acknowledging site.
 /// </summary>
 internal static class EffectCheck
 {
     private const int AtOnce = 16;
 
-    /// <summary>Repeats in one site the writes whose outcome there is not known.</summary>
+    /// <summary>Retries, at one site, the writes whose outcome there is unknown.</summary>
     public static async Task SettleAsync(
         IReadOnlyCollection<WriteRecord> writes, string site, ShopCaller caller, CancellationToken cancellationToken)
     {
@@ -26,7 +26,7 @@ internal static class EffectCheck
     }
 
     /// <summary>Checks, while another site is lost, that a site holds at least what it acknowledged itself.</summary>
-    /// <returns>How many writes that were.</returns>
+    /// <returns>The number of those writes.</returns>
     /// <exception cref="StepFailedException">A cart holds less.</exception>
     public static Task<int> RequireOwnAsync(
         IReadOnlyCollection<WriteRecord> writes, string site, ShopCaller caller, CancellationToken cancellationToken) =>
@@ -36,7 +36,7 @@ internal static class EffectCheck
             return held >= own ? null : $"cart {cart} holds {held} for {own} writes acknowledged here";
         }, cancellationToken);
 
-    /// <summary>Checks that a site comes to hold what all sites acknowledged, no more and no less. Every site is settled before.</summary>
+    /// <summary>Checks that a site converges to exactly what all sites acknowledged. Every site is settled first.</summary>
     /// <returns>How many writes the carts of the site were found to hold.</returns>
     /// <exception cref="StepFailedException">A cart holds something else.</exception>
     public static Task<int> RequireAllAsync(

@@ -6,10 +6,10 @@ using ActiveActive.LocalWorld.Demo.Calls;
 namespace ActiveActive.LocalWorld.Demo.Load;
 
 /// <summary>
-/// A bounded, open-loop load of one step: callers of every site read and write carts at a steady rate, whatever becomes of earlier calls,
-/// so that an outage shows as calls that wait and not as calls that were never made.
+/// A bounded, open-loop load for one step: callers in every site read and write carts at a steady rate, regardless of earlier calls, so an
+/// outage shows as waiting calls, not as calls never made.
 /// </summary>
-/// <remarks>Life: <see cref="Start"/>, then <see cref="StopAsync"/>. Members may be called concurrently.</remarks>
+/// <remarks>Usage: <see cref="Start"/>, then <see cref="StopAsync"/>. Thread-safe.</remarks>
 internal sealed class LoadRun : IDisposable
 {
     /// <summary>SKU that every write adds one unit of.</summary>
@@ -18,7 +18,7 @@ internal sealed class LoadRun : IDisposable
     /// <summary>Calls of each site per second; every third one is a write.</summary>
     public const int CallsPerSecond = 15;
 
-    /// <summary>Most calls under way; what is due beyond them is shed and counted.</summary>
+    /// <summary>Maximum calls in flight; any more are shed and counted.</summary>
     public const int MaxUnderWay = 400;
 
     private const int CartsOfASite = 8;
@@ -38,7 +38,7 @@ internal sealed class LoadRun : IDisposable
     /// <summary>What was written.</summary>
     public IReadOnlyCollection<WriteRecord> Writes => _writes;
 
-    /// <summary>What the load came to so far.</summary>
+    /// <summary>The load's results so far.</summary>
     public LoadReport Report => LoadReport.Of(_samples, Volatile.Read(ref _shed));
 
     /// <summary>Begins a load.</summary>
@@ -52,16 +52,14 @@ internal sealed class LoadRun : IDisposable
         return run;
     }
 
-    /// <summary>
-    /// Timestamp at which the last call was due, since a moment, whose caller found it disturbed; null when there is none.
-    /// </summary>
+    /// <summary>Due timestamp of the last disturbed call since a given time; null if there is none.</summary>
     public long? LastDisturbed(long since) => _samples.Where(s => s.Due >= since && s.IsDisturbed).Max(s => (long?)s.Due);
 
-    /// <summary>Waits until every call that was due within a span before now has been served at once.</summary>
+    /// <summary>Waits until every call due within a recent span was served promptly.</summary>
     /// <param name="span">The span.</param>
     /// <param name="since">It begins no earlier than this.</param>
     /// <param name="within">How long to wait.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="StepFailedException">It did not become calm in time.</exception>
     public async Task CalmAsync(TimeSpan span, long since, TimeSpan within, CancellationToken cancellationToken)
     {
@@ -80,7 +78,7 @@ internal sealed class LoadRun : IDisposable
         }
     }
 
-    /// <summary>Makes no more calls, and waits for those under way: all of them end within their deadline.</summary>
+    /// <summary>Stops making calls and waits for those in flight, which all end within their deadline.</summary>
     public async Task<LoadReport> StopAsync()
     {
         await _ending.CancelAsync();
@@ -137,7 +135,7 @@ internal sealed class LoadRun : IDisposable
 /// <param name="Due">Timestamp at which it was due.</param>
 /// <param name="Elapsed">From then to its answer.</param>
 /// <param name="Attempts">How often it was sent.</param>
-/// <param name="Succeeded">Whether it was done in the end.</param>
+/// <param name="Succeeded">Whether it eventually succeeded.</param>
 /// <param name="Trouble">The last thing that went wrong; null when nothing did.</param>
 internal readonly record struct CallSample(long Due, TimeSpan Elapsed, int Attempts, bool Succeeded, string? Trouble)
 {
@@ -148,11 +146,11 @@ internal readonly record struct CallSample(long Due, TimeSpan Elapsed, int Attem
     public bool IsDisturbed => !Succeeded || Attempts > 1 || Elapsed > Slow;
 }
 
-/// <summary>What the load came to.</summary>
+/// <summary>The load's results.</summary>
 /// <param name="Calls">Calls made.</param>
 /// <param name="Failed">Calls that did not succeed within their deadline.</param>
 /// <param name="Retried">Calls that needed more than one attempt.</param>
-/// <param name="Shed">Calls that were due and not made, because too many were under way.</param>
+/// <param name="Shed">Calls that were due but skipped because too many were in flight.</param>
 /// <param name="P50">Median time from due to answer.</param>
 /// <param name="P99">99th percentile of it.</param>
 /// <param name="Slowest">Longest of it.</param>
@@ -160,7 +158,7 @@ internal readonly record struct CallSample(long Due, TimeSpan Elapsed, int Attem
 internal sealed record LoadReport(
     int Calls, int Failed, int Retried, int Shed, TimeSpan P50, TimeSpan P99, TimeSpan Slowest, string? LastTrouble)
 {
-    /// <summary>Sums samples up.</summary>
+    /// <summary>Aggregates samples.</summary>
     public static LoadReport Of(IReadOnlyCollection<CallSample> samples, int shed)
     {
         var times = samples.Select(s => s.Elapsed).Order().ToArray();

@@ -5,9 +5,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Demo.Steps;
 
-/// <summary>
-/// Cuts the sites off from each other, lets the same cart be edited in both, and looks at what they make of it afterwards.
-/// </summary>
+/// <summary>Partitions the sites, edits the same cart in both, and checks how they merge it afterwards.</summary>
 internal sealed class CartMergeStep(string site, string other) : IDemoStep
 {
     /// <inheritdoc/>
@@ -54,7 +52,7 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
             HttpMethod.Post, $"/shop/carts/{cart}/items", new JsonObject { ["sku"] = sku, ["quantity"] = quantity },
             $"add-{cart}-{at}-{sku}"), cancellationToken);
 
-    /// <summary>Waits until both sites show the same cart, as of the same writes.</summary>
+    /// <summary>Waits until both sites show the same cart, based on the same writes.</summary>
     private Task UntilAsync(StepContext step, string cart, string items, CancellationToken cancellationToken) => step.UntilAsync(async () =>
     {
         var (here, there) = (await ReadAsync(step, site, cart, cancellationToken), await ReadAsync(step, other, cart, cancellationToken));
@@ -83,8 +81,7 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
 }
 
 /// <summary>
-/// Two sites between which nothing passes: the link is cut and the hubs are paused. Ends by itself after some minutes, whatever becomes of
-/// the step.
+/// Two fully partitioned sites: the link is cut and the hubs are paused. Ends by itself after a few minutes, whatever happens to the step.
 /// </summary>
 internal sealed class SitesApart
 {
@@ -111,7 +108,7 @@ internal sealed class SitesApart
         return apart;
     }
 
-    /// <summary>Brings them together again.</summary>
+    /// <summary>Reconnects them.</summary>
     public async Task HealAsync(StepContext step, CancellationToken cancellationToken)
     {
         foreach (var fault in _faults) await step.Operator.HealAsync(fault.Id, cancellationToken);

@@ -4,8 +4,7 @@ using ActiveActive.LocalWorld.Demo.Calls;
 namespace ActiveActive.LocalWorld.Demo.Steps;
 
 /// <summary>
-/// Renames one product in both sites while they are cut off from each other, finds the name that lost in the conflict ledger, and brings it
-/// back.
+/// Renames one product in both sites while they are partitioned, finds the losing name in the conflict ledger, and restores it.
 /// </summary>
 internal sealed class ConflictStep(string site, string other) : IDemoStep
 {

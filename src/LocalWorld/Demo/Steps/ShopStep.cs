@@ -31,7 +31,7 @@ internal sealed class ShopStep : IDemoStep
         await step.CalmAsync(began, cancellationToken);
     }
 
-    /// <summary>Looks whether everything that was bought in a site is as it was left.</summary>
+    /// <summary>Checks that everything bought in a site is unchanged.</summary>
     public static async Task VerifyAsync(string site, Purchase purchase, ShopCaller caller, CancellationToken cancellationToken)
     {
         var product = await ExpectAsync(caller, GatewayCall.Get($"/shop/products/{purchase.Sku}", site), site, cancellationToken);
@@ -72,7 +72,7 @@ internal sealed class ShopStep : IDemoStep
 
     /// <param name="caller">Who calls.</param>
     /// <param name="call">The call.</param>
-    /// <param name="site">The site that has to answer; null for what one site owns, whichever that is.</param>
+    /// <param name="site">The site that must answer; null for single-owner state, whichever site owns it.</param>
     /// <param name="cancellationToken">Ends it.</param>
     private static async Task<JsonNode> ExpectAsync(ShopCaller caller, GatewayCall call, string? site, CancellationToken cancellationToken)
     {

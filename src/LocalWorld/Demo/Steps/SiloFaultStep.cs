@@ -3,7 +3,7 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Demo.Steps;
 
 /// <summary>
-/// Hurts one silo and waits until a new incarnation has taken its place, calls are served at once, and no other silo was lost.
+/// Injects a fault into one silo and waits until a new incarnation has replaced it, calls are served promptly, and no other silo was lost.
 /// </summary>
 internal sealed class SiloFaultStep : IDemoStep
 {

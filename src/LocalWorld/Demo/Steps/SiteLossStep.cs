@@ -39,7 +39,7 @@ internal sealed class SiteLossStep(string site, string survivor) : IDemoStep
             new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = DurationSeconds }, cancellationToken);
         step.Tour.SiteFault = fault.Id;
 
-        // What the lost site owned is taken over; orders under way are finished by the owner that comes next.
+        // The lost site's state is taken over; the next owner finishes the orders in flight.
         await checkout.ProceedAsync(OrdersAround, TourContext.RecoverWithin, cancellationToken);
         step.Measure("ordersGoOnAfterSeconds", step.Since(began));
         await step.RecoveredAsync(began, cancellationToken);
