@@ -4,8 +4,9 @@ namespace ActiveActive;
 /// <typeparam name="T">A class with a public parameterless constructor, which creates the initial state. Stored without type names;
 /// <see cref="StateSchemaAttribute"/> gives its version.</typeparam>
 /// <remarks>
-/// <para>Belongs to one activation; use it only in its turns. If the silo does not hold the group, every member except
-/// <see cref="OwnershipLost"/> throws a typed failure with the outcome not applied: <see cref="NotOwnerException"/> names the holder,
+/// <para>Belongs to one activation; use it only in its turns. If the silo does not hold the group, every member (but for
+/// <see cref="OwnershipLost"/> of a state that was loaded) throws a typed failure with the outcome not applied:
+/// <see cref="NotOwnerException"/> names the holder,
 /// <see cref="OwnerUnreachableException"/> means there is none now, and <see cref="ArbiterUnreachableException"/> means ownership cannot be
 /// proven (S6).</para>
 /// <para>A grain method with Orleans' <c>[ReadOnly]</c> must not run operations: the outcome reported for its failures assumes it only

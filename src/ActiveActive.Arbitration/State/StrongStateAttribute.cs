@@ -7,8 +7,8 @@ namespace ActiveActive;
 /// <c>ITransactionalState</c>, as strong state: one owner at a time, linearizable, and not acknowledged before every store of the in-sync
 /// set has it (S1, S2).
 /// </summary>
-/// <param name="name">Names the state within the grain class; part of what is stored. 1 to 64 characters of <c>a-z</c>, <c>0-9</c> and
-/// '-'.</param>
+/// <param name="name">Names the state within the grain class; part of what is stored. 1 to 64 ASCII letters, digits, '-', '_' or
+/// '.'.</param>
 /// <remarks>
 /// <para>A grain class with such a parameter is placed on its group's holder, and is reentrant: its calls interleave at every await, so one
 /// write is prepared while the previous is in flight. Keep anything that must not interleave inside one operation.</para>

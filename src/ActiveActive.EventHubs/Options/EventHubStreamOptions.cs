@@ -63,9 +63,9 @@ public sealed class EventHubStreamOptions
     public string? Hub { get; set; }
 
     /// <summary>
-    /// How to connect. Default: TLS if a connection string or an <see cref="AuthorityFile"/> is set (<c>SaslSsl</c>, or <c>Ssl</c> without
-    /// a user name), otherwise no TLS (<c>SaslPlaintext</c>, <c>Plaintext</c>). Set <c>SaslSsl</c> if a password crosses a network and the
-    /// machine already trusts the broker's CA.
+    /// How to connect. Default: TLS (<c>SaslSsl</c>, or <c>Ssl</c> without a user name) with a connection string that is not an emulator's,
+    /// an <see cref="AuthorityFile"/> or a <c>CertificateFile</c>; otherwise no TLS (<c>SaslPlaintext</c>, <c>Plaintext</c>). Set
+    /// <c>SaslSsl</c> if a password crosses a network and the machine already trusts the broker's CA.
     /// </summary>
     public SecurityProtocol? SecurityProtocol { get; set; }
 

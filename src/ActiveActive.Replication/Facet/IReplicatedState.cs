@@ -103,7 +103,8 @@ public static class ReplicatedStateChanges
     /// so concurrent calls share one write. Must be pure: it may be called again. If it throws, the exception propagates and nothing is
     /// written.
     /// </param>
-    /// <param name="operation">Idempotency key: a retry has no effect in this site for 24 h, even if the original changed nothing.</param>
+    /// <param name="operation">Idempotency key: a retry has no effect in this site, even if the original changed nothing. A grain
+    /// remembers its last 1,000 for 24 h.</param>
     /// <param name="cancellationToken">Cancels only before the change starts; a change in flight is awaited, so that its outcome is
     /// known.</param>
     /// <returns>False if the operation was already applied.</returns>

@@ -5,7 +5,7 @@ using ActiveActive.LocalBroker.Protocol;
 
 namespace ActiveActive.LocalBroker.Apis;
 
-/// <summary>A client's initial requests: versions, login, a producer id, a coordinator (there is none).</summary>
+/// <summary>A client's initial requests: versions, login, a producer id, a coordinator (for groups only, not for transactions).</summary>
 internal static class SessionApis
 {
     private const string Plain = "PLAIN";

@@ -43,7 +43,7 @@ public sealed class LeaseTimings
     /// <summary>Interval between attempts to bring the other store back into the set. Default 1 s.</summary>
     public TimeSpan RejoinEvery { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long copying a snapshot to a returning store may take. Default 30 s.</summary>
+    /// <summary>How long copying a snapshot to a returning store may go without progress. Default 30 s.</summary>
     public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long an unanswered request to a store waits before it is sent again, unchanged. Default 250 ms.</summary>

@@ -57,7 +57,6 @@ public static class OwnershipRecords
             ? group : throw new JsonException("the record of a group lacks a part of its holder, in-sync set or preferred site");
 
     /// <summary>Reads the note of a forced take-over.</summary>
-    /// <exception cref="JsonException">Malformed input.</exception>
     /// <returns>Null if malformed: notes are informational, and nothing depends on them.</returns>
     public static ForcedTakeOverNote? DecodeNote(ReadOnlySpan<byte> bytes)
     {
