@@ -45,6 +45,11 @@ public sealed class AdminClient : IDisposable
     /// <summary>Supplies the key for each call, so a long-running command survives a rotation.</summary>
     internal Func<string>? CurrentKey { get; init; }
 
+    /// <summary>
+    /// Whether any failure leads to the next listener, so calls succeed while a gateway hangs. Only for calls that are safe to repeat.
+    /// </summary>
+    internal bool TriesEveryListener { get; init; }
+
     /// <summary>What runs where.</summary>
     public Task<WorldDocument> GetWorldAsync(CancellationToken cancellationToken) =>
         GetAsync("admin/world", WorldJson.Default.WorldDocument, cancellationToken);
@@ -239,10 +244,10 @@ public sealed class AdminClient : IDisposable
     private async Task<HttpResponseMessage> SendAsync(
         HttpMethod method, string path, Func<HttpContent>? content, CancellationToken cancellationToken)
     {
-        AdminException? last = null;
+        var failures = new List<AdminException>();
         var began = TimeProvider.System.GetTimestamp();
         // On a busy machine a connect can time out: retry while there is time left.
-        for (var i = 0; i < _admins.Count || (last!.InnerException is TaskCanceledException && IsTimeLeft()); i++)
+        for (var i = 0; i < _admins.Count || (failures[^1].InnerException is TaskCanceledException && IsTimeLeft()); i++)
         {
             var admin = _admins[i % _admins.Count];
             using var request = new HttpRequestMessage(method, new Uri(admin, path)) { Content = content?.Invoke() };
@@ -251,44 +256,44 @@ public sealed class AdminClient : IDisposable
             {
                 var response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
                 if (response.IsSuccessStatusCode) return response;
-                using (response) throw await RefusedAsync(response, admin, cancellationToken).ConfigureAwait(false);
+                using (response) failures.Add(await RefusedAsync(response, admin, cancellationToken).ConfigureAwait(false));
             }
-            catch (HttpRequestException e)
-                when (e.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
-                    or HttpRequestError.SecureConnectionError)
+            catch (Exception e) when (e is HttpRequestException || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested))
             {
-                last = new AdminException(
-                    ErrorSlugs.SiteUnavailable, CallOutcome.NotApplied,
-                    e.HttpRequestError == HttpRequestError.SecureConnectionError
-                        ? $"TLS with the admin listener {admin} failed: {e.GetBaseException().Message.TrimEnd('.')}. "
-                            + "Name the authority of its certificate with --authority FILE, and use a host name that the certificate has."
-                        : $"the admin listener {admin} cannot be reached: {e.Message}. Is the world running?", e);
+                failures.Add(Broken(e, admin, IsTimeLeft()));
             }
-            catch (HttpRequestException e)
-            {
-                throw new AdminException(
-                    ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown,
-                    $"the admin listener {admin} broke the connection: {e.Message.TrimEnd('.')}.", e);
-            }
-            catch (TaskCanceledException e)
-                when (!cancellationToken.IsCancellationRequested && e.InnerException is TimeoutException && IsTimeLeft())
-            {
-                // No connection was made: nothing was sent.
-                last = new AdminException(
-                    ErrorSlugs.SiteUnavailable, CallOutcome.NotApplied,
-                    $"the admin listener {admin} cannot be reached: it does not take connections. Is the world running?", e);
-            }
-            catch (TaskCanceledException e) when (!cancellationToken.IsCancellationRequested)
-            {
-                throw new AdminException(
-                    ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown,
-                    $"the admin listener {admin} did not answer within {_http.Timeout.TotalSeconds:0.#} s.", e);
-            }
+
+            var isUnreached = failures[^1] is { Slug: ErrorSlugs.SiteUnavailable, InnerException: not null };
+            if (!isUnreached && !TriesEveryListener) break;
         }
 
-        throw last!;
+        if (!TriesEveryListener) throw failures[^1];
+        var worst = failures.FirstOrDefault(f => f.Outcome != CallOutcome.NotApplied) ?? failures[^1];
+        throw new AdminException(
+            worst.Slug, worst.Outcome, $"{method} /{path} failed: {string.Join(' ', failures.Select(f => f.Message).Distinct())}", worst);
 
         bool IsTimeLeft() => TimeProvider.System.GetElapsedTime(began) < _http.Timeout;
+    }
+
+    private AdminException Broken(Exception e, Uri admin, bool isTimeLeft)
+    {
+        return e switch
+        {
+            HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } => Unreached(
+                $"TLS with the admin listener {admin} failed: {e.GetBaseException().Message.TrimEnd('.')}. "
+                + "Name the authority of its certificate with --authority FILE, and use a host name that the certificate has."),
+            HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } =>
+                Unreached($"the admin listener {admin} cannot be reached: {e.Message}. Is the world running?"),
+            HttpRequestException => Unknown($"the admin listener {admin} broke the connection: {e.Message.TrimEnd('.')}."),
+            // The connect timed out: nothing was sent.
+            { InnerException: TimeoutException } when isTimeLeft =>
+                Unreached($"the admin listener {admin} cannot be reached: it does not take connections. Is the world running?"),
+            _ => Unknown($"the admin listener {admin} did not answer within {_http.Timeout.TotalSeconds:0.#} s."),
+        };
+
+        AdminException Unreached(string message) => new(ErrorSlugs.SiteUnavailable, CallOutcome.NotApplied, message, e);
+
+        AdminException Unknown(string message) => new(ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown, message, e);
     }
 
     private async Task<T> CallAsync<T>(

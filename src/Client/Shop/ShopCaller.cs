@@ -68,11 +68,12 @@ internal sealed class ShopCaller : IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(overall.Token, cancellationToken);
         var key = call.IsRead ? default : wishes.Operation.IsNone ? OperationId.Parse(Guid.NewGuid().ToString("N")) : wishes.Operation;
         var prefer = wishes.PreferSite;
-        var state = new CallState();
+        var state = new CallState { PinnedTo = wishes.IsPinned ? prefer : null };
         while (true)
         {
             state.Attempts++;
             var gateway = _gateways.Current;
+            var sentTo = wishes.AllowDuplicate ? null : state.PinnedTo;
             AttemptResult failed;
             try
             {
@@ -85,28 +86,22 @@ internal sealed class ShopCaller : IDisposable
                 if (response.IsSuccessStatusCode)
                     return await ReadAsync(response, gateway, call, type, begun, state, limit.Token).ConfigureAwait(false);
                 failed = await ProblemAsync(response, call, limit.Token).ConfigureAwait(false);
-                state.Site = Header(response, SiteHeader) ?? prefer ?? gateway.Site;
+                sentTo = Header(response, SiteHeader) ?? sentTo;
             }
             catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or JsonException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 failed = Broken(e, call, gateway, overall.IsCancellationRequested);
-                state.Site = prefer ?? gateway.Site;
             }
 
-            state.Add(failed);
-            state.IsSiteGuessed |= state.Site is null && failed.Outcome != CallOutcome.NotApplied;
-            state.Site ??= _homes.GetValueOrDefault(gateway);
+            state.Add(failed, sentTo);
             var next = overall.IsCancellationRequested ? null : _rules.Next(failed, state.Attempts);
             if (next is not { } step) throw state.Failure(failed);
             _gateways.Failed(gateway);
 
-            // Replicated writes are deduplicated per site: retry a possibly applied write at the same site.
-            if (step.KeepSite && !call.IsRead && state.Site is { } pinned)
-            {
-                prefer = pinned;
-                state.PinnedTo = pinned;
-            }
+            // Replicated writes are deduplicated per site: retry a possibly applied write at the site it most likely reached.
+            if (step.KeepSite && !call.IsRead && (sentTo ?? prefer ?? gateway.Site ?? _homes.GetValueOrDefault(gateway)) is { } pinned)
+                prefer = state.PinnedTo = pinned;
 
             if (step.Wait > TimeSpan.Zero && !await WaitAsync(step.Wait, either.Token).ConfigureAwait(false))
             {
@@ -170,7 +165,7 @@ internal sealed class ShopCaller : IDisposable
     private void Remember(HttpResponseMessage response, GatewayAddress gateway)
     {
         if (Header(response, "Site-Reason") == "home" && Header(response, SiteHeader) is { } home) _homes[gateway] = home;
-        if (Header(response, SessionHeader) is { Length: > 0 } session) _session = session;
+        if (_options.KeepsSession && Header(response, SessionHeader) is { Length: > 0 } session) _session = session;
     }
 
     private async Task<ShopAnswer<T>> ReadAsync<T>(
@@ -180,9 +175,10 @@ internal sealed class ShopCaller : IDisposable
         var value = await response.Content.ReadFromJsonAsync(type, cancellationToken).ConfigureAwait(false)
             ?? throw new JsonException("the answer is empty");
         var site = Header(response, SiteHeader) ?? "";
-        var duplicate = !call.IsStrong && (state.IsSiteGuessed || (state.PinnedTo is { } pinned && site.Length > 0 && site != pinned));
         var served = new ServedBy(
-            site, Header(response, "Site-Reason") ?? "", gateway.Url, state.Attempts, _time.GetElapsedTime(begun), duplicate);
+            site, Header(response, "Site-Reason") ?? "", gateway.Url, state.Attempts, _time.GetElapsedTime(begun),
+            !call.IsStrong && state.MayBeAppliedOutside(site))
+        { RetriedAfter = state.LastDetail };
         return new ShopAnswer<T>(value, served, response.StatusCode == System.Net.HttpStatusCode.Created);
     }
 
@@ -267,18 +263,24 @@ internal sealed class ShopCaller : IDisposable
     /// <summary>What one call's attempts have shown so far.</summary>
     private sealed class CallState
     {
-        public int Attempts { get; set; }
+        /// <summary>Where attempts may have been applied. Null is any site: a gateway need not route to its own.</summary>
+        private readonly List<string?> _inDoubtAt = [];
 
-        public string? Site { get; set; }
+        public int Attempts { get; set; }
 
         public string? PinnedTo { get; set; }
 
-        /// <summary>Whether an attempt may have been applied at an unreported site.</summary>
-        public bool IsSiteGuessed { get; set; }
+        public string? LastDetail { get; private set; }
 
-        private bool MayBeApplied { get; set; }
+        private bool MayBeApplied => _inDoubtAt.Count > 0;
 
-        public void Add(AttemptResult failed) => MayBeApplied |= failed.Outcome != CallOutcome.NotApplied;
+        public void Add(AttemptResult failed, string? site)
+        {
+            LastDetail = failed.Detail;
+            if (failed.Outcome != CallOutcome.NotApplied) _inDoubtAt.Add(site);
+        }
+
+        public bool MayBeAppliedOutside(string site) => _inDoubtAt.Any(doubt => doubt != site);
 
         /// <summary>The call's final failure: a later "not applied" does not override an earlier "unknown".</summary>
         public ShopCallException Failure(AttemptResult last)
@@ -369,4 +371,8 @@ public sealed class ShopCallException : ActiveActiveException
 /// <param name="Elapsed">From the first attempt to the response.</param>
 /// <param name="MayBeDuplicate">True if an earlier attempt of a replicated write may have been applied at a site other than the one that
 /// answered: deduplication is per site.</param>
-public sealed record ServedBy(string Site, string Reason, Uri Gateway, int Attempts, TimeSpan Elapsed, bool MayBeDuplicate = false);
+public sealed record ServedBy(string Site, string Reason, Uri Gateway, int Attempts, TimeSpan Elapsed, bool MayBeDuplicate = false)
+{
+    /// <summary>Why the attempt before the answered one failed; null if there was none.</summary>
+    internal string? RetriedAfter { get; init; }
+}

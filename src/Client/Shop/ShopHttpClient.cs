@@ -206,6 +206,9 @@ public sealed class ShopHttpClientOptions
 
     /// <summary>Supplies the bearer token or key for each request; null sends none.</summary>
     public Func<string>? Token { get; init; }
+
+    /// <summary>False for a client that stands for many callers: their reads need not wait for each other's writes.</summary>
+    internal bool KeepsSession { get; init; } = true;
 }
 
 /// <summary>Some products of the catalogue.</summary>
@@ -237,6 +240,9 @@ public sealed record ShopCallOptions
 
     /// <summary>Whether a replicated write may be retried at a different site.</summary>
     public bool AllowDuplicate { get; init; }
+
+    /// <summary>Whether only <see cref="PreferSite"/> may take a replicated write, from the first attempt on.</summary>
+    internal bool IsPinned { get; init; }
 }
 
 /// <summary>Serializer contract of the shop calls.</summary>

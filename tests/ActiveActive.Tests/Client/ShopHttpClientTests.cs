@@ -54,7 +54,7 @@ public sealed class ShopHttpClientTests
         var answer = await shop.AddToCartAsync("c", new CartLine("s", 2));
 
         Assert.Equal(2, Assert.Single(answer.Value.Items).Quantity);
-        Assert.Equal((2, false), (answer.Served.Attempts, answer.Served.MayBeDuplicate));
+        Assert.Equal(2, answer.Served.Attempts);
         var requests = stub.Requests.ToArray();
         Assert.NotNull(requests[0].Key);
         Assert.Equal(requests[0].Key, requests[1].Key);
@@ -86,6 +86,38 @@ public sealed class ShopHttpClientTests
 
         Assert.True((await shop.AddToCartAsync("c", new CartLine("s", 2))).Served.MayBeDuplicate);
         Assert.False((await shop.SetStockAsync("s", 5)).Served.MayBeDuplicate);
+    }
+
+    /// <summary>While site a is drained, its gateway sends writes to site b; the lost response was the only one to say so.</summary>
+    [Fact]
+    public async Task Write_AnswerLostAndTheGatewaysOwnSiteAnswers_SaysItMayBeDoubled()
+    {
+        await using var stub = await StubShop.StartAsync();
+        stub.LoseAnswer = (_, number) => number == 1;
+        using var shop = Client(new GatewayAddress(stub.Url, "a"));
+
+        Assert.True((await shop.AddToCartAsync("c", new CartLine("s", 2))).Served.MayBeDuplicate);
+    }
+
+    [Theory]
+    [InlineData("a", "a", false)]
+    [InlineData("b", "a", true)]
+    [InlineData("a", "b", true)]
+    public async Task Write_InDoubtAtNamedSites_MayBeDoubledIfOneIsNotTheAnsweringSite(string first, string second, bool mayBeDoubled)
+    {
+        await using var stub = await StubShop.StartAsync("a");
+        stub.Before = async (http, number) =>
+        {
+            if (number > 2) return false;
+            http.Response.Headers["Site"] = number == 1 ? first : second;
+            await StubShop.ProblemAsync(http, 504, ErrorSlugs.OutcomeUnknown, "unknown");
+            return true;
+        };
+        using var shop = Client(new GatewayAddress(stub.Url, "a"));
+
+        var answer = await shop.AddToCartAsync("c", new CartLine("s", 2), new ShopCallOptions { AllowDuplicate = true });
+
+        Assert.Equal((3, mayBeDoubled), (answer.Served.Attempts, answer.Served.MayBeDuplicate));
     }
 
     [Theory]
