@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActiveActive.Client.Admin;
-using ActiveActive.LocalWorld.Demo;
 
 namespace ActiveActive.Tests;
 
@@ -56,7 +55,7 @@ internal static class Until
         {
             return await check();
         }
-        catch (Exception error) when (error is HttpRequestException or StepFailedException or AdminException
+        catch (Exception error) when (error is HttpRequestException or AdminException
             or TaskCanceledException { InnerException: TimeoutException })
         {
             return error.Message; // nobody answered: whoever is asked may just be coming back

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Clients;
@@ -19,35 +18,34 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
     public long Now => time.GetTimestamp();
 
     /// <summary>Makes one attempt.</summary>
-    public Task<TestAnswer> OnceAsync(GatewayCall call, CancellationToken abort) =>
-        caller.SendAsync(call.Method, call.Path, call.Body, call.IdempotencyKey, null, abort);
+    public Task<GatewayReply> OnceAsync(GatewayCall call, CancellationToken abort) => caller.SendAsync(call, abort);
 
     /// <summary>Makes one attempt, and retries while the outcome is in doubt.</summary>
     /// <param name="call">The call.</param>
     /// <param name="most">Attempt limit.</param>
     /// <param name="stop">No retry starts after it; the first attempt does.</param>
     /// <param name="abort">Ends the run.</param>
-    public async Task<Attempted> WhileInDoubtAsync(GatewayCall call, int most, CancellationToken stop, CancellationToken abort)
+    /// <returns>The last response, with the outcome of all attempts together.</returns>
+    public async Task<GatewayReply> WhileInDoubtAsync(GatewayCall call, int most, CancellationToken stop, CancellationToken abort)
     {
         var isDoubtful = false;
         for (var attempt = 1; ; attempt++)
         {
             var answer = await OnceAsync(call, abort);
-            if (answer.Outcome == RecordedOutcome.Applied)
-                return new(RecordedOutcome.Applied, answer.IsSuccess ? answer.Body : null);
             isDoubtful |= answer.Outcome == RecordedOutcome.Unknown;
-            // This attempt was not applied, but an earlier one may have been.
-            if (!isDoubtful) return new(RecordedOutcome.NotApplied, null);
-            if (attempt == most || answer.IsConflict || stop.IsCancellationRequested) return new(RecordedOutcome.Unknown, null);
+            if (answer.Outcome == RecordedOutcome.Applied || !isDoubtful) return answer;
+            // Even if this attempt was not applied, an earlier one may have been.
+            if (attempt == most || answer.IsConflict || stop.IsCancellationRequested)
+                return answer with { Outcome = RecordedOutcome.Unknown };
             await pace.WaitAsync(false, stop);
         }
     }
 
     /// <summary>Retries a call until it succeeds, times out, or is clearly unsupported by the gateways or silos.</summary>
     /// <returns>The last answer.</returns>
-    public async Task<TestAnswer> WhereServedAsync(GatewayCall call, TimeSpan within, CancellationToken abort)
+    public async Task<GatewayReply> WhereServedAsync(GatewayCall call, TimeSpan within, CancellationToken abort)
     {
-        var (answer, refusals) = ((TestAnswer?)null, 0);
+        var (answer, refusals) = ((GatewayReply?)null, 0);
         await UntilAsync(
             async () => (answer = await OnceAsync(call, abort)).IsSuccess
                 || (answer.Status is 404 or 405 or 500 or 501 && ++refusals == MostRefusals), within, abort);
@@ -69,8 +67,3 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
         return true;
     }
 }
-
-/// <summary>The result of all attempts of a call.</summary>
-/// <param name="Outcome">What is known of its effect.</param>
-/// <param name="Body">The response body; null unless it succeeded.</param>
-internal sealed record Attempted(RecordedOutcome Outcome, JsonNode? Body);

@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActiveActive.Drills.Histories;
 
 namespace ActiveActive.Drills.Clients;
 
@@ -40,6 +41,9 @@ internal sealed record GatewayCall
     public static GatewayCall Write(HttpMethod method, string path, JsonObject? body, string key, string? preferSite = null) =>
         new() { Method = method, Path = path, Body = body, IdempotencyKey = key, PreferSite = preferSite };
 
+    /// <summary>The same call at one site: a write goes nowhere else, a read prefers it. Null leaves the choice to the gateway.</summary>
+    public GatewayCall At(string? site) => this with { PreferSite = site, IsPinned = site is not null && IdempotencyKey is not null };
+
     /// <summary>The request to send to a gateway.</summary>
     public HttpRequestMessage ToRequest(string gateway)
     {
@@ -71,31 +75,49 @@ internal sealed record GatewayCall
         catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return new GatewayReply(0, "", "", null, null) { Error = error };
+            // Without a connection nothing was sent.
+            return error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+                ? GatewayReply.None with { Outcome = RecordedOutcome.NotApplied } : GatewayReply.None;
         }
     }
 }
 
-/// <summary>A gateway's response, successful or not.</summary>
-/// <param name="Status">HTTP status; 0 when no answer came.</param>
+/// <summary>The response to one attempt.</summary>
+/// <param name="Outcome">What is known of its effect.</param>
+/// <param name="Status">HTTP status; 0 when no response came.</param>
 /// <param name="Site">Site that executed the call; empty if not reported.</param>
-/// <param name="Reason">Why that site.</param>
-/// <param name="Session">The session's token; null when none came.</param>
 /// <param name="Body">Its body; null if missing or not JSON.</param>
-internal readonly record struct GatewayReply(int Status, string Site, string Reason, string? Session, JsonNode? Body)
+internal sealed record GatewayReply(RecordedOutcome Outcome, int Status, string Site, JsonNode? Body)
 {
-    /// <summary>Why no answer came; null when one did.</summary>
-    public Exception? Error { get; init; }
+    /// <summary>No response.</summary>
+    public static GatewayReply None { get; } = new(RecordedOutcome.Unknown, 0, "", null);
+
+    /// <summary>The session token, which records where a replicated write was accepted; null if there is none.</summary>
+    public string? Session { get; init; }
 
     /// <summary>True on success.</summary>
     public bool IsSuccess => Status is >= 200 and < 300;
 
-    /// <summary>Reads an answer.</summary>
+    /// <summary>The state did not allow it: known not applied, and a valid compare-and-swap result.</summary>
+    public bool IsConflict => Status == 409;
+
+    /// <summary>A response with the outcome that it states explicitly; nothing is inferred from an error status.</summary>
+    public static GatewayReply Of(int status, string site, JsonNode? body)
+    {
+        var outcome = status is >= 200 and < 300 ? RecordedOutcome.Applied : (string?)(body as JsonObject)?["outcome"] switch
+        {
+            "not-applied" => RecordedOutcome.NotApplied,
+            "applied" => RecordedOutcome.Applied,
+            _ => RecordedOutcome.Unknown,
+        };
+        return new GatewayReply(outcome, status, site, body);
+    }
+
+    /// <summary>Reads a response.</summary>
     public static async Task<GatewayReply> ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         var text = await response.Content.ReadAsStringAsync(cancellationToken);
-        return new GatewayReply(
-            (int)response.StatusCode, Header("Site") ?? "", Header("Site-Reason") ?? "", Header("Session"), Parse(text));
+        return Of((int)response.StatusCode, Header("Site") ?? "", Parse(text)) with { Session = Header("Session") };
 
         string? Header(string name) => response.Headers.TryGetValues(name, out var values) ? values.First() : null;
     }

@@ -33,7 +33,7 @@ internal sealed class RegisterBank(string prefix)
 
     /// <summary>Checks whether transactions are supported: gateways and silos of an earlier release lack them.</summary>
     /// <returns>The last answer.</returns>
-    public Task<TestAnswer> OpenAsync(Attempts attempts, TimeSpan within, CancellationToken abort) =>
+    public Task<GatewayReply> OpenAsync(Attempts attempts, TimeSpan within, CancellationToken abort) =>
         attempts.WhereServedAsync(TransactionClient.Reading(_accounts), within, abort);
 
     /// <summary>Runs one client until stopped; the call in flight completes.</summary>

@@ -102,7 +102,7 @@ internal sealed class ReplicatedClient(
         };
     }
 
-    private Task<TestAnswer> CallAsync(ReplicatedOperation intent, string? session, CancellationToken abort)
+    private Task<GatewayReply> CallAsync(ReplicatedOperation intent, string? session, CancellationToken abort)
     {
         var (method, path, body) = intent.Action switch
         {
@@ -111,7 +111,8 @@ internal sealed class ReplicatedClient(
             ReplicatedAction.AddItem => (HttpMethod.Post, SetPath(intent.Key), new JsonObject { ["add"] = intent.Item }),
             _ => (HttpMethod.Post, SetPath(intent.Key), new JsonObject { ["remove"] = intent.Item }),
         };
-        return caller.SendAsync(method, path, body, intent.Operation, staysHome || intent.IsRead ? intent.Site : null, abort, session);
+        var call = new GatewayCall { Method = method, Path = path, Body = body, IdempotencyKey = intent.Operation, Session = session };
+        return caller.SendAsync(call.At(staysHome || intent.IsRead ? intent.Site : null), abort);
     }
 
     /// <summary>Path of an operation's target.</summary>
@@ -119,7 +120,7 @@ internal sealed class ReplicatedClient(
         operation.Action is ReplicatedAction.AddNumber or ReplicatedAction.ReadNumber ? CounterPath(operation.Key) : SetPath(operation.Key);
 
     /// <summary>An operation with the response it got.</summary>
-    public static ReplicatedOperation ToldBy(TestAnswer answer, ReplicatedOperation intent)
+    public static ReplicatedOperation ToldBy(GatewayReply answer, ReplicatedOperation intent)
     {
         if (!answer.IsSuccess)
             return intent with
@@ -138,11 +139,11 @@ internal sealed class ReplicatedClient(
     }
 
     /// <summary>The set's elements in a response.</summary>
-    public static IReadOnlyList<string> ItemsOf(TestAnswer answer) => [.. answer.Body!["items"]!.AsArray().Select(i => (string)i!)];
+    public static IReadOnlyList<string> ItemsOf(GatewayReply answer) => [.. answer.Body!["items"]!.AsArray().Select(i => (string)i!)];
 
     /// <summary>The counter's value in a response.</summary>
-    public static long NumberOf(TestAnswer answer) => (long)answer.Body!["value"]!;
+    public static long NumberOf(GatewayReply answer) => (long)answer.Body!["value"]!;
 
     /// <summary>The set's or counter's version in a response.</summary>
-    public static long VersionOf(TestAnswer answer) => (long)answer.Body!["version"]!;
+    public static long VersionOf(GatewayReply answer) => (long)answer.Body!["version"]!;
 }

@@ -9,8 +9,7 @@ namespace ActiveActive.Drills.Clients;
 /// Reads, writes and swaps registers sequentially. Every written value is unique in the run, so a read identifies the write it saw. A write
 /// of unknown outcome is retried a few times under its id, as any careful caller would: all attempts are one operation.
 /// </summary>
-internal sealed class StrongClient(
-    string name, TestCaller caller, HistoryRecorder recorder, Func<string> nextKey, Func<long> nextValue, Pace pace)
+internal sealed class StrongClient(string name, Attempts attempts, HistoryRecorder recorder, Func<string> nextKey, Func<long> nextValue)
 {
     private const int MostAttempts = 3;
     private readonly Dictionary<string, long?> _seen = [];
@@ -25,7 +24,7 @@ internal sealed class StrongClient(
             if (told is { Outcome: RecordedOutcome.Applied, Kind: OperationKind.Read }) _seen[told.Key] = told.Result;
             else if (told is { Outcome: RecordedOutcome.Applied, Succeeded: true }) _seen[told.Key] = told.Argument;
             else _seen.Remove(told.Key);
-            await pace.WaitAsync(told.Outcome == RecordedOutcome.Applied, stop);
+            await attempts.Pace.WaitAsync(told.Outcome == RecordedOutcome.Applied, stop);
         }
     }
 
@@ -53,20 +52,20 @@ internal sealed class StrongClient(
                 InvokedAt = 0, ReturnedAt = 0,
             };
             return polling.UntilAsync(
-                () => history.RecordAsync(intent, operation => ReadAsync(callers[read.site], operation, cancel)),
+                () => history.RecordAsync(
+                    intent, async _ => Told(intent, await callers[read.site].SendAsync(GatewayCall.Get(PathOf(read.key)), cancel))),
                 told => told.Outcome == RecordedOutcome.Applied, cancel);
         }, cancellationToken);
     }
 
-    private static async Task<RecordedOperation> ReadAsync(TestCaller reader, RecordedOperation intent, CancellationToken abort) =>
-        await reader.SendAsync(GatewayCall.Get(PathOf(intent.Key)), abort) is { IsSuccess: true } answer
-            ? intent with { Outcome = RecordedOutcome.Applied, Result = (long?)answer.Body!["value"] }
-            : intent with { Outcome = RecordedOutcome.Unknown };
+    private static RecordedOperation Told(RecordedOperation read, GatewayReply reply) => reply.IsSuccess
+        ? read with { Outcome = RecordedOutcome.Applied, Result = (long?)reply.Body!["value"] }
+        : read with { Outcome = RecordedOutcome.Unknown };
 
     private RecordedOperation Draw()
     {
         var key = nextKey();
-        var roll = pace.Random.Next(100);
+        var roll = attempts.Pace.Random.Next(100);
         var kind = roll < 45
             ? OperationKind.Read : roll < 75 || !_seen.ContainsKey(key) ? OperationKind.Write : OperationKind.CompareAndSwap;
         return new RecordedOperation
@@ -84,24 +83,16 @@ internal sealed class StrongClient(
 
     private async Task<RecordedOperation> CallAsync(RecordedOperation intent, CancellationToken stop, CancellationToken abort)
     {
-        if (intent.Kind == OperationKind.Read) return await ReadAsync(caller, intent, abort);
+        var path = PathOf(intent.Key);
+        if (intent.Kind == OperationKind.Read) return Told(intent, await attempts.OnceAsync(GatewayCall.Get(path), abort));
 
-        var operation = $"{name}-{++_count}";
-        var (method, path, body) = intent.Kind == OperationKind.Write
-            ? (HttpMethod.Put, PathOf(intent.Key), new JsonObject { ["value"] = intent.Argument })
-            : (HttpMethod.Post, PathOf(intent.Key) + "/cas", new JsonObject { ["from"] = intent.Expected, ["to"] = intent.Argument });
-        var doubtful = false;
-        for (var attempt = 1; ; attempt++)
-        {
-            var answer = await caller.SendAsync(method, path, body, operation, null, abort);
-            if (answer.IsConflict && intent.Kind == OperationKind.CompareAndSwap)
-                return intent with { Outcome = RecordedOutcome.Applied, Succeeded = false };
-            if (answer.Outcome == RecordedOutcome.Applied) return intent with { Outcome = RecordedOutcome.Applied };
-            doubtful |= answer.Outcome == RecordedOutcome.Unknown;
-            // This attempt was not applied, but an earlier one may have been.
-            if (!doubtful || attempt == MostAttempts || stop.IsCancellationRequested)
-                return intent with { Outcome = doubtful ? RecordedOutcome.Unknown : RecordedOutcome.NotApplied };
-            await pace.WaitAsync(false, stop);
-        }
+        var (id, isSwap) = ($"{name}-{++_count}", intent.Kind == OperationKind.CompareAndSwap);
+        var call = isSwap
+            ? GatewayCall.Write(HttpMethod.Post, path + "/cas", new JsonObject { ["from"] = intent.Expected, ["to"] = intent.Argument }, id)
+            : GatewayCall.Write(HttpMethod.Put, path, new JsonObject { ["value"] = intent.Argument }, id);
+        var reply = await attempts.WhileInDoubtAsync(call, MostAttempts, stop, abort);
+        // A retry returns the first attempt's result, so a refused swap is a result even after an attempt in doubt.
+        return isSwap && reply.IsConflict
+            ? intent with { Outcome = RecordedOutcome.Applied, Succeeded = false } : intent with { Outcome = reply.Outcome };
     }
 }

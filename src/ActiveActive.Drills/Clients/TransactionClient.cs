@@ -89,11 +89,12 @@ internal sealed class TransactionClient(string name, Attempts attempts, Func<str
         CancellationToken abort)
     {
         var invokedAt = attempts.Now;
-        var (outcome, body) = await attempts.WhileInDoubtAsync(call, writes.Count > 0 ? MostAttempts : 1, stop, abort);
+        var reply = await attempts.WhileInDoubtAsync(call, writes.Count > 0 ? MostAttempts : 1, stop, abort);
+        var body = reply.IsSuccess ? reply.Body : null;
         var reads = body is null ? [] : readsOf(body);
         _history.Enqueue(new RecordedTransaction
         {
-            Client = name, Reads = reads, Writes = writes, Outcome = outcome, InvokedAt = invokedAt, ReturnedAt = attempts.Now,
+            Client = name, Reads = reads, Writes = writes, Outcome = reply.Outcome, InvokedAt = invokedAt, ReturnedAt = attempts.Now,
         });
         if (body is null) return false;
         foreach (var (key, value) in reads) _seen[key] = value;

@@ -47,8 +47,8 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
         return
         [
             new StrongClient(
-                name('s'), caller, Strong, () => _registers.Next(strong.Random, strong.Elapsed),
-                () => Interlocked.Increment(ref _lastValue), strong).RunAsync(stop, abort),
+                name('s'), new Attempts(caller, strong, time), Strong, () => _registers.Next(strong.Random, strong.Elapsed),
+                () => Interlocked.Increment(ref _lastValue)).RunAsync(stop, abort),
             new ReplicatedClient(name('r'), caller, Replicated, turns, Sets, Counters, replicated, staysHome).RunAsync(stop, abort),
         ];
     }
@@ -71,6 +71,30 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
                     kind => $"{site}-{kind}{n}", callerAt(site), unchecked((seed * 1000) + (index * 100) + n), turns,
                     staysHome: n % 2 == 0, stop, abort));
         return [.. clients];
+    }
+
+    /// <summary>Runs clients while something is done to the installation, and stops them whatever happens.</summary>
+    /// <param name="start">Starts the clients; they stop on the token.</param>
+    /// <param name="act">What is done meanwhile; receives the number of clients.</param>
+    /// <param name="abort">Ends the run.</param>
+    public static async Task<T> DuringAsync<T>(Func<CancellationToken, Task[]> start, Func<int, Task<T>> act, CancellationToken abort)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        var clients = start(stop.Token);
+        T result;
+        try
+        {
+            result = await act(clients.Length);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await Task.WhenAll(clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        // A failed client is a bug in this program: its history would be worthless.
+        await Task.WhenAll(clients);
+        return result;
     }
 
     /// <summary>The history so far, as a run that can be judged.</summary>

@@ -26,24 +26,19 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
     };
 
     /// <summary>What runs where.</summary>
-    /// <exception cref="HttpRequestException">The endpoint does not answer as expected.</exception>
-    public async Task<WorldDocument> GetWorldAsync(CancellationToken cancellationToken)
-    {
-        using var request = Request(HttpMethod.Get, "world", null);
-        using var response = await _http.SendAsync(request, cancellationToken);
-        return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync(WorldJson.Default.WorldDocument, cancellationToken)
-            ?? throw new HttpRequestException("the control endpoint answered without a world.");
-    }
+    /// <exception cref="JsonException">The endpoint answered something else.</exception>
+    public Task<WorldDocument> GetWorldAsync(CancellationToken cancellationToken) =>
+        GetAsync("world", WorldJson.Default.WorldDocument, cancellationToken);
 
     /// <summary>Faults, active and over.</summary>
     /// <exception cref="JsonException">The endpoint answered something else.</exception>
     public Task<IReadOnlyList<FaultStatus>> GetFaultsAsync(CancellationToken cancellationToken) =>
-        ListAsync("faults", WorldJson.Default.IReadOnlyListFaultStatus, cancellationToken);
+        GetAsync("faults", WorldJson.Default.IReadOnlyListFaultStatus, cancellationToken);
 
     /// <summary>Processes that exited on their own.</summary>
     /// <exception cref="JsonException">The endpoint answered something else.</exception>
     public Task<IReadOnlyList<EndedProcess>> GetEndedAsync(CancellationToken cancellationToken) =>
-        ListAsync("ended", EndedJson.Default.IReadOnlyListEndedProcess, cancellationToken);
+        GetAsync("ended", EndedJson.Default.IReadOnlyListEndedProcess, cancellationToken);
 
     /// <summary>Begins a fault.</summary>
     /// <returns>Why it could not start; null if it started.</returns>
@@ -56,12 +51,13 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
     }
 
     /// <summary>Ends every fault that is active.</summary>
-    /// <exception cref="HttpRequestException">The endpoint refused to end one.</exception>
+    /// <exception cref="SiteUnavailableException">The endpoint refused to end one.</exception>
     public async Task HealAsync(CancellationToken cancellationToken)
     {
         foreach (var fault in (await GetFaultsAsync(cancellationToken)).Where(f => f.State == "active"))
             if (await SendAsync(HttpMethod.Delete, $"faults/{fault.Id}", null, cancellationToken) is { IsSuccess: false } refused)
-                throw new HttpRequestException($"the control endpoint answered {(int)refused.Status} to the end of fault {fault.Id}.");
+                throw new SiteUnavailableException(
+                    $"the control endpoint of the local world answered {(int)refused.Status} to the end of fault {fault.Id}.");
     }
 
     /// <summary>Sends a command and returns the raw response.</summary>
@@ -69,7 +65,11 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
     /// <exception cref="OutcomeUnknownException">The command was sent and not answered.</exception>
     public async Task<ControlAnswer> SendAsync(HttpMethod method, string path, FaultRequest? body, CancellationToken cancellationToken)
     {
-        using var request = Request(method, path, body);
+        using var request = new HttpRequestMessage(method, path)
+        {
+            Content = body is null ? null : JsonContent.Create(body, WorldJson.Default.FaultRequest),
+            Headers = { Authorization = new AuthenticationHeaderValue("Bearer", key()) },
+        };
         try
         {
             using var response = await _http.SendAsync(request, cancellationToken);
@@ -93,20 +93,13 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private async Task<IReadOnlyList<T>> ListAsync<T>(
-        string path, JsonTypeInfo<IReadOnlyList<T>> json, CancellationToken cancellationToken)
+    private async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> json, CancellationToken cancellationToken)
     {
         var answer = await SendAsync(HttpMethod.Get, path, null, cancellationToken);
         return answer.IsSuccess
-            ? JsonSerializer.Deserialize(answer.Body, json) ?? []
+            ? JsonSerializer.Deserialize(answer.Body, json) ?? throw new JsonException("the answer is empty")
             : throw new SiteUnavailableException($"the control endpoint of the local world answered {(int)answer.Status} to GET /{path}.");
     }
-
-    private HttpRequestMessage Request(HttpMethod method, string path, FaultRequest? body) => new(method, path)
-    {
-        Content = body is null ? null : JsonContent.Create(body, WorldJson.Default.FaultRequest),
-        Headers = { Authorization = new AuthenticationHeaderValue("Bearer", key()) },
-    };
 }
 
 /// <summary>An answer of the control endpoint.</summary>

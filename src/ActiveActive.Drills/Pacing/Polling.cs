@@ -28,14 +28,3 @@ internal sealed class Polling(TimeProvider time, TimeSpan within, TimeSpan pause
     public Task<string?> WhileAsync(Func<Task<string?>> missing, CancellationToken cancellationToken) =>
         UntilAsync(missing, what => what is null, cancellationToken);
 }
-
-/// <summary>Work on many items with a bound on concurrency.</summary>
-internal static class Batches
-{
-    /// <summary>Acts on every item, on at most <paramref name="atOnce"/> at a time. The first failure cancels the rest.</summary>
-    public static Task ForAllAsync<T>(
-        this IEnumerable<T> items, int atOnce, Func<T, CancellationToken, Task> act, CancellationToken cancellationToken) =>
-        Parallel.ForEachAsync(
-            items, new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellationToken },
-            async (item, cancel) => await act(item, cancel).ConfigureAwait(false));
-}

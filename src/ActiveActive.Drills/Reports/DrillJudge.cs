@@ -68,16 +68,7 @@ internal static class DrillJudge
         foreach (var site in run.Strong.Select(o => o.Client).Concat(run.Replicated.Select(o => o.Client)).Where(c => c.Contains('/'))
             .Select(SiteOf).Distinct().Order(StringComparer.Ordinal))
         {
-            long[] replicated =
-            [
-                .. run.Replicated.Where(o => SiteOf(o.Client) == site && o is { IsRead: false, Outcome: RecordedOutcome.Applied })
-                    .Select(o => o.ReturnedAt).Order(),
-            ];
-            long[] strong =
-            [
-                .. run.Strong.Where(o => SiteOf(o.Client) == site
-                    && o is { Kind: not OperationKind.Read, Outcome: RecordedOutcome.Applied, Succeeded: true }).Select(o => o.ReturnedAt).Order(),
-            ];
+            var (replicated, strong) = RunFigures.WritesOf(run, client => SiteOf(client) == site);
             figures.Add(Paused($"{Pause} of replicated writes, callers of site {site}", replicated));
             figures.Add(Paused($"{Pause} of strong writes, callers of site {site}", strong));
         }

@@ -12,16 +12,15 @@ public static class RunFigures
     public static (IReadOnlyList<long> Replicated, IReadOnlyList<long> Strong) WritesOf(RecordedRun run, string site)
     {
         ArgumentNullException.ThrowIfNull(run);
-        var own = $"{site}-";
-        return (
-            [.. run.Replicated.Where(
-                o => o.Client.StartsWith(own, StringComparison.Ordinal) && !o.IsRead && o.Outcome == RecordedOutcome.Applied)
-                .Select(o => o.ReturnedAt).Order()],
-            [.. run.Strong.Where(
-                o => o.Client.StartsWith(own, StringComparison.Ordinal)
-                && o is { Kind: not OperationKind.Read, Succeeded: true, Outcome: RecordedOutcome.Applied })
-                .Select(o => o.ReturnedAt).Order()]);
+        return WritesOf(run, client => client.StartsWith($"{site}-", StringComparison.Ordinal));
     }
+
+    /// <summary>When writes of some clients were acknowledged, in order.</summary>
+    internal static (IReadOnlyList<long> Replicated, IReadOnlyList<long> Strong) WritesOf(RecordedRun run, Func<string, bool> isClient) => (
+        [.. run.Replicated.Where(o => isClient(o.Client) && o is { IsRead: false, Outcome: RecordedOutcome.Applied })
+            .Select(o => o.ReturnedAt).Order()],
+        [.. run.Strong.Where(o => o is { Kind: not OperationKind.Read, Succeeded: true, Outcome: RecordedOutcome.Applied })
+            .Where(o => isClient(o.Client)).Select(o => o.ReturnedAt).Order()]);
 
     /// <summary>
     /// The longest gap between acknowledged writes that overlaps a fault or its aftermath. Overlapping faults share their gaps.

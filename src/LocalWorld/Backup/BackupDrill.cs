@@ -4,7 +4,6 @@ using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Chaos;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Backup;
@@ -13,12 +12,11 @@ namespace ActiveActive.LocalWorld.Backup;
 /// The "restore from backup" drill: backs up a world while callers write to both sites, restores the backup to an empty world, and checks
 /// that world's responses.
 /// </summary>
-/// <param name="http">Makes all calls.</param>
 /// <param name="seed">The callers' seed.</param>
 /// <param name="length">How long they run before the backup; they run a quarter of that after it.</param>
 /// <param name="voice">Reports progress.</param>
 /// <param name="time">The clock.</param>
-internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, ChaosVoice voice, TimeProvider time)
+internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, TimeProvider time)
 {
     private const int Clients = 4;
     private const int Keys = 40;
@@ -37,29 +35,18 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
     /// <returns>What the backup must contain of their history.</returns>
     public async Task<BackedUpHistory> BackUpAsync(RunningWorld world, string file, CancellationToken cancellationToken)
     {
-        var addresses = ShopAddresses.Of(world.Plan, world.Key.Text);
         for (var register = 0; register < PlainRegisters; register++)
-            await AskAsync(HttpMethod.Put, register, new JsonObject { ["value"] = register }, addresses, cancellationToken);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var clients = StartClients(addresses, stop.Token, cancellationToken);
-        long began, ended;
-        try
+            await AskAsync(HttpMethod.Put, register, new JsonObject { ["value"] = register }, world.Clients, cancellationToken);
+        return await Workload.DuringAsync(stop => StartClients(world.Clients, stop, cancellationToken), async callers =>
         {
             await Task.Delay(length, time, cancellationToken);
-            began = time.GetTimestamp();
+            var began = time.GetTimestamp();
             await OperatorRun.BackupAsync(world.Plan, file, cancellationToken);
-            ended = time.GetTimestamp();
-            voice.Say($"backed up within {time.GetElapsedTime(began, ended).TotalSeconds:0.0} s, while {clients.Length} callers worked");
+            var ended = time.GetTimestamp();
+            voice.Say($"backed up within {time.GetElapsedTime(began, ended).TotalSeconds:0.0} s, while {callers} callers worked");
             await Task.Delay(length / 4, time, cancellationToken);
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await Task.WhenAll(clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await Task.WhenAll(clients);
-        return new BackedUpHistory(WorldOptions.Sites[0], began, ended);
+            return new BackedUpHistory(WorldOptions.Sites[0], began, ended);
+        }, cancellationToken);
     }
 
     /// <summary>Reads everything through every site of the restored world, and checks it against the history.</summary>
@@ -67,12 +54,10 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
     public async Task<IReadOnlyList<CheckVerdict>> JudgeAsync(
         RunningWorld world, BackedUpHistory history, CancellationToken cancellationToken)
     {
-        var addresses = ShopAddresses.Of(world.Plan, world.Key.Text);
-        var callers = addresses.Sites.ToDictionary(site => site, site => addresses.CallerAt(site, http, time));
-        var operators = new OperatorClient(http, addresses, time);
-        var silos = (await operators.WorldAsync(cancellationToken)).Silos
-            .Select(silo => new SiloCaller(http, world.Key, silo)).ToArray();
-        var reader = new FinalReader(operators, callers, silos, MemoryAge, time);
+        var (clients, callers) = (world.Clients, world.Clients.Callers());
+        var silos = (await clients.Admin.GetWorldAsync(cancellationToken)).Silos
+            .Select(silo => new SiloCaller(clients.Http, world.Key.Text, silo)).ToArray();
+        var reader = new FinalReader(clients.Admin, callers, silos, MemoryAge, time);
         var (replicated, strong) = (history.Of(_load.Replicated.Operations).ToArray(), new HistoryRecorder(time));
         foreach (var operation in history.Of(_load.Strong.Operations)) strong.Take(operation);
         var known = strong.Operations.Count(o => o is { Outcome: RecordedOutcome.Applied, Kind: not OperationKind.Read })
@@ -87,7 +72,7 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
         var ledger = history.Of(_bank.Ledger, restoredAt);
         var header = new RunHeader
         {
-            Seed = seed, Seconds = 0, Profile = world.Plan.Options.Profile, Sites = [.. addresses.Sites], BeganAt = 0,
+            Seed = seed, Seconds = 0, Profile = world.Plan.Options.Profile, Sites = [.. callers.Keys], BeganAt = 0,
             StoppedAt = history.EndedAt, UnitsPerSecond = time.TimestampFrequency, WholeAfterSeconds = 0,
             ConvergedAfterSeconds = after?.TotalSeconds, Silos = [.. silos.Select(s => s.Name)], Unshipped = unshipped,
         };
@@ -100,7 +85,7 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
             known > 0 ? [] : ["none was."]);
         var plain = new List<string>();
         for (var register = 0; register < PlainRegisters; register++)
-            if (await AskAsync(HttpMethod.Get, register, null, addresses, cancellationToken) is var value && value != register)
+            if (await AskAsync(HttpMethod.Get, register, null, clients, cancellationToken) is var value && value != register)
                 plain.Add($"register {register} is {value?.ToString(CultureInfo.InvariantCulture) ?? "absent"}.");
         // The check of the same name requires faults, and this run had none.
         var run = new RecordedRun(header, strong.Operations, replicated, states, []) { Answers = answers, Ledgers = [ledger] };
@@ -113,24 +98,23 @@ internal sealed class BackupDrill(HttpClient http, int seed, TimeSpan length, Ch
 
     /// <summary>Writes or reads a site-local register, retrying until it gets a response.</summary>
     private async Task<long?> AskAsync(
-        HttpMethod method, int register, JsonObject? body, ShopAddresses addresses, CancellationToken cancellationToken)
+        HttpMethod method, int register, JsonObject? body, WorldClients clients, CancellationToken cancellationToken)
     {
         var site = WorldOptions.Sites[0];
-        var caller = new TestCaller(http, [addresses.From(site)[0]], site, time);
+        var caller = new TestCaller(clients.Http, [clients.Addresses.Gateways[site]], site, time);
+        var call = new GatewayCall { Method = method, Path = $"/test/plain/backup-{register}", Body = body };
         var answer = await new Polling(time, SettleWithin, Pause).UntilAsync(
-            () => caller.SendAsync(method, $"/test/plain/backup-{register}", body, null, null, cancellationToken), told => told.IsSuccess,
-            cancellationToken);
+            () => caller.SendAsync(call, cancellationToken), told => told.IsSuccess, cancellationToken);
         return answer.IsSuccess ? (long?)answer.Body?["value"]
             : throw new WorldException($"site {site} does not answer {method} /test/plain: {answer.Status} {answer.Body}");
     }
 
-    private Task[] StartClients(ShopAddresses addresses, CancellationToken stop, CancellationToken abort) =>
+    private Task[] StartClients(WorldClients clients, CancellationToken stop, CancellationToken abort) =>
     [
         .. _load.StartInSites(
-            addresses.Sites.Select(site => (site, new SemaphoreSlim(Clients))), Clients, site => addresses.CallerAt(site, http, time), seed,
-            stop, abort),
-        .. from site in addresses.Sites.Index()
+            clients.Addresses.Sites.Select(site => (site, new SemaphoreSlim(Clients))), Clients, clients.CallerAt, seed, stop, abort),
+        .. from site in clients.Addresses.Sites.Index()
            let pace = new Pace(new Random(unchecked((seed * 1000) + 700 + site.Index)), time, 2 * length)
-           select _bank.RunAsync($"{site.Item}-m", new Attempts(addresses.CallerAt(site.Item, http, time), pace, time), stop, abort),
+           select _bank.RunAsync($"{site.Item}-m", new Attempts(clients.CallerAt(site.Item), pace, time), stop, abort),
     ];
 }

@@ -1,5 +1,5 @@
+using ActiveActive.Client.Admin;
 using ActiveActive.Drills.Runs;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Chaos;
@@ -46,11 +46,11 @@ internal sealed class ApplicationClients
 
     /// <summary>Reads the final state once the system is at rest.</summary>
     /// <param name="run">The shop's record: the circumstances and the faults are the same.</param>
-    /// <param name="operators">Fetches the stores' digests.</param>
+    /// <param name="admin">Fetches the stores' digests.</param>
     /// <param name="cancellationToken">Ends the run.</param>
-    public async Task<RecordedRun> SettleAsync(RecordedRun run, OperatorClient operators, CancellationToken cancellationToken)
+    public async Task<RecordedRun> SettleAsync(RecordedRun run, AdminClient admin, CancellationToken cancellationToken)
     {
-        var reader = new FinalReader(operators, _callers, [], TimeSpan.Zero, _time);
+        var reader = new FinalReader(admin, _callers, [], TimeSpan.Zero, _time);
         var (unshipped, states, after, _) =
             await reader.SettleAsync(_load.Replicated.Operations, _options.SettleWithin, cancellationToken);
         await reader.ReadRegistersAsync(_load.Strong, _options.SettleWithin, cancellationToken);

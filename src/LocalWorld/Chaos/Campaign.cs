@@ -1,7 +1,6 @@
 using System.Globalization;
 using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Chaos;
@@ -11,13 +10,11 @@ namespace ActiveActive.LocalWorld.Chaos;
 /// once the world has fully recovered.
 /// </summary>
 /// <param name="world">The world.</param>
-/// <param name="http">Makes all calls.</param>
 /// <param name="options">The first seed's options; the others follow it.</param>
 /// <param name="folder">Receives each seed's details, and the history of failed seeds.</param>
 /// <param name="voice">Prints one line per seed.</param>
 /// <param name="time">The clock.</param>
-internal sealed class Campaign(
-    RunningWorld world, HttpClient http, ChaosOptions options, string folder, ChaosVoice voice, TimeProvider time)
+internal sealed class Campaign(RunningWorld world, ChaosOptions options, string folder, ChaosVoice voice, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -62,7 +59,7 @@ internal sealed class Campaign(
         try
         {
             await UntilNothingMissingAsync(own, told, cancellationToken);
-            using var chaos = new ChaosRun(world, http, own, told, time);
+            using var chaos = new ChaosRun(world, own, told, time);
             var run = await chaos.RunAsync(cancellationToken);
             var problems = judge(run, told);
             var isKept = keepsAll || problems.Count > 0;
@@ -89,9 +86,7 @@ internal sealed class Campaign(
     private async Task UntilNothingMissingAsync(ChaosOptions own, ChaosVoice told, CancellationToken cancellationToken)
     {
         var polling = new Polling(time, own.SettleWithin, Pause);
-        var losses = new StoreLoss(
-            new OperatorClient(http, ShopAddresses.Of(world.Plan, world.Key.Text), time),
-            WorldOptions.Sites.ToDictionary(site => site, _ => new SemaphoreSlim(0)), 0, time);
+        var losses = new StoreLoss(world.Clients.Admin, WorldOptions.Sites.ToDictionary(site => site, _ => new SemaphoreSlim(0)), 0, time);
         if (await polling.WhileAsync(() => losses.MissingAsync(cancellationToken), cancellationToken) is { } missing)
             throw new WorldException($"{own.SettleWithin.TotalSeconds:0} s after the seed before, {missing}.");
         told.Say($"nothing is missing {polling.Elapsed.TotalSeconds:0.0} s after the seed before");

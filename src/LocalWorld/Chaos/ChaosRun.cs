@@ -1,15 +1,13 @@
 using System.Globalization;
 using ActiveActive.Drills.Nemesis;
 using ActiveActive.Drills.Runs;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>One run on a healthy world: clients in both sites, a nemesis, healing and settling, all recorded.</summary>
-internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions options, ChaosVoice voice, TimeProvider time)
-    : IDisposable
+internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVoice voice, TimeProvider time) : IDisposable
 {
     private const int Registers = 12;
     private const int Sets = 8;
@@ -20,8 +18,8 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
     /// <summary>How long silos trust grain memory by default.</summary>
     private static readonly TimeSpan DefaultMemoryAge = TimeSpan.FromSeconds(5);
 
-    private readonly ControlClient _control = new(world.Plan.ControlUrl, () => world.Key.Text, http.Timeout);
-    private readonly ShopAddresses _addresses = ShopAddresses.Of(world.Plan, world.Key.Text);
+    private readonly ControlClient _control = new(world.Plan.ControlUrl, () => world.Key.Text, world.Clients.Http.Timeout);
+    private readonly WorldClients _clients = world.Clients;
     private readonly Workload _load = new(options.KeyPrefix, Registers, Sets, Counters, options.Length, time);
     private readonly Dictionary<string, SemaphoreSlim> _turns = WorldOptions.Sites.ToDictionary(
         site => site, _ => new SemaphoreSlim(options.Clients));
@@ -36,51 +34,42 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
     public async Task<RecordedRun> RunAsync(CancellationToken cancellationToken)
     {
         var document = await _control.GetWorldAsync(cancellationToken);
-        _silos = [.. document.Silos.Select(silo => new SiloCaller(http, world.Key, silo))];
-        _application = options.Application is { } path ? new ApplicationClients(http, document.Silos, path, options, time) : null;
+        _silos = [.. document.Silos.Select(silo => new SiloCaller(_clients.Http, world.Key.Text, silo))];
+        _application = options.Application is { } path ? new ApplicationClients(_clients.Http, document.Silos, path, options, time) : null;
         var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), options.Areas);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var transactions = new TransactionClients(http, _addresses, options, time);
+        var transactions = new TransactionClients(_clients, options, time);
         await transactions.OpenAsync(world.Plan.Options is not { SiloProgram: null, GatewayProgram: null }, voice, cancellationToken);
-        voice.Begin(options, schedule, (2 * options.Clients * _addresses.Sites.Count()) + transactions.Count + (_application?.Count ?? 0));
-        var operators = new OperatorClient(http, _addresses, time);
+        voice.Begin(options, schedule, (2 * options.Clients * _turns.Count) + transactions.Count + (_application?.Count ?? 0));
         var began = time.GetTimestamp();
-        Task[] clients = [.. StartClients(stop.Token, cancellationToken), transactions.RunAsync(stop.Token, cancellationToken)];
-        IReadOnlyList<RecordedFault> faults;
-        TimeSpan whole;
-        try
-        {
-            var losses = new StoreLoss(operators, _turns, options.Clients, time);
-            faults = await new Nemesis(_control, losses, schedule, voice, time).RunAsync(options.Length, cancellationToken);
-            voice.Say("healing everything");
-            var healed = time.GetTimestamp();
-            await _control.HealAsync(cancellationToken);
-            await UntilWholeAsync(healed, cancellationToken);
-            whole = time.GetElapsedTime(healed);
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await Task.WhenAll(clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        // A failed client is a bug in this program: its history would be worthless.
-        await Task.WhenAll(clients);
+        var (faults, whole) = await Workload.DuringAsync(
+            stop => [.. StartClients(stop, cancellationToken), transactions.RunAsync(stop, cancellationToken)],
+            _ => BreakAndHealAsync(schedule, cancellationToken), cancellationToken);
         var stopped = time.GetTimestamp();
-        voice.Say($"clients have ended; every process is back. Waiting for both sites to agree");
-        var run = await SettleAsync(operators, began, stopped, whole, faults, cancellationToken);
-        return await transactions.SettleAsync(run, cancellationToken);
+        voice.Say("clients have ended; every process is back. Waiting for both sites to agree");
+        return await transactions.SettleAsync(await SettleAsync(began, stopped, whole, faults, cancellationToken), cancellationToken);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _control.Dispose();
 
-    private async Task<RecordedRun> SettleAsync(
-        OperatorClient operators, long began, long stopped, TimeSpan whole, IReadOnlyList<RecordedFault> faults,
-        CancellationToken cancellationToken)
+    /// <returns>The faults, and the time from healing them until the world was whole.</returns>
+    private async Task<(IReadOnlyList<RecordedFault> Faults, TimeSpan Whole)> BreakAndHealAsync(
+        IReadOnlyList<PlannedFault> schedule, CancellationToken cancellationToken)
     {
-        var callers = _addresses.Sites.ToDictionary(site => site, site => _addresses.CallerAt(site, http, time));
-        var reader = new FinalReader(operators, callers, _silos, _memoryAge, time);
+        var losses = new StoreLoss(_clients.Admin, _turns, options.Clients, time);
+        var faults = await new Nemesis(_control, losses, schedule, voice, time).RunAsync(options.Length, cancellationToken);
+        voice.Say("healing everything");
+        var healed = time.GetTimestamp();
+        await _control.HealAsync(cancellationToken);
+        await UntilWholeAsync(healed, cancellationToken);
+        return (faults, time.GetElapsedTime(healed));
+    }
+
+    private async Task<RecordedRun> SettleAsync(
+        long began, long stopped, TimeSpan whole, IReadOnlyList<RecordedFault> faults, CancellationToken cancellationToken)
+    {
+        var callers = _clients.Callers();
+        var reader = new FinalReader(_clients.Admin, callers, _silos, _memoryAge, time);
         var (_, _, agreed) = await reader.AgreeAsync(_load.Replicated.Operations, options.SettleWithin, cancellationToken);
         var heldUp = agreed is null ? null
             : await new UnfitGrains(_control, callers, _load.Replicated, options.KeyPrefix, time)
@@ -93,7 +82,7 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
             Seed = options.Seed,
             Seconds = options.Length.TotalSeconds,
             Profile = world.Plan.Options.Profile,
-            Sites = [.. _addresses.Sites],
+            Sites = [.. _clients.Addresses.Sites],
             BeganAt = began,
             StoppedAt = stopped,
             UnitsPerSecond = time.TimestampFrequency,
@@ -106,14 +95,14 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
             MaxMemoryAgeSeconds = _memoryAge.TotalSeconds,
         };
         var run = _load.ToRun(header, states, faults) with { Answers = answers };
-        return _application is null ? run : run with { Application = await _application.SettleAsync(run, operators, cancellationToken) };
+        return _application is null
+            ? run : run with { Application = await _application.SettleAsync(run, _clients.Admin, cancellationToken) };
     }
 
     private Task[] StartClients(CancellationToken stop, CancellationToken abort) =>
     [
         .. _load.StartInSites(
-            _addresses.Sites.Select(site => (site, _turns[site])), options.Clients, site => _addresses.CallerAt(site, http, time),
-            options.Seed, stop, abort),
+            _clients.Addresses.Sites.Select(site => (site, _turns[site])), options.Clients, _clients.CallerAt, options.Seed, stop, abort),
         .. _silos.Select((silo, index) => new SiloReader(
             silo, _load.Replicated, _load.Sets, _load.Counters,
             new Pace(new Random(unchecked((options.Seed * 1000) + 500 + index)), time, options.Length)).RunAsync(stop)),
@@ -143,7 +132,7 @@ internal sealed class ChaosRun(RunningWorld world, HttpClient http, ChaosOptions
         deadline.CancelAfter(options.SettleWithin);
         try
         {
-            await new ClusterProbe(http, world.Plan.Sites, world.Key, time).WaitAsync(
+            await new ClusterProbe(_clients.Http, world.Plan.Sites, world.Key, time).WaitAsync(
                 reason =>
                 {
                     if (Interlocked.Exchange(ref trouble, reason) != reason) voice.Say($"waiting for {reason}");

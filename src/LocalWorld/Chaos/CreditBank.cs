@@ -28,9 +28,9 @@ internal sealed class CreditBank(string prefix)
 
     /// <summary>Gives each customer credit, which also shows whether the shop supports it.</summary>
     /// <returns>The last answer.</returns>
-    public async Task<TestAnswer> OpenAsync(Attempts attempts, TimeSpan within, CancellationToken abort)
+    public async Task<GatewayReply> OpenAsync(Attempts attempts, TimeSpan within, CancellationToken abort)
     {
-        TestAnswer? answer = null;
+        GatewayReply? answer = null;
         foreach (var customer in _customers)
         {
             var call = GatewayCall.Write(
@@ -122,10 +122,10 @@ internal sealed class CreditBank(string prefix)
         };
         var invokedAt = attempts.Now;
         // Half of the in-doubt transfers are retried; the rest are looked up at once, while their attempt may be in flight.
-        var (outcome, body) = await attempts.WhileInDoubtAsync(call, random.Next(2) == 0 ? 1 : MostAttempts, stop, abort);
-        var told = AnswerOf(outcome, body, attempts.Now);
+        var reply = await attempts.WhileInDoubtAsync(call, random.Next(2) == 0 ? 1 : MostAttempts, stop, abort);
+        var told = AnswerOf(reply.Outcome, reply.IsSuccess ? reply.Body : null, attempts.Now);
         // A lookup aborts the attempts that have started. One may still be queued at a paused gateway or silo.
-        if (outcome == RecordedOutcome.Unknown && await AskAsync(id, attempts, abort) is { Outcome: RecordedOutcome.Applied } found)
+        if (told.Outcome == RecordedOutcome.Unknown && await AskAsync(id, attempts, abort) is { Outcome: RecordedOutcome.Applied } found)
             told = found;
         _transfers[id] = new RecordedTransfer(id, from, to, cents, invokedAt, told);
         // Retry as if the response was lost: the balances show whether it counts twice.

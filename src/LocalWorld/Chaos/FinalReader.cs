@@ -1,20 +1,19 @@
 using System.Collections.Concurrent;
+using ActiveActive.Client.Admin;
 using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Pacing;
-using ActiveActive.LocalWorld.Demo;
-using ActiveActive.LocalWorld.Demo.Calls;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>After the clients have stopped, reads what the sites hold and what every available source returns for it.</summary>
-/// <param name="operators">Fetches the stores' digests.</param>
+/// <param name="admin">Fetches the stores' digests.</param>
 /// <param name="callers">The gateway caller for each site.</param>
 /// <param name="silos">A caller per silo; none if each caller represents its site and there is no other source.</param>
 /// <param name="memoryAge">How long sites trust the memory of their grains.</param>
 /// <param name="time">The clock.</param>
 internal sealed class FinalReader(
-    OperatorClient operators, IReadOnlyDictionary<string, TestCaller> callers, IReadOnlyList<SiloCaller> silos, TimeSpan memoryAge,
+    AdminClient admin, IReadOnlyDictionary<string, TestCaller> callers, IReadOnlyList<SiloCaller> silos, TimeSpan memoryAge,
     TimeProvider time)
 {
     private const int AtOnce = 16;
@@ -63,14 +62,14 @@ internal sealed class FinalReader(
     {
         try
         {
-            var document = await operators.ReplicationAsync(cancellationToken);
+            var document = await admin.GetReplicationAsync(cancellationToken);
             var waiting = document.Sites.Where(s => s.Report is not { Outbox.Grains: 0, SilentSilos.Count: 0 })
                 .Select(s => s.Report is { } report
                     ? $"{report.Outbox.Grains} grains of site {s.Site} wait to be shipped, "
                     + $"{report.SilentSilos.Count} of its silos are silent" : $"site {s.Site} says nothing").ToArray();
             return waiting.Length == 0 ? null : string.Join("; ", waiting);
         }
-        catch (StepFailedException error)
+        catch (AdminException error)
         {
             return error.Message; // nobody answers yet
         }
@@ -130,7 +129,7 @@ internal sealed class FinalReader(
     /// <summary>
     /// All sources for an object: each gateway for each site, each silo, and any silo of the site for the store's content.
     /// </summary>
-    private IEnumerable<(string Site, string Name, Func<CancellationToken, Task<TestAnswer>> Ask)> Sources(ReplicatedOperation read)
+    private IEnumerable<(string Site, string Name, Func<CancellationToken, Task<GatewayReply>> Ask)> Sources(ReplicatedOperation read)
     {
         var path = ReplicatedClient.PathOf(read);
         foreach (var site in callers.Keys)
@@ -168,9 +167,9 @@ internal sealed class FinalReader(
     {
         try
         {
-            return await operators.DigestsAsync(site, partition, after, cancellationToken);
+            return await admin.GetDigestsAsync(site, partition, after, cancellationToken);
         }
-        catch (StepFailedException)
+        catch (AdminException)
         {
             return null;
         }

@@ -1,5 +1,4 @@
 using ActiveActive.Drills.Histories;
-using ActiveActive.Operations;
 using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Chaos;
@@ -28,7 +27,7 @@ internal sealed class SiloReader(SiloCaller silo, ReplicatedRecorder recorder, K
         }
     }
 
-    private async Task<TestAnswer> ReadAsync(ReplicatedOperation read, CancellationToken stop)
+    private async Task<GatewayReply> ReadAsync(ReplicatedOperation read, CancellationToken stop)
     {
         try
         {
@@ -36,13 +35,13 @@ internal sealed class SiloReader(SiloCaller silo, ReplicatedRecorder recorder, K
         }
         catch (OperationCanceledException)
         {
-            return new TestAnswer(RecordedOutcome.Unknown, 0, "", null);
+            return GatewayReply.None;
         }
     }
 }
 
 /// <summary>Calls one silo directly, bypassing the gateways. Thread-safe.</summary>
-internal sealed class SiloCaller(HttpClient http, OperationsKey key, WorldProcess silo)
+internal sealed class SiloCaller(HttpClient http, string key, WorldProcess silo)
 {
     /// <summary>Longer than any pause: a silo's first response after resuming is the most interesting.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -56,14 +55,11 @@ internal sealed class SiloCaller(HttpClient http, OperationsKey key, WorldProces
     /// <summary>Reads.</summary>
     /// <param name="path">Path below the address of its operations listener.</param>
     /// <param name="cancellationToken">Cancels it.</param>
-    public async Task<TestAnswer> ReadAsync(string path, CancellationToken cancellationToken)
+    public async Task<GatewayReply> ReadAsync(string path, CancellationToken cancellationToken)
     {
-        var call = GatewayCall.Get(path) with { Key = key.Text };
+        var call = GatewayCall.Get(path) with { Key = key };
         var reply = await call.SendAsync(http, silo.OperationsUrl!, Patience, cancellationToken);
-        if (!reply.IsSuccess) return new TestAnswer(RecordedOutcome.Unknown, reply.Status, "", null);
-        // An answer that cannot be read is no answer.
-        return reply.Body is null
-            ? new TestAnswer(RecordedOutcome.Unknown, 0, "", null)
-            : new TestAnswer(RecordedOutcome.Applied, reply.Status, Site, reply.Body);
+        // A response that cannot be read is no response.
+        return reply is { IsSuccess: true, Body: not null } ? reply with { Site = Site } : GatewayReply.None;
     }
 }

@@ -1,5 +1,4 @@
-using ActiveActive.LocalWorld.Demo;
-using ActiveActive.LocalWorld.Demo.Calls;
+using ActiveActive.Client.Admin;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
@@ -7,12 +6,12 @@ namespace ActiveActive.LocalWorld.Chaos;
 /// Erases a store only when the world itself reports that nothing would be lost: the other site has every write to replicated state, and
 /// both stores have every group of strong state. Anything missing at the end was then lost despite that report (O2).
 /// </summary>
-/// <param name="operators">Asks the sites.</param>
+/// <param name="admin">Asks the sites.</param>
 /// <param name="turns">Per site, the turns its replicated-state clients take for each write. All are held while a store is erased, since
 /// clients write at any moment and to either site.</param>
 /// <param name="clients">Clients of replicated state in each site.</param>
 /// <param name="time">The clock.</param>
-internal sealed class StoreLoss(OperatorClient operators, IReadOnlyDictionary<string, SemaphoreSlim> turns, int clients, TimeProvider time)
+internal sealed class StoreLoss(AdminClient admin, IReadOnlyDictionary<string, SemaphoreSlim> turns, int clients, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -56,7 +55,7 @@ internal sealed class StoreLoss(OperatorClient operators, IReadOnlyDictionary<st
     {
         try
         {
-            var replication = await operators.ReplicationAsync(cancellationToken);
+            var replication = await admin.GetReplicationAsync(cancellationToken);
             foreach (var (site, report) in replication.Sites.Select(s => (s.Site, s.Report)))
             {
                 if (report is null || report.SilentSilos.Count > 0) return $"site {site} does not say how its replicated state stands";
@@ -66,13 +65,13 @@ internal sealed class StoreLoss(OperatorClient operators, IReadOnlyDictionary<st
                     return $"{report.LostIfDied.Total} changes of site {site} would be lost";
             }
 
-            var ownership = await operators.OwnershipAsync(cancellationToken);
+            var ownership = await admin.GetOwnershipAsync(cancellationToken);
             if (ownership.At < since) return "who owns what is not known anew yet";
             if (ownership.Groups.Count == 0) return "no site says who owns what";
             var apart = ownership.Groups.Count(g => g.InSync.Count < turns.Count);
             return apart > 0 ? $"{apart} groups are in one store only" : null;
         }
-        catch (StepFailedException error)
+        catch (AdminException error)
         {
             return error.Message;
         }

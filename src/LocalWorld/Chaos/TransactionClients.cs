@@ -1,6 +1,5 @@
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Runs;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Chaos;
@@ -9,11 +8,10 @@ namespace ActiveActive.LocalWorld.Chaos;
 /// The transaction clients, three per site: one reads and writes several registers at once, one transfers amounts between registers and
 /// audits them, and one sends store credit. They share few keys, so even these few clients contend.
 /// </summary>
-/// <param name="http">The connections.</param>
-/// <param name="addresses">Gateway addresses.</param>
+/// <param name="world">Makes their callers.</param>
 /// <param name="options">Run options.</param>
 /// <param name="time">The clock.</param>
-internal sealed class TransactionClients(HttpClient http, ShopAddresses addresses, ChaosOptions options, TimeProvider time)
+internal sealed class TransactionClients(WorldClients world, ChaosOptions options, TimeProvider time)
 {
     private const int Registers = 5;
 
@@ -30,7 +28,7 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
     private int _paces;
 
     /// <summary>How many clients run; known once it is open.</summary>
-    public int Count => addresses.Sites.Count() * ((_registers is null ? 0 : 2) + (_credit is null ? 0 : 1));
+    public int Count => world.Addresses.Sites.Count() * ((_registers is null ? 0 : 2) + (_credit is null ? 0 : 1));
 
     /// <summary>Opens the accounts, before any fault. Clients whose routes are not served are skipped and reported.</summary>
     /// <param name="mayLack">Whether the world runs programs that may be of an earlier release, or have no shop.</param>
@@ -39,12 +37,12 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
     /// <exception cref="WorldException">The world's own programs do not serve them.</exception>
     public async Task OpenAsync(bool mayLack, ChaosVoice voice, CancellationToken abort)
     {
-        var (site, within) = (addresses.Sites.First(), mayLack ? Patience : options.SettleWithin);
+        var (site, within) = (world.Addresses.Sites.First(), mayLack ? Patience : options.SettleWithin);
         var (registers, credit) = (new RegisterBank($"{options.KeyPrefix}m"), new CreditBank($"{options.KeyPrefix}k"));
         _registers = IsServed("transactions over registers", await registers.OpenAsync(At(site), within, abort)) ? registers : null;
         _credit = IsServed("transfers of store credit", await credit.OpenAsync(At(site), within, abort)) ? credit : null;
 
-        bool IsServed(string what, TestAnswer answer)
+        bool IsServed(string what, GatewayReply answer)
         {
             if (answer.IsSuccess) return true;
             var why = $"{what} are not served: {answer.Status} {answer.Body?.ToJsonString()}";
@@ -76,7 +74,7 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
     /// <returns>The run with what was recorded here.</returns>
     public async Task<RecordedRun> SettleAsync(RecordedRun run, CancellationToken abort)
     {
-        var (sites, within) = (addresses.Sites.ToArray(), options.SettleWithin);
+        var (sites, within) = (world.Addresses.Sites.ToArray(), options.SettleWithin);
         string[] keys = [.. _clients.SelectMany(c => c.History).SelectMany(t => t.Reads.Keys.Concat(t.Writes.Keys)).Distinct()];
         if (_credit is not null) await _credit.SettleAsync(n => At(sites[n % sites.Length]), within, abort);
         foreach (var site in sites)
@@ -92,7 +90,7 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
 
     private IEnumerable<Task> Start(CancellationToken stop, CancellationToken abort)
     {
-        foreach (var site in addresses.Sites)
+        foreach (var site in world.Addresses.Sites)
         {
             if (_credit is not null) yield return _credit.RunAsync($"{site}-k", At(site), stop, abort);
             if (_registers is null) continue;
@@ -116,6 +114,5 @@ internal sealed class TransactionClients(HttpClient http, ShopAddresses addresse
     }
 
     private Attempts At(string site) => new(
-        addresses.CallerAt(site, http, time),
-        new Pace(new Random(unchecked((options.Seed * 1000) + 700 + _paces++)), time, options.Length), time);
+        world.CallerAt(site), new Pace(new Random(unchecked((options.Seed * 1000) + 700 + _paces++)), time, options.Length), time);
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Nemesis;
 using ActiveActive.Drills.Pacing;
@@ -66,13 +65,18 @@ internal sealed class UnfitGrains(
     /// <summary>Adds one, retrying under the same id until acknowledged.</summary>
     private async Task AddAsync(string site, string key, CancellationToken cancellationToken)
     {
-        var intent = Intent(site, key, ReplicatedAction.AddNumber) with { Delta = 1, Operation = $"{key}-add" };
-        while ((await recorder.RecordAsync(intent, async operation => ReplicatedClient.ToldBy(
-                   await callers[site].SendAsync(
-                       HttpMethod.Post, ReplicatedClient.CounterPath(key), new JsonObject { ["delta"] = 1 }, operation.Operation, site,
-                       cancellationToken),
-                   operation))).Outcome != RecordedOutcome.Applied)
+        var intent = new ReplicatedOperation
+        {
+            Client = $"unfit-{site}", Site = site, Key = key, Action = ReplicatedAction.AddNumber, Delta = 1, Operation = $"{key}-add",
+            Outcome = RecordedOutcome.Unknown, InvokedAt = 0, ReturnedAt = 0,
+        };
+        var call = GatewayCall.Write(HttpMethod.Post, ReplicatedClient.CounterPath(key), new() { ["delta"] = 1 }, intent.Operation)
+            .At(site);
+        while ((await recorder.RecordAsync(intent, AttemptAsync)).Outcome != RecordedOutcome.Applied)
             await Task.Delay(Pause, time, cancellationToken);
+
+        async Task<ReplicatedOperation> AttemptAsync(ReplicatedOperation operation) =>
+            ReplicatedClient.ToldBy(await callers[site].SendAsync(call, cancellationToken), operation);
     }
 
     private async Task<string?> UntilShownAsync(string site, string[] keys, string kind, CancellationToken cancellationToken)
@@ -93,9 +97,4 @@ internal sealed class UnfitGrains(
             return answer.IsSuccess && answer.Site == site && ReplicatedClient.NumberOf(answer) == 1;
         }
     }
-
-    private static ReplicatedOperation Intent(string site, string key, ReplicatedAction action) => new()
-    {
-        Client = $"unfit-{site}", Site = site, Key = key, Action = action, Outcome = RecordedOutcome.Unknown, InvokedAt = 0, ReturnedAt = 0,
-    };
 }

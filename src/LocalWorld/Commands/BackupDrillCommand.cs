@@ -33,7 +33,7 @@ internal static class BackupDrillCommand
         var voice = new ChaosVoice(Console.Out, json, time);
         var folder = Exercise.TemporaryFolder("backup");
         var file = Path.Combine(folder, "world.backup");
-        var drill = new BackupDrill(exercise.Http, seed, length, voice, time);
+        var drill = new BackupDrill(seed, length, voice, time);
         var held = false;
         await exercise.RunAsync(async () =>
         {

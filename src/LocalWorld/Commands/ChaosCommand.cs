@@ -132,10 +132,10 @@ internal static class ChaosCommand
         var record = history ?? Path.Combine(folder, "history");
         var held = false;
         var isOver = await exercise.RunAsync(async () => held = await exercise.OnWorldAsync(optionsFor(folder), world => runs is { } many
-            ? new Campaign(world, exercise.Http, options, record, voice, time).RunAsync(
+            ? new Campaign(world, options, record, voice, time).RunAsync(
                 many, history is not null, (run, told) => Judge(run, plant, told), exercise.Interrupted)
             : RunOneAsync(
-                world, exercise.Http, options with { KeyPrefix = data is null ? "" : $"{world.Plan.RunId[..4]}-" }, history, record, plant,
+                world, options with { KeyPrefix = data is null ? "" : $"{world.Plan.RunId[..4]}-" }, history, record, plant,
                 voice, time, exercise.Interrupted)));
         if (data is null && held) Directory.Delete(folder, recursive: true);
         else if (!held) await Console.Error.WriteLineAsync(
@@ -144,10 +144,10 @@ internal static class ChaosCommand
     }
 
     private static async Task<bool> RunOneAsync(
-        RunningWorld world, HttpClient http, ChaosOptions options, string? history, string record, Anomaly? plant, ChaosVoice voice,
+        RunningWorld world, ChaosOptions options, string? history, string record, Anomaly? plant, ChaosVoice voice,
         TimeProvider time, CancellationToken cancellationToken)
     {
-        using var chaos = new ChaosRun(world, http, options, voice, time);
+        using var chaos = new ChaosRun(world, options, voice, time);
         var run = await chaos.RunAsync(cancellationToken);
         await RunFolder.WriteAsync(record, run, CancellationToken.None);
         var held = Judge(run, plant, voice).Length == 0;

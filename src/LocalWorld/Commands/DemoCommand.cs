@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActiveActive.LocalWorld.Demo;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Commands;
@@ -36,9 +35,9 @@ internal static class DemoCommand
         var folder = data ?? Exercise.TemporaryFolder("demo");
         // Why the tour failed; null if it passed. Repeated at the very end, after the shutdown output.
         string? failure = "the tour did not come to its end";
-        ITourVoice voice = json ? new JsonVoice(Console.Out) : new PlainVoice(Console.Out);
+        var voice = new TourVoice(Console.Out, json);
         await exercise.RunAsync(async () => failure = await exercise.OnWorldAsync(
-            optionsFor(folder), world => TourAsync(world, exercise.Http, voice, time, exercise.Interrupted), stopsGracefully: true));
+            optionsFor(folder), world => TourAsync(world, voice, time, exercise.Interrupted), stopsGracefully: true));
         if (failure is not null)
             await Console.Error.WriteLineAsync($"localworld: {failure}. Data and logs of the tour are in {folder}");
         else if (data is null) Directory.Delete(folder, recursive: true);
@@ -47,10 +46,9 @@ internal static class DemoCommand
 
     /// <returns>Which step did not hold, and why; null when all did.</returns>
     private static async Task<string?> TourAsync(
-        RunningWorld world, HttpClient http, ITourVoice voice, TimeProvider time, CancellationToken cancellationToken)
+        RunningWorld world, TourVoice voice, TimeProvider time, CancellationToken cancellationToken)
     {
-        var context = new TourContext(ShopAddresses.Of(world.Plan, world.Key.Text), http, time);
-        var results = await new Tour(context, voice).RunAsync(Script.Steps, cancellationToken);
+        var results = await new Tour(world.Clients, voice, time).RunAsync(Script.Steps, cancellationToken);
         return results.Where(r => r.Failure is not null)
             .Select(r => $"step {r.Number} ({r.Step.Title}) did not hold: {r.Failure}").FirstOrDefault();
     }

@@ -16,9 +16,6 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
     public IWorldReporter Reporter { get; } =
         json ? new JsonReporter(Console.Out, time) : new PlainReporter(Console.Out, Console.Error, time);
 
-    /// <summary>The connections of all callers.</summary>
-    public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) });
-
     /// <summary>Cancelled by Ctrl-C.</summary>
     public CancellationToken Interrupted => _interrupts.First;
 
@@ -30,7 +27,7 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
         {
             await work();
         }
-        catch (WorldException error)
+        catch (Exception error) when (error is WorldException or ActiveActiveException)
         {
             Reporter.Failed(error.Message);
         }
@@ -62,11 +59,7 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        Http.Dispose();
-        _interrupts.Dispose();
-    }
+    public void Dispose() => _interrupts.Dispose();
 
     /// <summary>A folder that other users may enter, because a server of profile 'services' may run as one of them.</summary>
     public static string TemporaryFolder(string purpose)

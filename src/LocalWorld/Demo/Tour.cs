@@ -1,4 +1,8 @@
+using ActiveActive.Drills.Histories;
 using ActiveActive.LocalWorld.Demo.Load;
+using ActiveActive.LocalWorld.Demo.Steps;
+using ActiveActive.LocalWorld.Launch;
+using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Demo;
 
@@ -6,15 +10,37 @@ namespace ActiveActive.LocalWorld.Demo;
 /// Runs the steps in sequence, each under its own load, and checks the common invariants: no call of the load fails, and every acknowledged
 /// write is applied exactly once. The first failing step ends the tour.
 /// </summary>
-internal sealed class Tour(TourContext context, ITourVoice voice)
+internal sealed class Tour(WorldClients world, TourVoice voice, TimeProvider time)
 {
-    private readonly List<IReadOnlyCollection<WriteRecord>> _unchecked = [];
+    /// <summary>
+    /// Timeout for calls to become calm again and for the sites to converge. The actual time is measured; this is only when a tour gives
+    /// up, even on a busy machine.
+    /// </summary>
+    public static readonly TimeSpan RecoverWithin = TimeSpan.FromSeconds(120);
+
+    /// <summary>Longest time for a process, or a site, to be replaced.</summary>
+    public static readonly TimeSpan ReplaceWithin = TimeSpan.FromSeconds(180);
+
+    /// <summary>The polling interval.</summary>
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Writes of steps that ended with a site down.</summary>
+    private readonly List<ReplicatedOperation> _unchecked = [];
+
+    /// <summary>Part of every key the tour writes, so several tours can run on one world.</summary>
+    public string Id { get; } = Guid.NewGuid().ToString("N")[..6];
+
+    /// <summary>What was bought in each site, for later steps to look for.</summary>
+    public Dictionary<string, Purchase> Purchases { get; } = [];
+
+    /// <summary>The fault that keeps a site down; null while none does.</summary>
+    public FaultStatus? SiteFault { get; set; }
 
     /// <summary>Runs the steps.</summary>
     /// <returns>A result per step that was begun.</returns>
     public async Task<IReadOnlyList<StepResult>> RunAsync(IReadOnlyList<IDemoStep> steps, CancellationToken cancellationToken)
     {
-        var began = context.Time.GetTimestamp();
+        var began = time.GetTimestamp();
         var results = new List<StepResult>();
         foreach (var step in steps)
         {
@@ -25,15 +51,15 @@ internal sealed class Tour(TourContext context, ITourVoice voice)
             if (result.Failure is not null) break;
         }
 
-        voice.Finish(results, steps.Count, context.Time.GetElapsedTime(began));
+        voice.Finish(results, steps.Count, time.GetElapsedTime(began));
         return results;
     }
 
     private async Task<StepResult> RunAsync(int number, IDemoStep step, CancellationToken cancellationToken)
     {
-        var began = context.Time.GetTimestamp();
-        using var load = LoadRun.Start([.. context.Callers.Values], $"{context.Id}-step{number}", context.Time);
-        var at = new StepContext(context, load);
+        var began = time.GetTimestamp();
+        using var at = new StepContext(this, number, world, time);
+        var load = at.Load;
         var counted = new Dictionary<string, int>();
         string? failure = null;
         try
@@ -41,9 +67,9 @@ internal sealed class Tour(TourContext context, ITourVoice voice)
             await step.ActAsync(at, cancellationToken);
             await load.StopAsync();
             failure = Judge(step, load.Report);
-            await CheckEffectsAsync(step, load, counted, cancellationToken);
+            await CheckEffectsAsync(step, at, counted, cancellationToken);
         }
-        catch (StepFailedException error)
+        catch (Exception error) when (error is StepFailedException or ActiveActiveException)
         {
             failure = error.Message;
         }
@@ -52,40 +78,32 @@ internal sealed class Tour(TourContext context, ITourVoice voice)
             await load.StopAsync();
         }
 
-        return new StepResult(number, step, failure, context.Time.GetElapsedTime(began), load.Report, counted, at.Measures);
+        return new StepResult(number, step, failure, time.GetElapsedTime(began), load.Report, counted, at.Measures);
     }
 
     private static string? Judge(IDemoStep step, LoadReport load)
     {
         if (load.Failed > 0) return $"{load.Failed} of {load.Calls} calls failed, the last with: {load.LastTrouble}";
-        if (load.Shed > 0) return $"{load.Shed} calls were not made because {LoadRun.MaxUnderWay} were under way";
+        if (load.Shed > 0) return $"{load.Shed} calls were not made because {CartLoad.MaxUnderWay} were under way";
         return load.Retried > 0 && !step.AllowsRetries
             ? $"{load.Retried} of {load.Calls} calls had to be repeated: {load.LastTrouble}" : null;
     }
 
     /// <summary>Checks this step's writes, and those of earlier steps whose lost site is back now.</summary>
-    private async Task CheckEffectsAsync(IDemoStep step, LoadRun load, Dictionary<string, int> counted, CancellationToken cancellationToken)
+    private async Task CheckEffectsAsync(
+        IDemoStep step, StepContext at, Dictionary<string, int> counted, CancellationToken cancellationToken)
     {
-        _unchecked.Add(load.Writes);
+        _unchecked.AddRange(at.Load.Writes);
         if (step.LostSite is { } lost)
         {
-            foreach (var site in context.Addresses.Sites.Where(s => s != lost))
-                counted[site] = await EffectCheck.RequireOwnAsync(load.Writes, site, context.Callers[site], cancellationToken);
+            foreach (var shopper in at.Shoppers.Values.Where(s => s.Site != lost))
+                counted[shopper.Site] = await CartCheck.RequireOwnAsync(at.Load.Writes, shopper, cancellationToken);
             return;
         }
 
-        foreach (var writes in _unchecked.ToArray())
-        {
-            foreach (var site in context.Addresses.Sites)
-                await EffectCheck.SettleAsync(writes, site, context.Callers[site], cancellationToken);
-            foreach (var site in context.Addresses.Sites)
-            {
-                var held = await EffectCheck.RequireAllAsync(writes, site, context.Callers[site], context.Time, cancellationToken);
-                counted[site] = counted.GetValueOrDefault(site) + held;
-            }
-
-            _unchecked.Remove(writes);
-        }
+        var held = await CartCheck.RequireAllAsync(_unchecked, at.Shoppers, at.Polling(RecoverWithin), cancellationToken);
+        foreach (var site in at.Shoppers.Keys) counted[site] = held;
+        _unchecked.Clear();
     }
 }
 
@@ -99,4 +117,4 @@ internal sealed class Tour(TourContext context, ITourVoice voice)
 /// <param name="Measures">What the step measured.</param>
 internal sealed record StepResult(
     int Number, IDemoStep Step, string? Failure, TimeSpan Elapsed, LoadReport Load,
-    IReadOnlyDictionary<string, int> WritesChecked, IReadOnlyDictionary<string, object> Measures);
+    IReadOnlyDictionary<string, int> WritesChecked, IReadOnlyDictionary<string, double> Measures);

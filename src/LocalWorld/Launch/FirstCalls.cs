@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ActiveActive.LocalWorld.Demo.Calls;
 
 namespace ActiveActive.LocalWorld.Launch;
 
@@ -8,7 +7,7 @@ namespace ActiveActive.LocalWorld.Launch;
 /// compile code.
 /// </summary>
 /// <remarks>It leaves only empty carts behind: all other calls are reads, or are rejected.</remarks>
-internal sealed class FirstCalls(HttpClient http, ShopAddresses addresses, TimeProvider time)
+internal sealed class FirstCalls(WorldClients clients, TimeProvider time)
 {
     private const string Name = "first-calls";
 
@@ -34,8 +33,8 @@ internal sealed class FirstCalls(HttpClient http, ShopAddresses addresses, TimeP
         using var limit = new CancellationTokenSource(Longest, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         await Task.WhenAll(
-            from gateway in addresses.Gateways.Values
-            from site in addresses.Sites
+            from gateway in clients.Addresses.Gateways.Values
+            from site in clients.Addresses.Sites
             select MakeAsync(rounds, gateway, site, either.Token));
         cancellationToken.ThrowIfCancellationRequested();
     }
@@ -48,7 +47,7 @@ internal sealed class FirstCalls(HttpClient http, ShopAddresses addresses, TimeP
                 using var request = call.ToRequest(gateway);
                 try
                 {
-                    using var response = await http.SendAsync(request, cancellationToken);
+                    using var response = await clients.Http.SendAsync(request, cancellationToken);
                 }
                 catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
                 {

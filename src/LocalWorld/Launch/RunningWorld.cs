@@ -1,5 +1,4 @@
 using ActiveActive.LocalWorld.Control;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Faults;
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Roles;
@@ -15,11 +14,12 @@ namespace ActiveActive.LocalWorld.Launch;
 /// <summary>A world from start to end. However it ends, nothing is left running.</summary>
 internal sealed class RunningWorld
 {
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
     private readonly TimeProvider _time;
     private readonly IWorldReporter _reporter;
     private readonly Stack<Func<CancellationToken, Task>> _undo = new();
     private FaultInjector? _faults;
-    private HttpClient? _http;
     private Supervisor? _supervisor;
 
     private RunningWorld(TimeProvider time, IWorldReporter reporter)
@@ -33,6 +33,9 @@ internal sealed class RunningWorld
 
     /// <summary>The key of its operating endpoints.</summary>
     public OperationsKey Key { get; private set; } = null!;
+
+    /// <summary>Calls it.</summary>
+    public WorldClients Clients { get; private set; } = null!;
 
     /// <summary>Events that hubs were made to redeliver.</summary>
     public long EventsRepeated => _faults?.EventsRepeated ?? 0;
@@ -63,8 +66,16 @@ internal sealed class RunningWorld
     /// <summary>Completes when every process serves and neither site lacks anything: checks of its responses start here.</summary>
     /// <exception cref="WorldException">That did not happen within the startup timeout.</exception>
     public Task WholeAsync(CancellationToken cancellationToken) => InTimeAsync(
-        "whole", (missing, stop) => WholeWorld.WaitAsync(
-            new OperatorClient(_http!, ShopAddresses.Of(Plan, Key.Text), _time), missing, _time, stop), cancellationToken);
+        "whole",
+        async (missing, stop) =>
+        {
+            while (await Clients.MissingAsync(stop) is { } what)
+            {
+                missing(what);
+                await Task.Delay(Pause, _time, stop);
+            }
+        },
+        cancellationToken);
 
     /// <summary>Stops everything gracefully: callers first, stores last.</summary>
     /// <param name="hurry">Cancelled when the grace period is over; anything still running is then killed.</param>
@@ -90,9 +101,10 @@ internal sealed class RunningWorld
     private async Task StartAsync(WorldOptions options, CancellationToken cancellationToken)
     {
         var began = _time.GetTimestamp();
-        var http = _http = Own(new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) }));
+        var http = Own(new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) }));
         var prepared = Own(await PreparedWorld.OpenAsync(options, http, _time, cancellationToken));
         (Plan, Key) = (prepared.Plan, prepared.Key);
+        Clients = Own(new WorldClients(WorldAddresses.Of(Plan, Key.Text), _time));
         var (specs, folder, runId) = (prepared.Processes, Plan.Folder, Plan.RunId);
         var logs = Own(new FileLogs(new RotatingLog(folder.LogOf("launcher"), _time)));
 
@@ -119,7 +131,7 @@ internal sealed class RunningWorld
         _reporter.Ready(Plan, Key.Text, board.Current, _time.GetElapsedTime(began));
 
         var ending = new CancellationTokenSource();
-        var joining = JoinAsync(supervisor, http, ending.Token);
+        var joining = JoinAsync(supervisor, ending.Token);
         _undo.Push(async _ =>
         {
             await ending.CancelAsync();
@@ -129,11 +141,11 @@ internal sealed class RunningWorld
     }
 
     /// <summary>The other silos join, and compile what their first callers will need.</summary>
-    private async Task JoinAsync(Supervisor supervisor, HttpClient http, CancellationToken cancellationToken)
+    private async Task JoinAsync(Supervisor supervisor, CancellationToken cancellationToken)
     {
         await supervisor.StartOthersAsync(new JoiningPace(_time, ProcessorTimes.Read), cancellationToken);
         if (Plan.Options is { Silos: > 1, OwnSilos: false })
-            await new FirstCalls(http, ShopAddresses.Of(Plan, Key.Text), _time).MakeEverywhereAsync(cancellationToken);
+            await new FirstCalls(Clients, _time).MakeEverywhereAsync(cancellationToken);
     }
 
     private async Task UntilReadyAsync(Supervisor supervisor, HttpClient http, Action<string> missing, CancellationToken cancellationToken)
@@ -153,7 +165,7 @@ internal sealed class RunningWorld
             cancellationToken);
         if (Plan.Options.OwnSilos) return;
         await new ClusterProbe(http, Plan.Sites, Key, _time).WaitAsync(missing, cancellationToken);
-        await new FirstCalls(http, ShopAddresses.Of(Plan, Key.Text), _time).MakeAsync(cancellationToken);
+        await new FirstCalls(Clients, _time).MakeAsync(cancellationToken);
     }
 
     /// <summary>Waits at most for the startup timeout.</summary>

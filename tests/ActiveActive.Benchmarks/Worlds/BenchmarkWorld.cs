@@ -95,6 +95,9 @@ internal sealed class BenchmarkWorld : IDisposable
             s => s.Report is not { LostIfDied: { Total: 0, IsComplete: true } } report || report.At < asked)) await Task.Delay(100);
     }
 
+    /// <summary>A new client of <see cref="Gateway"/>.</summary>
+    public HttpClient NewCaller() => new(new SocketsHttpHandler { UseProxy = false, UseCookies = false }) { BaseAddress = Gateway };
+
     public void Dispose()
     {
         Admin.Dispose();

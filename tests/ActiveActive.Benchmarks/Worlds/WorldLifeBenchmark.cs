@@ -35,7 +35,7 @@ internal static class WorldLifeBenchmark
     public static async Task<IReadOnlyList<Comparison>> ColdAsync(BenchmarkOptions options, Action<string> progress)
     {
         using var world = await BenchmarkWorld.StartAsync("services", options.SiloSettings);
-        using var http = Caller(world);
+        using var http = world.NewCaller();
         var writes = Writes(http, "cold", 2_000);
         progress($"three minutes of {options.Callers} callers");
         var rates = new List<double>();
@@ -51,7 +51,7 @@ internal static class WorldLifeBenchmark
     {
         // With three silos a site, two cores do not keep up with the rate.
         using var world = await BenchmarkWorld.StartAsync("services", options.SiloSettings, "--silos", "1");
-        using var http = Caller(world);
+        using var http = world.NewCaller();
         var minutes = options.Minutes ?? 30;
         var failed = 0;
         var mixed = Paced(Writes(http, "busy", Busy), Writes(http, "once", NewPerSecond * 60 * minutes), failure =>
@@ -73,9 +73,6 @@ internal static class WorldLifeBenchmark
 
         return [];
     }
-
-    private static HttpClient Caller(BenchmarkWorld world) =>
-        new(new SocketsHttpHandler { UseProxy = false, UseCookies = false }) { BaseAddress = world.Gateway };
 
     private static Variant Writes(HttpClient http, string name, int grains) => WorldWriteBenchmark.Write(
         name, http, HttpMethod.Post, "test/replicated/counter", [.. Enumerable.Range(0, grains).Select(k => $"{name}{k}")], "delta");

@@ -24,7 +24,7 @@ internal static class WorldWriteBenchmark
     {
         progress($"starts a world of profile {profile}");
         using var world = await BenchmarkWorld.StartAsync(profile, options.SiloSettings);
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, UseCookies = false }) { BaseAddress = world.Gateway };
+        using var http = world.NewCaller();
         var owned = await OwnedAsync(world, http);
         var plain = Write("plain", http, HttpMethod.Put, "test/plain", [.. Enumerable.Range(0, Keys).Select(k => $"k{k}")], "value");
         var replicated = Write(

@@ -16,8 +16,8 @@ public sealed class TestCallerTests
     [InlineData(500, """{"outcome":"applied"}""", RecordedOutcome.Applied)]
     [InlineData(503, "null", RecordedOutcome.Unknown)]
     [InlineData(502, "\"bad gateway\"", RecordedOutcome.Unknown)]
-    public void Judge_AnAnswer_IsWhatItSays(int status, string body, RecordedOutcome expected) =>
-        Assert.Equal(expected, TestCaller.Judge(status, "a", JsonNode.Parse(body)).Outcome);
+    public void Reply_AnyStatus_HasTheOutcomeItStates(int status, string body, RecordedOutcome expected) =>
+        Assert.Equal(expected, GatewayReply.Of(status, "a", JsonNode.Parse(body)).Outcome);
 
     [Fact]
     public void Next_AsTimePasses_UsesNewKeysAndSomeOldOnes()
@@ -42,7 +42,7 @@ public sealed class TestCallerRouteTests
         var caller = new TestCaller(new HttpClient(handler), ["http://own", "http://next", "http://last"], "a", time);
         async Task<string> AskAsync()
         {
-            var answer = await caller.SendAsync(HttpMethod.Get, "/x", null, null, null, default);
+            var answer = await caller.SendAsync(GatewayCall.Get("/x"), default);
             return $"{handler.Last} {answer.Outcome}";
         }
 

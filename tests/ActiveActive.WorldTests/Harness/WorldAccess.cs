@@ -3,7 +3,8 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActiveActive.LocalWorld.Demo.Calls;
+using ActiveActive.Client.Admin;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.World;
 
@@ -17,9 +18,10 @@ internal sealed class WorldAccess : IDisposable
         World = world;
         Control = control;
         Key = key;
-        Addresses = new ShopAddresses(
+        Addresses = new WorldAddresses(
             world.Gateways.ToDictionary(g => g.Site, g => g.Endpoint), world.Gateways.ToDictionary(g => g.Site, g => g.OperationsUrl!),
             key);
+        Clients = new WorldClients(Addresses, TimeProvider.System);
     }
 
     /// <summary>The document as it was when the world had become whole.</summary>
@@ -32,13 +34,13 @@ internal sealed class WorldAccess : IDisposable
     public string Key { get; }
 
     /// <summary>Where callers and operators go.</summary>
-    public ShopAddresses Addresses { get; }
+    public WorldAddresses Addresses { get; }
 
     /// <summary>Follows no redirects and keeps no cookies.</summary>
-    public HttpClient Http { get; } = new(new SocketsHttpHandler
-    {
-        UseProxy = false, AllowAutoRedirect = false, UseCookies = false, ConnectTimeout = TimeSpan.FromSeconds(2),
-    });
+    public HttpClient Http => Clients.Http;
+
+    /// <summary>The launcher's own clients.</summary>
+    public WorldClients Clients { get; }
 
     /// <summary>Reads what <c>world.json</c> says about a world that is ready, and waits until it is whole.</summary>
     public static async Task<WorldAccess> OpenAsync(LauncherProcess launcher)
@@ -50,15 +52,15 @@ internal sealed class WorldAccess : IDisposable
         var access = new WorldAccess(
             world, (string)launcher.Starting!["control"]!, (await File.ReadAllTextAsync(Path.Combine(launcher.Data, "admin.key"))).Trim());
         await Until.HoldsAsync("the world to be whole", access.MissingAsync);
-        access.World = await access.Operator.WorldAsync(TestContext.Current.CancellationToken);
+        access.World = await access.Admin.GetWorldAsync(TestContext.Current.CancellationToken);
         return access;
     }
 
     /// <summary>What keeps the world from being whole; null when nothing does.</summary>
-    public Task<string?> MissingAsync() => WholeWorld.MissingAsync(Operator, TestContext.Current.CancellationToken);
+    public Task<string?> MissingAsync() => Clients.MissingAsync(TestContext.Current.CancellationToken);
 
     /// <summary>What an operator can do.</summary>
-    public OperatorClient Operator => new(Http, Addresses, TimeProvider.System);
+    public AdminClient Admin => Clients.Admin;
 
     /// <summary>All faults, oldest first.</summary>
     public async Task<IReadOnlyList<FaultStatus>> FaultsAsync()
@@ -79,8 +81,18 @@ internal sealed class WorldAccess : IDisposable
         }
     }
 
-    /// <summary>A caller of a site.</summary>
-    public ShopCaller Caller(string site) => new(Http, Addresses, site, TimeProvider.System);
+    /// <summary>Makes a call as a caller of a site would: it retries an attempt that may succeed later, for a while.</summary>
+    public Task<GatewayReply> CallAsync(string site, GatewayCall call, CancellationToken stop)
+    {
+        var caller = Clients.CallerAt(site);
+        return new Polling(TimeProvider.System, TimeSpan.FromSeconds(20), TimeSpan.FromMilliseconds(200))
+            .UntilAsync(() => caller.SendAsync(call, stop), IsFinal, stop);
+    }
+
+    /// <summary>Makes a call, and retries until this very site gives a final response.</summary>
+    public Task<GatewayReply> CallAtAsync(string site, GatewayCall call) => Until.AnswerAsync(
+        $"site {site} to answer {call.Method} {call.Path}", () => CallAsync(site, call.At(site), TestContext.Current.CancellationToken),
+        reply => reply.Site == site && IsFinal(reply));
 
     /// <summary>Sends one request, with the key or without it.</summary>
     public Task<HttpResponseMessage> SendAsync(HttpMethod method, string address, JsonObject? body = null, bool withKey = false)
@@ -92,5 +104,7 @@ internal sealed class WorldAccess : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Http.Dispose();
+    public void Dispose() => Clients.Dispose();
+
+    private static bool IsFinal(GatewayReply reply) => reply.Status is not (0 or 429 or >= 500);
 }

@@ -53,8 +53,10 @@ public abstract class WorldFixture(string profile) : IAsyncLifetime
     /// <summary>A tour of a few steps.</summary>
     internal async Task TourAsync(params IDemoStep[] steps)
     {
-        var context = new TourContext(Access.Addresses, Access.Http, TimeProvider.System);
-        var results = await new Tour(context, new TestVoice()).RunAsync(steps, TestContext.Current.CancellationToken);
+        using var told = new StringWriter();
+        var results = await new Tour(Access.Clients, new TourVoice(told, json: false), TimeProvider.System)
+            .RunAsync(steps, TestContext.Current.CancellationToken);
+        TestContext.Current.TestOutputHelper?.WriteLine(told.ToString());
         Assert.All(results, r => Assert.True(r.Failure is null, $"{r.Step.Title}: {r.Failure}"));
         Assert.Equal(steps.Length, results.Count);
     }
@@ -130,23 +132,5 @@ public abstract class WorldFixture(string profile) : IAsyncLifetime
         if (PostgresBinaries.Installed().Count == 0) missing.Add("postgresql");
         if (InstalledProgram.Find("etcd") is null) missing.Add("etcd-server");
         return missing.Count == 0 ? null : $"needs real servers: apt-get install {string.Join(' ', missing)}";
-    }
-
-    /// <summary>Tells the tour to the test's output.</summary>
-    private sealed class TestVoice : ITourVoice
-    {
-        public void Begin(int number, int count, IDemoStep step) => Tell(voice => voice.Begin(number, count, step));
-
-        public void End(StepResult result) => Tell(voice => voice.End(result));
-
-        public void Finish(IReadOnlyList<StepResult> results, int planned, TimeSpan elapsed) =>
-            Tell(voice => voice.Finish(results, planned, elapsed));
-
-        private static void Tell(Action<PlainVoice> tell)
-        {
-            using var text = new StringWriter();
-            tell(new PlainVoice(text));
-            TestContext.Current.TestOutputHelper?.WriteLine(text.ToString());
-        }
     }
 }

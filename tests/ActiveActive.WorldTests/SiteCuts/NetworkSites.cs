@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.Admin;
-using ActiveActive.LocalWorld.Demo.Calls;
+using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Services;
 using ActiveActive.Operations;
@@ -56,7 +56,7 @@ internal sealed class NetworkSites : IAsyncDisposable
     public TestNetwork Network => Arbiter.Network;
 
     /// <summary>Where clients and operators go.</summary>
-    public ShopAddresses Addresses { get; private set; } = null!;
+    public WorldAddresses Addresses { get; private set; } = null!;
 
     /// <summary>The silos, by name.</summary>
     public IReadOnlyDictionary<string, PlacedHost> Silos { get; private set; } = null!;
@@ -77,7 +77,7 @@ internal sealed class NetworkSites : IAsyncDisposable
         _certificates = SiteLinkCertificateFiles.Ensure(
             Path.Combine(_folder, "certs"), Names.Select(SiteId.Parse), [.. Names.Select(HostOf)], TimeProvider.System);
         var key = OperationsKeyFile.ReadOrCreate(KeyFile).Text;
-        Addresses = new ShopAddresses(
+        Addresses = new WorldAddresses(
             Names.ToDictionary(s => s, s => $"http://{HostOf(s)}:8080"), Names.ToDictionary(s => s, s => $"http://{HostOf(s)}:8090"), key);
         foreach (var site in Names)
         {

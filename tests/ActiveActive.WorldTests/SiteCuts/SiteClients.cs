@@ -2,8 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using ActiveActive.Drills.Histories;
-using ActiveActive.LocalWorld.Chaos;
-using ActiveActive.LocalWorld.Demo.Calls;
+using ActiveActive.Drills.Pacing;
 using ActiveActive.WorldTests.Harness;
 using ActiveActive.WorldTests.Networks;
 
@@ -52,10 +51,9 @@ internal sealed class SiteClients : IAsyncDisposable
     }
 
     /// <summary>Reads every register through both sites, as part of the history. Once the clients have ended.</summary>
-    public Task ReadEverythingAsync(ShopAddresses addresses) =>
-        new FinalReader(
-            new OperatorClient(_http.Values.First(), addresses, TimeProvider.System), _callers, [], TimeSpan.Zero, TimeProvider.System)
-            .ReadRegistersAsync(_history, LastResort.Limit, TestContext.Current.CancellationToken);
+    public Task ReadEverythingAsync() => StrongClient.ReadAllAsync(
+        _history, _callers, atOnce: 16, new Polling(TimeProvider.System, LastResort.Limit, TimeSpan.FromMilliseconds(300)),
+        TestContext.Current.CancellationToken);
 
     public async ValueTask DisposeAsync()
     {
@@ -69,8 +67,8 @@ internal sealed class SiteClients : IAsyncDisposable
     {
         var pace = new Pace(new Random(seed), TimeProvider.System, TimeSpan.MaxValue);
         return new StrongClient(
-            $"{site}-{group}", _callers[site], _history, () => keys.Next(group, pace), () => Interlocked.Increment(ref _lastValue), pace)
-            .RunAsync(_stop.Token, CancellationToken.None);
+            $"{site}-{group}", new Attempts(_callers[site], pace, TimeProvider.System), _history, () => keys.Next(group, pace),
+            () => Interlocked.Increment(ref _lastValue)).RunAsync(_stop.Token, CancellationToken.None);
     }
 
     private static HttpClient HttpFrom(TestNetwork network, string place) => new(new SocketsHttpHandler

@@ -75,7 +75,7 @@ public sealed class SiteCutRun : IAsyncLifetime
             foreach (var site in NetworkSites.Names)
             {
                 await sites.MoveAsync([.. Enumerable.Range(0, NetworkSites.Groups)], site);
-                await clients.ReadEverythingAsync(sites.Addresses);
+                await clients.ReadEverythingAsync();
             }
         }
         finally

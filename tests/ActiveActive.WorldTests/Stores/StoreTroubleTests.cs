@@ -62,7 +62,7 @@ public sealed class StoreTroubleTests(ServicesWorld world) : Worlds.WorldTests(w
     {
         if (what == "hangs" && isOn)
         {
-            await World.Access.Operator.InjectAsync(
+            await World.Access.Clients.InjectAsync(
                 new FaultRequest { Kind = FaultKinds.Pause, Target = "store-a", DurationSeconds = 600 }, TestContext.Current.CancellationToken);
         }
         else if (what == "hangs")

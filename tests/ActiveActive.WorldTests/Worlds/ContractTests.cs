@@ -109,14 +109,14 @@ public sealed class ContractTests(EmbeddedWorld world) : WorldTests(world)
     [Fact]
     public async Task Pause_ItsTimeIsOver_EndsByItself()
     {
-        var store = (await World.Access.Operator.WorldAsync(default)).Stores.First(s => s.Name == "store-b");
-        await World.Access.Operator.InjectAsync(
+        var store = (await World.Access.Admin.GetWorldAsync(default)).Stores.First(s => s.Name == "store-b");
+        await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Pause, Target = store.Name, DurationSeconds = 600 },
             TestContext.Current.CancellationToken);
         await Until.HoldsAsync("the store to be stopped", () => Task.FromResult(Until.IsStopped(store.Pid!.Value) ? null : "it runs"));
         await World.Access.HealAsync(store.Name);
 
-        var fault = await World.Access.Operator.InjectAsync(
+        var fault = await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Pause, Target = store.Name, DurationSeconds = 2 }, TestContext.Current.CancellationToken);
         await Until.HoldsAsync("the pause to end by itself", async () =>
             (await World.Access.FaultsAsync()).Single(f => f.Id == fault.Id).State is var state && state == "expired"
@@ -131,7 +131,7 @@ public sealed class ContractTests(EmbeddedWorld world) : WorldTests(world)
         // A silo that does not take the order in time makes the whole of it fail.
         await Until.HoldsAsync("the link to be cut", async () =>
         {
-            fault = await World.Access.Operator.InjectAsync(
+            fault = await World.Access.Clients.InjectAsync(
                 new FaultRequest { Kind = FaultKinds.Cut, Target = "link:a>b", DurationSeconds = 600 }, TestContext.Current.CancellationToken);
             return null;
         });
@@ -156,7 +156,7 @@ public sealed class ContractTests(EmbeddedWorld world) : WorldTests(world)
         await second.EventAsync(
             "the refusal", e => (string?)e["event"] == "failed"
             && ((string)e["message"]!).Contains("another launcher", StringComparison.Ordinal), LastResort.Limit);
-        Assert.All((await World.Access.Operator.WorldAsync(TestContext.Current.CancellationToken)).Gateways,
+        Assert.All((await World.Access.Admin.GetWorldAsync(TestContext.Current.CancellationToken)).Gateways,
             g => Assert.Equal(WorldStatus.Up, g.Status));
     }
 

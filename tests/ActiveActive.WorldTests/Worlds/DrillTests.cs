@@ -54,7 +54,7 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
     /// <summary>A panel of a figure that nobody exports stays empty without a word. Some have to have happened once, as a drill has now.</summary>
     private async Task DashboardsShowWhatThereIsAsync()
     {
-        var world = await World.Access.Operator.WorldAsync(TestContext.Current.CancellationToken);
+        var world = await World.Access.Admin.GetWorldAsync(TestContext.Current.CancellationToken);
         var exported = new HashSet<string>(StringComparer.Ordinal);
         foreach (var process in world.Silos.Concat(world.Gateways))
             foreach (var line in (await World.Access.Http.GetStringAsync($"{process.OperationsUrl}/metrics", TestContext.Current.CancellationToken)).Split('\n'))
@@ -85,7 +85,7 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         {
             using var admin = Admin();
             var (id, gateway) = await AtStepAsync(admin, step);
-            await World.Access.Operator.InjectAsync(
+            await World.Access.Clients.InjectAsync(
                 new FaultRequest { Kind = FaultKinds.Kill, Target = gateway }, TestContext.Current.CancellationToken);
 
             await PutBackAsync(admin, id, before);
@@ -170,5 +170,5 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
     }
 
     private async Task<IReadOnlyDictionary<int, string?>> OwnersAsync() =>
-        (await World.Access.Operator.OwnershipAsync(TestContext.Current.CancellationToken)).Groups.ToDictionary(g => g.Group, g => g.Owner);
+        (await World.Access.Admin.GetOwnershipAsync(TestContext.Current.CancellationToken)).Groups.ToDictionary(g => g.Group, g => g.Owner);
 }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActiveActive.Client.Admin;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
 
@@ -33,11 +32,11 @@ public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
         {
             await SetAsync(admin, "assisted");
             await MoveOnAsync();
-            await World.Access.Operator.InjectAsync(
+            await World.Access.Clients.InjectAsync(
                 new FaultRequest { Kind = FaultKinds.Kill, Target = "site:b", DurationSeconds = 600 }, TestContext.Current.CancellationToken);
 
             await PhaseAsync(admin, "loss-proposed");
-            var groups = (await World.Access.Operator.OwnershipAsync(TestContext.Current.CancellationToken)).Groups;
+            var groups = (await World.Access.Admin.GetOwnershipAsync(TestContext.Current.CancellationToken)).Groups;
             Assert.Contains(groups, g => g is { Owner: "b", IsLive: false });
             await ActAsync(admin, "approve", "lost");
             await OwnedAsync("site a to own every group", g => g.Owner == "a");
@@ -93,7 +92,7 @@ public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
         told.GetProperty("sites").EnumerateArray().Single(s => s.GetProperty("site").GetString() == "b").GetProperty("phase").GetString();
 
     private Task OwnedAsync(string what, Func<OwnershipEntry, bool> wanted) => EventuallyAsync(what, async () =>
-        (await World.Access.Operator.OwnershipAsync(TestContext.Current.CancellationToken)).Groups
+        (await World.Access.Admin.GetOwnershipAsync(TestContext.Current.CancellationToken)).Groups
             .FirstOrDefault(g => !g.IsLive || !wanted(g))?.ToString());
 
     /// <summary>A gateway hears of a decision within a second.</summary>
@@ -122,18 +121,17 @@ public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
     /// <summary>Somebody who writes one thing after the other: an element of a replicated set, then a strong register.</summary>
     private async Task WriteAsync(string site, CancellationToken enough)
     {
-        var caller = World.Access.Caller(site);
         for (var number = 1; !enough.IsCancellationRequested; number++)
         {
             try
             {
                 var item = $"{site}-{number}";
-                var added = await caller.SendAsync(GatewayCall.Write(
+                var added = await World.Access.CallAsync(site, GatewayCall.Write(
                     HttpMethod.Post, $"/test/replicated/set/{_run}", new JsonObject { ["add"] = item }, $"{_run}-{item}"), enough);
                 if (added.IsSuccess) _acknowledged[item] = true;
                 var key = $"{_run}-{site}-{number % 5}";
                 _registers[key] = (_registers.GetValueOrDefault(key).Acknowledged, number);
-                var set = await caller.SendAsync(GatewayCall.Write(
+                var set = await World.Access.CallAsync(site, GatewayCall.Write(
                     HttpMethod.Put, $"/test/strong/{key}", new JsonObject { ["value"] = number }, $"{_run}-strong-{item}"), enough);
                 if (set.IsSuccess) _registers[key] = (number, number);
             }
@@ -148,15 +146,14 @@ public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
         foreach (var site in new[] { "a", "b" })
             await EventuallyAsync($"site {site} to have every acknowledged element", async () =>
             {
-                var answer = await World.Access.Caller(site).SendToAsync(
-                    site, GatewayCall.Get($"/test/replicated/set/{_run}"), TestContext.Current.CancellationToken);
+                var answer = await World.Access.CallAtAsync(site, GatewayCall.Get($"/test/replicated/set/{_run}"));
                 var held = answer.Body?["items"]?.AsArray().Select(i => (string?)i).ToHashSet() ?? [];
                 var lost = _acknowledged.Keys.Where(item => !held.Contains(item)).ToArray();
                 return lost.Length == 0 ? null : $"{lost.Length} of {_acknowledged.Count} are missing: {string.Join(", ", lost.Take(5))}";
             });
         foreach (var (key, (acknowledged, tried)) in _registers)
         {
-            var answer = await World.Access.Caller("a").SendAsync(GatewayCall.Get($"/test/strong/{key}"), TestContext.Current.CancellationToken);
+            var answer = await World.Access.CallAsync("a", GatewayCall.Get($"/test/strong/{key}"), TestContext.Current.CancellationToken);
             Assert.True((long?)answer.Body?["value"] >= acknowledged && (long?)answer.Body?["value"] <= tried,
                 $"{key} holds {answer.Body}, and {acknowledged} was acknowledged last, {tried} tried");
         }

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Worlds;
@@ -12,10 +11,9 @@ internal static class KeptProducts
         foreach (var site in access.Addresses.Sites)
         {
             var body = new JsonObject { ["name"] = $"Kept in {site}", ["priceCents"] = 700 };
-            var answer = await access.Caller(site).SendToAsync(
-                site, GatewayCall.Write(HttpMethod.Put, $"/shop/products/kept-{site}", body, $"kept-{site}"), default);
-            Assert.True(answer.IsSuccess && answer.Site == site,
-                $"the write to site {site} answers {answer.Status} from site '{answer.Site}': {answer.LastTrouble}");
+            var answer = await access.CallAtAsync(
+                site, GatewayCall.Write(HttpMethod.Put, $"/shop/products/kept-{site}", body, $"kept-{site}"));
+            Assert.True(answer.IsSuccess, $"the write to site {site} answers {answer.Status}: {answer.Body}");
         }
     }
 
@@ -23,7 +21,7 @@ internal static class KeptProducts
     {
         foreach (var site in access.Addresses.Sites)
         {
-            var answer = await access.Caller(site).SendToAsync(site, GatewayCall.Get($"/shop/products/kept-{site}"), default);
+            var answer = await access.CallAtAsync(site, GatewayCall.Get($"/shop/products/kept-{site}"));
             Assert.Equal((site, $"Kept in {site}"), (answer.Site, (string?)answer.Body?["name"]));
         }
     }

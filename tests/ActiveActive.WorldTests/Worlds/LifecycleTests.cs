@@ -42,7 +42,7 @@ public sealed class LifecycleTests : IDisposable
         using var access = await WorldAccess.OpenAsync(first);
         await KeptProducts.WriteAsync(access);
         foreach (var name in (string[])["store-b", "a-1"])
-            await access.Operator.InjectAsync(new FaultRequest { Kind = FaultKinds.Pause, Target = name, DurationSeconds = 600 }, default);
+            await access.Clients.InjectAsync(new FaultRequest { Kind = FaultKinds.Pause, Target = name, DurationSeconds = 600 }, default);
         first.Signal(PosixSignal.Kill);
         await first.ExitAsync(EndsWithin);
         await first.NothingLeftAsync(EndsWithin);

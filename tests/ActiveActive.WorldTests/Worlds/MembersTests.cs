@@ -14,7 +14,7 @@ public abstract class MembersTests(WorldFixture world) : WorldTests(world)
     {
         using var control = await World.Access.SendAsync(HttpMethod.Get, $"{World.Access.Control}/world", withKey: true);
         var told = JsonSerializer.Deserialize(await control.Content.ReadAsStringAsync(), WorldJson.Default.WorldDocument)!;
-        var gateway = await World.Access.Operator.WorldAsync(TestContext.Current.CancellationToken);
+        var gateway = await World.Access.Admin.GetWorldAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(World.Profile, told.Profile);
         Assert.Equal(["a", "b"], told.Sites.Select(s => s.Site));
@@ -30,7 +30,7 @@ public abstract class MembersTests(WorldFixture world) : WorldTests(world)
     [Fact]
     public async Task Arbiter_IsThreeMembersOfWhichOneBelongsToNoSite()
     {
-        var members = (await World.Access.Operator.WorldAsync(TestContext.Current.CancellationToken)).Arbiters;
+        var members = (await World.Access.Admin.GetWorldAsync(TestContext.Current.CancellationToken)).Arbiters;
 
         Assert.Equal([("arbiter-a", "a"), ("arbiter-b", "b"), ("arbiter-w", "")], members.Select(m => (m.Name, m.Site)));
         Assert.All(members, m => Assert.Equal((WorldStatus.Up, World.Profile == "embedded" ? "arbiter" : "etcd"), (m.Status, m.Kind)));
@@ -70,7 +70,7 @@ public abstract class MembersTests(WorldFixture world) : WorldTests(world)
         var key = $"contract/{kind}-{target}";
         var before = await arbiter.PutAsync(key, "before");
 
-        var fault = await World.Access.Operator.InjectAsync(
+        var fault = await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = kind, Target = target, DurationSeconds = 600 }, TestContext.Current.CancellationToken);
         var after = await arbiter.PutAsync(key, "after");
         if (kind == FaultKinds.Pause) Assert.Equal("active", (await World.Access.FaultsAsync()).Single(f => f.Id == fault.Id).State);
@@ -78,7 +78,7 @@ public abstract class MembersTests(WorldFixture world) : WorldTests(world)
 
         Assert.True(after.Value > before.Value, $"revision {after} after {before}");
         await Until.HoldsAsync($"{target} to be up", async () =>
-            (await World.Access.Operator.WorldAsync(default)).Arbiters.Single(m => m.Name == target).Status is var status
+            (await World.Access.Admin.GetWorldAsync(default)).Arbiters.Single(m => m.Name == target).Status is var status
             && status == WorldStatus.Up ? null : $"it is {status}");
     }
 

@@ -116,7 +116,7 @@ public sealed class SessionTests(ServicesWorld world) : WorldTests(world)
         return by == site ? null : $"site {by} did";
     });
 
-    private async Task PauseAsync(string hub) => await World.Access.Operator.InjectAsync(
+    private async Task PauseAsync(string hub) => await World.Access.Clients.InjectAsync(
         new FaultRequest { Kind = FaultKinds.Pause, Target = hub, DurationSeconds = 600 }, TestContext.Current.CancellationToken);
 
     private async Task<(HttpStatusCode Status, string Site, JsonNode Answer)> AskAsync(string header)

@@ -73,7 +73,7 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
     public async Task Orders_OfBothSites_CountOnceAmongTheBestSellersOfEach()
     {
         await WriteAsync("a", HttpMethod.Put, $"/shop/stock/{_key}", new() { ["onHand"] = 1_000_000 }, isOwned: true);
-        await World.Access.Operator.InjectAsync(
+        await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = "hub-a", DurationSeconds = 120 }, TestContext.Current.CancellationToken);
         foreach (var (site, quantity) in new[] { ("a", 300_000), ("b", 400_000) })
         {
@@ -101,7 +101,7 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
             session = Header(first, "Session");
             return (first.StatusCode, Header(first, "Site")) == (HttpStatusCode.OK, "b") ? null : $"{first.StatusCode} from {Header(first, "Site")}";
         });
-        await World.Access.Operator.InjectAsync(
+        await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = "site:b", DurationSeconds = 120 }, TestContext.Current.CancellationToken);
 
         using var away = await SendAsync("a", HttpMethod.Post, counter, new() { ["delta"] = 5 }, null, _key, session);

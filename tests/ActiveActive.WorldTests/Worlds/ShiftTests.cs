@@ -44,7 +44,7 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
         using var admin = Admin();
         var shift = await BeginAsync(admin, "a", [50, 100, 50, 0], withGroups: false);
 
-        await World.Access.Operator.InjectAsync(
+        await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = target }, TestContext.Current.CancellationToken);
 
         await EndedAsync(admin, shift);
@@ -211,9 +211,9 @@ public sealed class ServicesShiftTests(ServicesWorld world) : ShiftTests(world)
             .Single(l => l.StartsWith("local-port=", StringComparison.Ordinal))["local-port=".Length..];
 
         await LeadsToAsync("127.0.0.1");
-        await World.Access.Operator.DrainAsync("a", drain: true, TestContext.Current.CancellationToken);
+        await World.Access.Admin.DrainAsync("a", drain: true, TestContext.Current.CancellationToken);
         await LeadsToAsync("127.0.0.2");
-        await World.Access.Operator.DrainAsync("a", drain: false, TestContext.Current.CancellationToken);
+        await World.Access.Admin.DrainAsync("a", drain: false, TestContext.Current.CancellationToken);
         await LeadsToAsync("127.0.0.1");
 
         Task LeadsToAsync(string address) => EventuallyAsync($"the name to lead to {address}", async () =>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Worlds;
@@ -14,8 +13,8 @@ public sealed class SmallWorldTests(EmbeddedWorld neighbour, SmallWorld world) :
     public async Task TwoWorlds_DifferentFolders_ShareNeitherPortsNorDataNorKeys()
     {
         await SendAsync("a", HttpMethod.Put, "/shop/products/lonely", new() { ["name"] = "Only here", ["priceCents"] = 1 });
-        var here = await world.Access.Caller("a").SendToAsync("a", GatewayCall.Get("/shop/products/lonely"), default);
-        var there = await neighbour.Access.Caller("a").SendToAsync("a", GatewayCall.Get("/shop/products/lonely"), default);
+        var here = await world.Access.CallAtAsync("a", GatewayCall.Get("/shop/products/lonely"));
+        var there = await neighbour.Access.CallAtAsync("a", GatewayCall.Get("/shop/products/lonely"));
         using var foreign = await world.Access.SendAsync(HttpMethod.Get, $"{neighbour.Access.Control}/world", withKey: true);
 
         Assert.Equal("Only here", (string?)here.Body?["name"]);
@@ -101,16 +100,15 @@ public sealed class SmallWorldTests(EmbeddedWorld neighbour, SmallWorld world) :
 
     /// <summary>What each site has; -1 where that is not known anew since a moment.</summary>
     private async Task<IReadOnlyList<(SiteId Site, long Grains, long Tombstones)>> GrainsAsync(DateTimeOffset since) =>
-        [.. (await world.Access.Operator.ReplicationAsync(TestContext.Current.CancellationToken)).Sites
+        [.. (await world.Access.Admin.GetReplicationAsync(TestContext.Current.CancellationToken)).Sites
             .Select(s => s.Report is { } report && report.At > since
                 ? (s.Site, report.Store.Grains, report.Tombstones.Grains) : (s.Site, -1L, -1L))];
 
     private async Task SendAsync(string site, HttpMethod method, string path, JsonObject body)
     {
         // Repeated under its key as a caller would: the first call of a kind may take a silo longer than a call is given.
-        var answer = await world.Access.Caller(site).SendAsync(
-            GatewayCall.Write(method, path, body, $"{Guid.NewGuid():N}", site), TestContext.Current.CancellationToken);
-        Assert.True(answer.IsSuccess, $"{method} {path}: {answer.Status} {answer.Body} {answer.LastTrouble}");
+        var answer = await world.Access.CallAtAsync(site, GatewayCall.Write(method, path, body, $"{Guid.NewGuid():N}"));
+        Assert.True(answer.IsSuccess, $"{method} {path}: {answer.Status} {answer.Body}");
     }
 
     private static IEnumerable<int> Ports(WorldAccess access) =>

@@ -118,7 +118,7 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
 
         using var enough = new CancellationTokenSource();
         var writers = keys.Select((key, k) => WriteAsync(key, k)).ToArray();
-        await World.Access.Operator.InjectAsync(
+        await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = "site:a", DurationSeconds = 600 }, TestContext.Current.CancellationToken);
         var killedAt = acknowledged.ToArray();
         await EventuallyAsync(

@@ -36,7 +36,7 @@ internal sealed class DrillLoad : IAsyncDisposable
     private readonly SemaphoreSlim _turns = new(int.MaxValue);
     private readonly RegisterBank _bank;
     private readonly long _began;
-    private Task<TestAnswer>[] _openings = [];
+    private Task<GatewayReply>[] _openings = [];
     private Task[] _clients = [];
 
     /// <param name="clusters">Used at the end to read each site's state, bypassing traffic rules.</param>

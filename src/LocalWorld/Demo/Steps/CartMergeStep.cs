@@ -1,7 +1,6 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.World;
+using Shop.Contracts;
 
 namespace ActiveActive.LocalWorld.Demo.Steps;
 
@@ -31,8 +30,8 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
 
         await AddAsync(step, site, cart, "tea", 2, cancellationToken);
         await AddAsync(step, other, cart, "tea", 3, cancellationToken);
-        await SendAsync(
-            step, other, GatewayCall.Write(HttpMethod.Delete, $"/shop/carts/{cart}/items/mug", null, $"remove-{cart}"), cancellationToken);
+        await step.Shoppers[other].AtHomeAsync(
+            (shop, call) => shop.RemoveFromCartAsync(cart, "mug", call, cancellationToken), cancellationToken);
         var (here, there) = (await ReadAsync(step, site, cart, cancellationToken), await ReadAsync(step, other, cart, cancellationToken));
         StepContext.Require(
             here.Items == "mug 1, tea 2" && there.Items == "tea 3",
@@ -42,41 +41,27 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
         var healed = step.Now;
         await apart.HealAsync(step, cancellationToken);
         await UntilAsync(step, cart, "tea 5", cancellationToken);
-        step.Measure("cartsMergedAfterSeconds", step.Since(healed));
+        step.MeasureSince("cartsMergedAfterSeconds", healed);
         await step.CalmAsync(healed, cancellationToken);
     }
 
-    private static Task<JsonNode> AddAsync(
-        StepContext step, string at, string cart, string sku, int quantity, CancellationToken cancellationToken) => SendAsync(
-        step, at, GatewayCall.Write(
-            HttpMethod.Post, $"/shop/carts/{cart}/items", new JsonObject { ["sku"] = sku, ["quantity"] = quantity },
-            $"add-{cart}-{at}-{sku}"), cancellationToken);
+    private static Task<Cart> AddAsync(StepContext step, string at, string cart, string sku, int quantity, CancellationToken stop) =>
+        step.Shoppers[at].AtHomeAsync((shop, call) => shop.AddToCartAsync(cart, new CartLine(sku, quantity), call, stop), stop);
 
     /// <summary>Waits until both sites show the same cart, based on the same writes.</summary>
-    private Task UntilAsync(StepContext step, string cart, string items, CancellationToken cancellationToken) => step.UntilAsync(async () =>
-    {
-        var (here, there) = (await ReadAsync(step, site, cart, cancellationToken), await ReadAsync(step, other, cart, cancellationToken));
-        return here == there && here.Items == items ? null
-            : $"site {site} shows '{here.Items}' (version {here.Version}) and site {other} '{there.Items}' (version {there.Version}), "
-                + $"not '{items}' in both";
-    }, cancellationToken);
+    private Task UntilAsync(StepContext step, string cart, string items, CancellationToken stop) =>
+        step.UntilAsync($"'{items}' in both sites", async () =>
+        {
+            var (here, there) = (await ReadAsync(step, site, cart, stop), await ReadAsync(step, other, cart, stop));
+            return here == there && here.Items == items ? null
+                : $"site {site} shows '{here.Items}' (version {here.Version}) and site {other} '{there.Items}' (version {there.Version})";
+        }, stop);
 
-    private static async Task<(string Items, long Version)> ReadAsync(
-        StepContext step, string at, string cart, CancellationToken cancellationToken)
+    private static async Task<(string Items, long Version)> ReadAsync(StepContext step, string at, string key, CancellationToken stop)
     {
-        var body = await SendAsync(step, at, GatewayCall.Get($"/shop/carts/{cart}"), cancellationToken);
-        var items = body["items"]!.AsArray().Select(
-            i => string.Create(CultureInfo.InvariantCulture, $"{(string?)i!["sku"]} {(long)i["quantity"]!}")).Order(StringComparer.Ordinal);
-        return (string.Join(", ", items), (long)body["version"]!);
-    }
-
-    private static async Task<JsonNode> SendAsync(StepContext step, string at, GatewayCall call, CancellationToken cancellationToken)
-    {
-        var answer = await step.Tour.Callers[at].SendToAsync(at, call, cancellationToken);
-        StepContext.Require(
-            answer.IsSuccess && answer.Site == at,
-            $"{call.Method} {call.Path} answers {answer.Status} from site '{answer.Site}', not from site {at}: {answer.LastTrouble}");
-        return answer.Body ?? new JsonObject();
+        var cart = await step.Shoppers[at].AtHomeAsync((shop, call) => shop.GetCartAsync(key, call, stop), stop);
+        var items = cart.Items.Select(i => string.Create(CultureInfo.InvariantCulture, $"{i.Sku} {i.Quantity}"));
+        return (string.Join(", ", items.Order(StringComparer.Ordinal)), cart.Version);
     }
 }
 
@@ -103,7 +88,7 @@ internal sealed class SitesApart
         foreach (var (kind, target) in new[] { (FaultKinds.Cut, $"link:{site}-{other}"), (FaultKinds.Pause, $"hub-{site}"),
             (FaultKinds.Pause, $"hub-{other}") })
             apart._faults.Add(
-                await step.Operator.InjectAsync(
+                await step.World.InjectAsync(
                     new FaultRequest { Kind = kind, Target = target, DurationSeconds = LongestSeconds }, cancellationToken));
         return apart;
     }
@@ -111,6 +96,6 @@ internal sealed class SitesApart
     /// <summary>Reconnects them.</summary>
     public async Task HealAsync(StepContext step, CancellationToken cancellationToken)
     {
-        foreach (var fault in _faults) await step.Operator.HealAsync(fault.Id, cancellationToken);
+        foreach (var fault in _faults) await step.World.HealAsync(fault, cancellationToken);
     }
 }

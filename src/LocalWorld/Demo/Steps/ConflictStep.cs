@@ -1,5 +1,6 @@
-using System.Text.Json.Nodes;
-using ActiveActive.LocalWorld.Demo.Calls;
+using ActiveActive.Client.Admin;
+using ActiveActive.Client.Shop;
+using Shop.Contracts;
 
 namespace ActiveActive.LocalWorld.Demo.Steps;
 
@@ -36,7 +37,8 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
             $"the ledger says that {conflict.Path} was '{conflict.Kept.Value}' over '{conflict.Discarded.Value}'");
         await UntilShownAsync(step, sku, conflict.Kept.Value, cancellationToken);
 
-        var replayed = await step.Operator.ReplayConflictAsync(conflict, cancellationToken);
+        var replayed = await step.World.Admin.ReplayConflictAsync(
+            new ConflictReplayRequest(conflict.Grain, conflict.State, conflict.Id), cancellationToken);
         StepContext.Require(replayed.Fate == ConflictReplayFate.Replayed, $"the replay ended with {replayed.Fate}");
         await UntilShownAsync(step, sku, conflict.Discarded.Value, cancellationToken);
     }
@@ -45,9 +47,9 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
     private static async Task<ListedConflict> RecordedAsync(StepContext step, string grain, CancellationToken cancellationToken)
     {
         ConflictListing? listing = null;
-        await step.UntilAsync(async () =>
+        await step.UntilAsync("both sites to record the conflict", async () =>
         {
-            listing = await step.Operator.ConflictsAsync(grain, cancellationToken);
+            listing = await step.World.Admin.GetConflictsAsync(new ConflictQuery { Grain = grain }, cancellationToken);
             return listing.Items is [{ RecordedAt.Count: 2 }] ? null
                 : $"the ledgers hold {string.Join(", ", listing.Items.Select(c => $"{c.Path} at {string.Join('+', c.RecordedAt)}"))} "
                     + $"{string.Join(' ', listing.Unknown)}";
@@ -55,28 +57,26 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
         return listing!.Items[0];
     }
 
-    private Task UntilShownAsync(
-        StepContext step, string sku, string name, CancellationToken cancellationToken) => step.UntilAsync(async () =>
-    {
-        var (here, there) = (await NameAsync(step, site, sku, cancellationToken), await NameAsync(step, other, sku, cancellationToken));
-        return here == name && there == name ? null : $"site {site} shows '{here}' and site {other} '{there}', not '{name}' in both";
-    }, cancellationToken);
+    private Task UntilShownAsync(StepContext step, string sku, string name, CancellationToken stop) =>
+        step.UntilAsync($"'{name}' in both sites", async () =>
+        {
+            var (here, there) = (await NameAsync(step, site, sku, stop), await NameAsync(step, other, sku, stop));
+            return here == name && there == name ? null : $"site {site} shows '{here}' and site {other} '{there}'";
+        }, stop);
 
-    private static async Task PutAsync(StepContext step, string at, string sku, string name, CancellationToken cancellationToken)
-    {
-        var body = new JsonObject { ["name"] = name, ["priceCents"] = 250 };
-        var answer = await step.Tour.Callers[at].SendToAsync(
-            at, GatewayCall.Write(HttpMethod.Put, $"/shop/products/{sku}", body, $"name-{sku}-{at}-{name}"), cancellationToken);
-        StepContext.Require(
-            answer.IsSuccess && answer.Site == at,
-            $"naming {sku} '{name}' answers {answer.Status} from site '{answer.Site}', not from site {at}: {answer.LastTrouble}");
-    }
+    private static Task<Product> PutAsync(StepContext step, string at, string sku, string name, CancellationToken stop) =>
+        step.Shoppers[at].AtHomeAsync((shop, call) => shop.PutProductAsync(sku, new ProductDetails(name, 250), call, stop), stop);
 
     /// <summary>The name a site shows; empty while the product has not arrived there.</summary>
-    private static async Task<string> NameAsync(StepContext step, string at, string sku, CancellationToken cancellationToken)
+    private static async Task<string> NameAsync(StepContext step, string at, string sku, CancellationToken stop)
     {
-        var answer = await step.Tour.Callers[at].SendToAsync(at, GatewayCall.Get($"/shop/products/{sku}"), cancellationToken);
-        StepContext.Require(answer.Site == at, $"site '{answer.Site}' answers for site {at}");
-        return (string?)answer.Body?["name"] ?? "";
+        try
+        {
+            return (await step.Shoppers[at].AtHomeAsync((shop, call) => shop.GetProductAsync(sku, call, stop), stop)).Name;
+        }
+        catch (ShopCallException error) when (error.Status == 404)
+        {
+            return "";
+        }
     }
 }

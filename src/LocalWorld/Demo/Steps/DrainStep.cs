@@ -18,17 +18,17 @@ internal sealed class DrainStep(string site, string other) : IDemoStep
     {
         await step.SteadyAsync(cancellationToken);
         var began = step.Now;
-        await step.Operator.DrainAsync(site, drain: true, cancellationToken);
-        await step.Tour.WaitForAsync(site, null, other, "drain", TourContext.RecoverWithin, cancellationToken);
-        await step.Tour.WaitForAsync(other, site, other, "drain", TourContext.RecoverWithin, cancellationToken);
-        step.Measure("drainedAtBothGatewaysAfterSeconds", step.Since(began));
+        await step.World.Admin.DrainAsync(site, drain: true, cancellationToken);
+        await step.UntilServedAsync(site, null, other, "drain", cancellationToken);
+        await step.UntilServedAsync(other, site, other, "drain", cancellationToken);
+        step.MeasureSince("drainedAtBothGatewaysAfterSeconds", began);
         await step.CalmAsync(step.Now, cancellationToken);
 
         var undrained = step.Now;
-        await step.Operator.DrainAsync(site, drain: false, cancellationToken);
-        await step.Tour.WaitForAsync(site, null, site, "home", TourContext.RecoverWithin, cancellationToken);
-        await step.Tour.WaitForAsync(other, site, site, "preferred", TourContext.RecoverWithin, cancellationToken);
-        step.Measure("undrainedAtBothGatewaysAfterSeconds", step.Since(undrained));
+        await step.World.Admin.DrainAsync(site, drain: false, cancellationToken);
+        await step.UntilServedAsync(site, null, site, "home", cancellationToken);
+        await step.UntilServedAsync(other, site, site, "preferred", cancellationToken);
+        step.MeasureSince("undrainedAtBothGatewaysAfterSeconds", undrained);
         await step.CalmAsync(undrained, cancellationToken);
     }
 }

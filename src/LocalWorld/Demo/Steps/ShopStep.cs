@@ -1,5 +1,4 @@
-using System.Text.Json.Nodes;
-using ActiveActive.LocalWorld.Demo.Calls;
+using Shop.Contracts;
 
 namespace ActiveActive.LocalWorld.Demo.Steps;
 
@@ -25,62 +24,44 @@ internal sealed class ShopStep : IDemoStep
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
         var began = step.Now;
-        foreach (var (site, caller) in step.Tour.Callers) step.Tour.Purchases[site] = await BuyAsync(
-            $"{step.Tour.Id}-{site}", site, caller, cancellationToken);
+        foreach (var (site, shopper) in step.Shoppers)
+            step.Tour.Purchases[site] = await BuyAsync($"{step.Tour.Id}-{site}", shopper, cancellationToken);
         step.Measure("ordersConfirmed", step.Tour.Purchases.Count);
         await step.CalmAsync(began, cancellationToken);
     }
 
     /// <summary>Checks that everything bought in a site is unchanged.</summary>
-    public static async Task VerifyAsync(string site, Purchase purchase, ShopCaller caller, CancellationToken cancellationToken)
+    public static async Task VerifyAsync(Purchase purchase, Shopper shopper, CancellationToken stop)
     {
-        var product = await ExpectAsync(caller, GatewayCall.Get($"/shop/products/{purchase.Sku}", site), site, cancellationToken);
+        var product = await shopper.AtHomeAsync((shop, call) => shop.GetProductAsync(purchase.Sku, call, stop), stop);
+        StepContext.Require(product.PriceCents == PriceCents, $"product {purchase.Sku} costs {product.PriceCents}, not {PriceCents}");
+        var order = (await shopper.Shop.GetOrderAsync(purchase.OrderId, shopper.Anywhere, stop)).Value;
         StepContext.Require(
-            (long?)product["priceCents"] == purchase.PriceCents,
-            $"product {purchase.Sku} costs {product["priceCents"]}, not {purchase.PriceCents}");
-        var order = await ExpectAsync(caller, GatewayCall.Get($"/shop/orders/{purchase.OrderId}", site), null, cancellationToken);
+            order is { Status: OrderStatus.Confirmed, TotalCents: PriceCents * Quantity },
+            $"order {purchase.OrderId} is {order.Status}, for {order.TotalCents} cents");
+        var stock = (await shopper.Shop.GetStockAsync(purchase.Sku, shopper.Anywhere, stop)).Value;
         StepContext.Require(
-            (string?)order["status"] == "confirmed" && (long?)order["totalCents"] == purchase.PriceCents * purchase.Quantity,
-            $"order {purchase.OrderId} is {order.ToJsonString()}");
-        var stock = await ExpectAsync(caller, GatewayCall.Get($"/shop/stock/{purchase.Sku}", site), null, cancellationToken);
-        StepContext.Require(
-            (long?)stock["available"] == purchase.OnHand - purchase.Quantity,
-            $"{stock["available"]} of {purchase.Sku} are available, not {purchase.OnHand - purchase.Quantity}");
+            stock.Available == OnHand - Quantity, $"{stock.Available} of {purchase.Sku} are available, not {OnHand - Quantity}");
     }
 
-    private static async Task<Purchase> BuyAsync(string visit, string site, ShopCaller caller, CancellationToken cancellationToken)
+    /// <summary>The shopper's site must serve catalogue and cart; stock and order are served by whichever site owns them.</summary>
+    private static async Task<Purchase> BuyAsync(string visit, Shopper shopper, CancellationToken stop)
     {
-        var purchase = new Purchase($"tea-{visit}", PriceCents, OnHand, Quantity, $"order-{visit}");
-        var cart = $"visitor-{visit}";
-        await ExpectAsync(
-            caller, Put($"/shop/products/{purchase.Sku}", new() { ["name"] = "Green tea", ["priceCents"] = PriceCents }, "product"), site,
-            cancellationToken);
-        await ExpectAsync(caller, Put($"/shop/stock/{purchase.Sku}", new() { ["onHand"] = OnHand }, "stock"), null, cancellationToken);
-        var add = new JsonObject { ["sku"] = purchase.Sku, ["quantity"] = Quantity };
-        await ExpectAsync(
-            caller, GatewayCall.Write(HttpMethod.Post, $"/shop/carts/{cart}/items", add, $"cart-{visit}"), site, cancellationToken);
-        var checkout = new JsonObject { ["orderId"] = purchase.OrderId, ["cart"] = cart };
-        await ExpectAsync(caller, GatewayCall.Write(HttpMethod.Post, "/shop/orders", checkout, purchase.OrderId), null, cancellationToken);
+        var (sku, order, cart) = ($"tea-{visit}", $"order-{visit}", $"visitor-{visit}");
+        await shopper.AtHomeAsync((shop, call) => shop.PutProductAsync(sku, new ProductDetails("Green tea", PriceCents), call, stop), stop);
+        await shopper.Shop.SetStockAsync(sku, OnHand, shopper.Anywhere, stop);
+        await shopper.AtHomeAsync((shop, call) => shop.AddToCartAsync(cart, new CartLine(sku, Quantity), call, stop), stop);
+        await shopper.Shop.PlaceOrderAsync(order, cart, shopper.Anywhere, stop);
 
-        await VerifyAsync(site, purchase, caller, cancellationToken);
-        var left = await ExpectAsync(caller, GatewayCall.Get($"/shop/carts/{cart}"), site, cancellationToken);
-        StepContext.Require(left["items"]!.AsArray().Count == 0, $"cart {cart} is not empty after the order: {left.ToJsonString()}");
+        var purchase = new Purchase(sku, order);
+        await VerifyAsync(purchase, shopper, stop);
+        var left = await shopper.AtHomeAsync((shop, call) => shop.GetCartAsync(cart, call, stop), stop);
+        StepContext.Require(left.Items.Count == 0, $"cart {cart} is not empty after the order: {string.Join(", ", left.Items)}");
         return purchase;
-
-        GatewayCall Put(string path, JsonObject body, string key) => GatewayCall.Write(HttpMethod.Put, path, body, $"{key}-{visit}");
-    }
-
-    /// <param name="caller">Who calls.</param>
-    /// <param name="call">The call.</param>
-    /// <param name="site">The site that must answer; null for single-owner state, whichever site owns it.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    private static async Task<JsonNode> ExpectAsync(ShopCaller caller, GatewayCall call, string? site, CancellationToken cancellationToken)
-    {
-        var answer = await (site is null ? caller.SendAsync(call, cancellationToken) : caller.SendToAsync(site, call, cancellationToken));
-        StepContext.Require(
-            answer.IsSuccess && (site is null || answer.Site == site),
-            $"{call.Method} {call.Path} answers {answer.Status} from site '{answer.Site}' ({answer.Reason}), and should from "
-            + $"{(site is null ? "its owner" : $"site {site}")}: {answer.Body?.ToJsonString() ?? answer.LastTrouble}");
-        return answer.Body!;
     }
 }
+
+/// <summary>What was bought in a site.</summary>
+/// <param name="Sku">The product.</param>
+/// <param name="OrderId">The order.</param>
+internal sealed record Purchase(string Sku, string OrderId);

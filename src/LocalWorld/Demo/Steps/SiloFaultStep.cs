@@ -35,40 +35,39 @@ internal sealed class SiloFaultStep : IDemoStep
     /// <inheritdoc/>
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
-        var before = await step.Operator.WorldAsync(cancellationToken);
+        var before = await step.World.Admin.GetWorldAsync(cancellationToken);
         await step.SteadyAsync(cancellationToken);
 
         var began = step.Now;
-        var fault = await step.Operator.InjectAsync(
+        var fault = await step.World.InjectAsync(
             new FaultRequest { Kind = Kind, Target = Silo, DurationSeconds = DurationSeconds }, cancellationToken);
         if (HealsWhenCallsRecovered)
         {
             await step.RecoveredAsync(began, cancellationToken);
-            var frozen = Find(await step.Operator.WorldAsync(cancellationToken));
+            var frozen = Find(await step.World.Admin.GetWorldAsync(cancellationToken));
             StepContext.Require(
                 frozen.Status == WorldStatus.Paused, $"{Silo} should still be paused when calls have recovered, and is {frozen.Status}");
-            await step.Operator.HealAsync(fault.Id, cancellationToken);
+            await step.World.HealAsync(fault, cancellationToken);
         }
 
         var end = HealsWhenCallsRecovered ? "AfterResumeSeconds" : "AfterSeconds";
         var from = HealsWhenCallsRecovered ? step.Now : began;
-        var left = await step.Operator.WaitAsync(
+        await step.UntilWorldAsync(
             $"{Silo} to leave", w => Find(w).Pid == Find(before).Pid ? $"process {Find(w).Pid} is {Find(w).Status}" : null,
-            TourContext.ReplaceWithin, cancellationToken);
-        step.Measure("left" + end, step.Since(from));
-        StepContext.Require(Find(left).Pid != Find(before).Pid, $"{Silo} did not leave");
-        await step.Operator.WaitAsync(
+            cancellationToken);
+        step.MeasureSince("left" + end, from);
+        await step.UntilWorldAsync(
             $"{Silo} to be replaced",
             w => Find(w) is { Status: WorldStatus.Up } now && now.Pid != Find(before).Pid ? null : $"it is {Find(w).Status}",
-            TourContext.ReplaceWithin, cancellationToken);
-        step.Measure("replaced" + end, step.Since(from));
+            cancellationToken);
+        step.MeasureSince("replaced" + end, from);
         if (!HealsWhenCallsRecovered)
         {
             await step.RecoveredAsync(began, cancellationToken);
-            await step.Operator.HealAsync(fault.Id, cancellationToken);
+            await step.World.HealAsync(fault, cancellationToken);
         }
 
-        var after = await step.Operator.WorldAsync(cancellationToken);
+        var after = await step.World.Admin.GetWorldAsync(cancellationToken);
         var lost = before.Silos.Where(s => s.Name != Silo && after.Silos.Single(n => n.Name == s.Name).Pid != s.Pid).Select(s => s.Name)
             .ToArray();
         StepContext.Require(lost.Length == 0, $"only {Silo} should have been lost, and {string.Join(", ", lost)} went with it");

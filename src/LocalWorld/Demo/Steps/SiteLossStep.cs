@@ -32,25 +32,22 @@ internal sealed class SiteLossStep(string site, string survivor) : IDemoStep
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
         await step.SteadyAsync(cancellationToken);
-        using var checkout = await CheckoutRun.StartAsync(step, cancellationToken);
-        await checkout.ProceedAsync(OrdersAround, TourContext.RecoverWithin, cancellationToken);
+        await using var checkout = new CheckoutLoad(step);
+        await checkout.StartAsync(cancellationToken);
+        await checkout.ProceedAsync(OrdersAround, cancellationToken);
         var began = step.Now;
-        var fault = await step.Operator.InjectAsync(
+        step.Tour.SiteFault = await step.World.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = DurationSeconds }, cancellationToken);
-        step.Tour.SiteFault = fault.Id;
 
         // The lost site's state is taken over; the next owner finishes the orders in flight.
-        await checkout.ProceedAsync(OrdersAround, TourContext.RecoverWithin, cancellationToken);
-        step.Measure("ordersGoOnAfterSeconds", step.Since(began));
+        await checkout.ProceedAsync(OrdersAround, cancellationToken);
+        step.MeasureSince("ordersGoOnAfterSeconds", began);
         await step.RecoveredAsync(began, cancellationToken);
-        await checkout.StopAsync();
-        await checkout.RequireExactAsync(step.Tour.Callers[survivor], cancellationToken);
-        var reads = await step.Tour.WhoAnswersAsync(survivor, site, cancellationToken);
+        await checkout.RequireExactAsync(step.Shoppers[survivor].Shop, cancellationToken);
+        var instead = await step.NotServedAsync(survivor, site, survivor, "failover", cancellationToken);
         StepContext.Require(
-            reads == (survivor, "failover"),
-            $"gateway-{survivor} asked for site {site} should answer from site {survivor} (failover), and answers from site "
-            + $"'{reads.Site}' ({reads.Reason})");
-        var world = await step.Operator.WorldAsync(cancellationToken);
+            instead is null, $"gateway-{survivor} asked for site {site} should answer from site {survivor} (failover): {instead}");
+        var world = await step.World.Admin.GetWorldAsync(cancellationToken);
         var alive = world.Silos.Concat(world.Stores).Concat(world.Gateways).Where(p => p.Site == site && p.Pid is not null)
             .Select(p => p.Name).ToArray();
         StepContext.Require(alive.Length == 0, $"site {site} should be gone, and {string.Join(", ", alive)} runs");

@@ -21,18 +21,18 @@ internal sealed class SiteReturnStep(string site, string survivor) : IDemoStep
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
         var began = step.Now;
-        await step.Operator.HealAsync(step.Tour.SiteFault!, cancellationToken);
-        await step.Tour.WaitForAsync(survivor, site, site, "preferred", TourContext.ReplaceWithin, cancellationToken);
-        step.Measure("otherGatewayServesItAfterSeconds", step.Since(began));
-        await step.Tour.WaitForAsync(site, null, site, "home", TourContext.ReplaceWithin, cancellationToken);
-        step.Measure("ownGatewayServesItAfterSeconds", step.Since(began));
-        await step.Operator.WaitAsync(
+        await step.World.HealAsync(step.Tour.SiteFault!, cancellationToken);
+        await step.UntilServedAsync(survivor, site, site, "preferred", cancellationToken);
+        step.MeasureSince("otherGatewayServesItAfterSeconds", began);
+        await step.UntilServedAsync(site, null, site, "home", cancellationToken);
+        step.MeasureSince("ownGatewayServesItAfterSeconds", began);
+        await step.UntilWorldAsync(
             $"site {site} to be complete",
             w => w.Silos.Concat(w.Stores).Concat(w.Gateways).Where(p => p.Site == site && p.Status != WorldStatus.Up)
             .Select(p => $"{p.Name} is {p.Status}").FirstOrDefault(),
-            TourContext.ReplaceWithin, cancellationToken);
-        step.Measure("completeAfterSeconds", step.Since(began));
+            cancellationToken);
+        step.MeasureSince("completeAfterSeconds", began);
         await step.RecoveredAsync(began, cancellationToken);
-        await ShopStep.VerifyAsync(site, step.Tour.Purchases[site], step.Tour.Callers[site], cancellationToken);
+        await ShopStep.VerifyAsync(step.Tour.Purchases[site], step.Shoppers[site], cancellationToken);
     }
 }

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
-using System.Text.Json.Nodes;
+using ActiveActive.Client.Shop;
+using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Pacing;
-using ActiveActive.LocalWorld.Demo.Calls;
+using Shop.Contracts;
 
 namespace ActiveActive.LocalWorld.Demo.Load;
 
@@ -9,12 +10,9 @@ namespace ActiveActive.LocalWorld.Demo.Load;
 /// A bounded, open-loop load for one step: callers in every site read and write carts at a steady rate, regardless of earlier calls, so an
 /// outage shows as waiting calls, not as calls never made.
 /// </summary>
-/// <remarks>Usage: <see cref="Start"/>, then <see cref="StopAsync"/>. Thread-safe.</remarks>
-internal sealed class LoadRun : IDisposable
+/// <remarks>It runs from its creation until <see cref="StopAsync"/>. Thread-safe.</remarks>
+internal sealed class CartLoad : IDisposable
 {
-    /// <summary>SKU that every write adds one unit of.</summary>
-    public const string Sku = "load";
-
     /// <summary>Calls of each site per second; every third one is a write.</summary>
     public const int CallsPerSecond = 15;
 
@@ -24,58 +22,49 @@ internal sealed class LoadRun : IDisposable
     private const int CartsOfASite = 8;
     private const int WriteEvery = 3;
 
+    /// <summary>What every write adds.</summary>
+    public static readonly CartLine Line = new("load", 1);
+
     private readonly TimeProvider _time;
     private readonly string _name;
     private readonly CancellationTokenSource _ending = new();
     private readonly ConcurrentQueue<CallSample> _samples = new();
-    private readonly ConcurrentQueue<WriteRecord> _writes = new();
+    private readonly ConcurrentQueue<ReplicatedOperation> _writes = new();
     private readonly ConcurrentDictionary<Task, long> _underWay = new();
-    private Task _driving = Task.CompletedTask;
+    private readonly IReadOnlyDictionary<string, Shopper> _shoppers;
+    private readonly Task _driving;
     private int _shed;
 
-    private LoadRun(string name, TimeProvider time) => (_name, _time) = (name, time);
+    /// <summary>Begins a load.</summary>
+    /// <param name="shoppers">One per site.</param>
+    /// <param name="name">Unique name: part of the carts' keys.</param>
+    /// <param name="time">The clock.</param>
+    public CartLoad(IReadOnlyDictionary<string, Shopper> shoppers, string name, TimeProvider time)
+    {
+        (_shoppers, _name, _time) = (shoppers, name, time);
+        _driving = Task.WhenAll(shoppers.Values.Select(shopper => OpenLoop.RunAsync(
+            time, time.GetTimestamp(), CallsPerSecond, long.MaxValue, (number, due) => Begin(shopper, number, due), _ending.Token)));
+    }
 
-    /// <summary>What was written.</summary>
-    public IReadOnlyCollection<WriteRecord> Writes => _writes;
+    /// <summary>The writes, as a history of counters: one entry for each site that applied a write, or may have.</summary>
+    public IReadOnlyCollection<ReplicatedOperation> Writes => _writes;
 
     /// <summary>The load's results so far.</summary>
     public LoadReport Report => LoadReport.Of(_samples, Volatile.Read(ref _shed));
 
-    /// <summary>Begins a load.</summary>
-    /// <param name="callers">One per site.</param>
-    /// <param name="name">Unique name: part of the carts' keys.</param>
-    /// <param name="time">The clock.</param>
-    public static LoadRun Start(IReadOnlyList<ShopCaller> callers, string name, TimeProvider time)
-    {
-        var run = new LoadRun(name, time);
-        run._driving = Task.WhenAll(callers.Select(run.DriveAsync));
-        return run;
-    }
-
     /// <summary>Due timestamp of the last disturbed call since a given time; null if there is none.</summary>
     public long? LastDisturbed(long since) => _samples.Where(s => s.Due >= since && s.IsDisturbed).Max(s => (long?)s.Due);
 
-    /// <summary>Waits until every call due within a recent span was served promptly.</summary>
+    /// <summary>Null if every call due within a recent span was served promptly; otherwise why not.</summary>
     /// <param name="span">The span.</param>
     /// <param name="since">It begins no earlier than this.</param>
-    /// <param name="within">How long to wait.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="StepFailedException">It did not become calm in time.</exception>
-    public async Task CalmAsync(TimeSpan span, long since, TimeSpan within, CancellationToken cancellationToken)
+    public string? Disturbance(TimeSpan span, long since)
     {
-        var began = _time.GetTimestamp();
-        while (true)
-        {
-            var now = _time.GetTimestamp();
-            var from = now - (long)(span.TotalSeconds * _time.TimestampFrequency);
-            var lateUnderWay = _underWay.Values.Count(due => _time.GetElapsedTime(due, now) > CallSample.Slow);
-            if (from >= since && lateUnderWay == 0 && LastDisturbed(from) is null) return;
-            if (_time.GetElapsedTime(began, now) > within)
-                throw new StepFailedException(
-                    $"waited {within.TotalSeconds:0} s for {span.TotalSeconds:0} s without a disturbed call; {lateUnderWay} calls wait, "
-                    + $"last trouble: {Report.LastTrouble ?? "slow answers"}");
-            await Task.Delay(TourContext.Pause, _time, cancellationToken);
-        }
+        var now = _time.GetTimestamp();
+        var from = now - (long)(span.TotalSeconds * _time.TimestampFrequency);
+        var late = _underWay.Values.Count(due => _time.GetElapsedTime(due, now) > CallSample.Slow);
+        return from >= since && late == 0 && LastDisturbed(from) is null ? null
+            : $"{late} calls wait, last trouble: {_samples.LastOrDefault(s => s.Trouble is not null).Trouble ?? "slow answers"}";
     }
 
     /// <summary>Stops making calls and waits for those in flight, which all end within their deadline.</summary>
@@ -90,10 +79,7 @@ internal sealed class LoadRun : IDisposable
     /// <summary>Only after <see cref="StopAsync"/>.</summary>
     public void Dispose() => _ending.Dispose();
 
-    private Task DriveAsync(ShopCaller caller) => OpenLoop.RunAsync(
-        _time, _time.GetTimestamp(), CallsPerSecond, long.MaxValue, (number, due) => Begin(caller, number, due), _ending.Token);
-
-    private void Begin(ShopCaller caller, long number, long due)
+    private void Begin(Shopper shopper, long number, long due)
     {
         if (_underWay.Count >= MaxUnderWay)
         {
@@ -101,34 +87,43 @@ internal sealed class LoadRun : IDisposable
             return;
         }
 
-        var cart = $"{_name}-{caller.Home}-{number % CartsOfASite}";
-        var call = number % WriteEvery == 0
-            ? WriteAsync(caller, cart, $"{_name}-{caller.Home}-{number}", due) : ReadAsync(caller, cart, due);
+        var own = $"{_name}-{shopper.Site}";
+        var call = CallAsync(shopper, $"{own}-{number % CartsOfASite}", number % WriteEvery == 0 ? $"{own}-{number}" : null, due);
         _underWay[call] = due;
         call.ContinueWith(
             done => _underWay.TryRemove(done, out _), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
     }
 
-    private async Task ReadAsync(ShopCaller caller, string cart, long due) =>
-        Note(due, await caller.SendAsync(GatewayCall.Get($"/shop/carts/{cart}"), due, CancellationToken.None));
-
-    private async Task WriteAsync(ShopCaller caller, string cart, string key, long due)
+    /// <summary>Adds to a cart under an id; without one, reads it.</summary>
+    private async Task CallAsync(Shopper shopper, string cart, string? write, long due)
     {
-        var answer = await caller.SendAsync(Write(cart, key), due, CancellationToken.None);
-        var record = new WriteRecord(cart, key);
-        if (answer.IsSuccess) record.Acknowledged.Add(answer.Site);
-        record.Doubtful.UnionWith(answer.Doubtful);
-        _writes.Enqueue(record);
-        Note(due, answer);
+        try
+        {
+            var served = (await (write is null
+                ? shopper.Shop.GetCartAsync(cart, shopper.Anywhere)
+                : shopper.Shop.AddToCartAsync(cart, Line, shopper.Anywhere with { Operation = OperationId.Parse(write) }))).Served;
+            Record(served.Site, served.MayBeDuplicate);
+            _samples.Enqueue(new CallSample(due, _time.GetElapsedTime(due), served.Attempts, true, served.RetriedAfter));
+        }
+        catch (ShopCallException error)
+        {
+            Record(null, error.Outcome != CallOutcome.NotApplied);
+            _samples.Enqueue(new CallSample(due, _time.GetElapsedTime(due), error.Attempts, false, error.Message));
+        }
+
+        void Record(string? acknowledgedAt, bool isInDoubtElsewhere)
+        {
+            if (write is null) return;
+            foreach (var site in _shoppers.Keys.Where(site => site == acknowledgedAt || isInDoubtElsewhere))
+                _writes.Enqueue(new ReplicatedOperation
+                {
+                    Client = shopper.Site, Site = site, Key = cart, Action = ReplicatedAction.AddNumber, Delta = Line.Quantity,
+                    Operation = write, Outcome = site == acknowledgedAt ? RecordedOutcome.Applied : RecordedOutcome.Unknown,
+                    InvokedAt = due, ReturnedAt = _time.GetTimestamp(),
+                });
+        }
     }
-
-    /// <summary>The call that makes, or repeats, one change.</summary>
-    internal static GatewayCall Write(string cart, string key) => GatewayCall.Write(
-        HttpMethod.Post, $"/shop/carts/{cart}/items", new JsonObject { ["sku"] = Sku, ["quantity"] = 1 }, key);
-
-    private void Note(long due, ShopAnswer answer) =>
-        _samples.Enqueue(new CallSample(due, answer.Elapsed, answer.Attempts, answer.IsSuccess, answer.LastTrouble));
 }
 
 /// <summary>One finished call of the load.</summary>
