@@ -40,7 +40,7 @@ internal sealed class DirectCalls(
         if ((options & InvokeMethodOptions.OneWay) != 0 || !IsStrong(grain.GrainId.Type)) return null;
         var group = runtime.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
-            || runtime.Engine.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
+            || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
             || owner.Site == runtime.Engine.Site) return null;
 
         NotedCalls.Note(options);
@@ -53,7 +53,7 @@ internal sealed class DirectCalls(
         }
         catch (NotOwnerException redirect) when (redirect.Group == group)
         {
-            runtime.Engine.Learn(redirect);
+            runtime.Engine.Locator.Learn(redirect);
             return null;
         }
 

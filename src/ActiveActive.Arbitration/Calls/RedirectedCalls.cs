@@ -68,7 +68,7 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     /// </summary>
     private bool IsHere(GrainReference called, NotOwnerException owner)
     {
-        Runtime.Engine.Learn(owner);
+        Runtime.Engine.Locator.Learn(owner);
         return owner.OwnerSite == Runtime.Engine.Site && owner.Group == Runtime.GroupOf(called.GrainId);
     }
 

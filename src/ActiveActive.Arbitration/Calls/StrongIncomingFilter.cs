@@ -58,7 +58,7 @@ internal sealed class StrongIncomingFilter(
         if (stays) RequestContext.Remove(StrongGroups.NotForwarded);
         try
         {
-            if (activation.IsRelay) throw await runtime.Engine.RedirectAsync(activation.Group);
+            if (activation.IsRelay) throw await runtime.Engine.Locator.RedirectAsync(activation.Group);
             await activation.ReadyAsync();
             if (!IsOfTransaction(context.Request)) await activation.WhenCertainAsync();
         }

@@ -16,7 +16,7 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
     public Task<GroupOwnership> GetAsync()
     {
         RequireHeld();
-        return Task.FromResult(runtime.Find(Group) ?? throw runtime.Engine.Refusal(Group));
+        return Task.FromResult(runtime.Find(Group) ?? throw runtime.Engine.Locator.Refusal(Group));
     }
 
     /// <inheritdoc/>
@@ -55,14 +55,14 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
     private async Task<bool> TryHandOverAsync(SiteId to)
     {
         if (runtime.Engine.HandOver(Group, to)) return true;
-        await runtime.Engine.RefreshAsync();
+        await runtime.Engine.Locator.RefreshAsync();
         return runtime.Engine.HandOver(Group, to);
     }
 
     private HeldGroup RequireHeld()
     {
         if (runtime.Engine.FindHeld(Group) is { } held) return held;
-        var refusal = runtime.Engine.Refusal(Group);
+        var refusal = runtime.Engine.Locator.Refusal(Group);
         // Deactivating is not enough: cached addresses would reactivate it here.
         if (refusal is NotOwnerException owner && owner.OwnerSite == runtime.Engine.Site && owner.OwnerSilo != runtime.Engine.Silo)
             MigrateOnIdle();

@@ -41,7 +41,7 @@ internal sealed class StrongPlacementDirector(StrongStateRuntime runtime, ISiloS
     /// <inheritdoc/>
     public async Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
     {
-        var location = await runtime.Engine.LocateAsync(runtime.GroupOf(target.GrainIdentity));
+        var location = await runtime.Engine.Locator.LocateAsync(runtime.GroupOf(target.GrainIdentity));
         var compatible = context.GetCompatibleSilos(target);
         if (location.Whereabouts is GroupWhereabouts.Here or GroupWhereabouts.Elsewhere && location.Holder is { } holder
             && holder.Site == runtime.Engine.Site)

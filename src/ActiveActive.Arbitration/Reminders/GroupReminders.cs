@@ -60,7 +60,7 @@ internal sealed class GroupReminders
     public static async Task<GroupReminders> OpenAsync(OwnershipEngine engine, IStrongStateCodec codec, GroupId group)
     {
         var reminders = new GroupReminders(
-            engine, codec, await engine.AttachAsync<ReminderIndex>(group, ReminderIndex.Cell, codec).ConfigureAwait(false));
+            engine, codec, await engine.Cells.AttachAsync<ReminderIndex>(group, ReminderIndex.Cell, codec).ConfigureAwait(false));
         try
         {
             await reminders.ReadAsync().ConfigureAwait(false);
@@ -76,8 +76,8 @@ internal sealed class GroupReminders
     /// <summary>Releases the tables.</summary>
     public void Close()
     {
-        foreach (var table in _tables.Where(t => t.IsCompletedSuccessfully)) _engine.Detach(table.Result);
-        _engine.Detach(_index);
+        foreach (var table in _tables.Where(t => t.IsCompletedSuccessfully)) _engine.Cells.Detach(table.Result);
+        _engine.Cells.Detach(_index);
     }
 
     /// <summary>A reminder as it is stored; null when there is none.</summary>
@@ -235,10 +235,10 @@ internal sealed class GroupReminders
 
     private async Task<StrongCell<ReminderTable>> AttachAsync(int table)
     {
-        var cell = await _engine.AttachAsync<ReminderTable>(Held.Group, ReminderTable.CellOf(table), _codec).ConfigureAwait(false);
+        var cell = await _engine.Cells.AttachAsync<ReminderTable>(Held.Group, ReminderTable.CellOf(table), _codec).ConfigureAwait(false);
         if (cell.Held == Held) return cell;
-        _engine.Detach(cell);
-        throw _engine.Refusal(Held.Group);
+        _engine.Cells.Detach(cell);
+        throw _engine.Locator.Refusal(Held.Group);
     }
 
     private async Task ReadAsync()

@@ -1,13 +1,11 @@
-using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
-using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Drives this silo's <see cref="SiloOwnership"/> and its holders: sends their outputs to the arbiter and the stores, feeds back answers
-/// and time, and keeps committed entries for the cells.
+/// Drives this silo's <see cref="SiloOwnership"/> and its holders: carries out their outputs, feeds back answers and time, and keeps
+/// committed entries for the cells.
 /// </summary>
 /// <remarks>
 /// <para>The state machine is guarded by one lock. Every change is a step: apply the input, take the outputs, publish what other threads
@@ -17,86 +15,59 @@ namespace ActiveActive.Arbitration;
 /// </remarks>
 internal sealed partial class OwnershipEngine : IDisposable
 {
-    private readonly StrongStateOptions _options;
-    private readonly SiteId _site;
-    private readonly string _silo;
-    private readonly IArbiter _arbiter;
-    private readonly GroupStores _stores;
-    private readonly TimeProvider _time;
-    private readonly StrongMetrics _metrics;
     private readonly StrongDiagnostics _diagnostics;
     private readonly ILogger _logger;
     private readonly long _started;
     private readonly Lock _gate = new();
     private readonly Dictionary<GroupId, HeldGroup> _held = [];
-    private readonly Dictionary<GroupId, NotOwnerException> _redirects = [];
-    private readonly Dictionary<GroupId, CancellationTokenSource> _arrivals = [];
     private readonly List<Action> _effects = [];
-    private readonly CancellationTokenSource _stopping = new();
-    private TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly OwnershipRequests _requests;
+    private readonly LeaseTrace _trace;
     private SiloOwnership _ownership;
     private long _deadlineTicks = long.MinValue;
-    private MonotonicTime _unownedSince;
-    private MonotonicTime _unownedToldAt;
-    private MonotonicTime _unownedLookedAt;
     private bool _isLeaving;
     private bool _isStopped;
     private string? _trouble;
 
     public OwnershipEngine(
-        StrongStateOptions options,
-        SiteId site,
-        string silo,
-        IArbiter arbiter,
-        GroupStores stores,
-        TimeProvider time,
-        StrongMetrics metrics,
-        StrongDiagnostics diagnostics,
-        ILogger logger)
+        StrongStateOptions options, SiteId site, string silo, IArbiter arbiter, GroupStores stores, TimeProvider time,
+        StrongMetrics metrics, StrongDiagnostics diagnostics, ILogger logger)
     {
-        (_options, _site, _silo, _arbiter, _stores, _time, _metrics, _diagnostics, _logger) =
-            (options, site, silo, arbiter, stores, time, metrics, diagnostics, logger);
+        (Options, Site, Silo, Stores, Clock, Metrics, _diagnostics, _logger) =
+            (options, site, silo, stores, time, metrics, diagnostics, logger);
         _started = time.GetTimestamp();
         _ownership = CreateOwnership();
+        (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
+        (Locator, Cells, Reports) = (new(this), new(this, logger), new(this, logger));
         metrics.Expect(options.Sites);
-        metrics.Meter.CreateObservableGauge(
-            "activeactive.strong.groups.held", () => Count(static g => true), "{group}", "Groups this silo holds.");
-        metrics.Meter.CreateObservableGauge(
-            "activeactive.strong.groups.serving", () => Count(static g => g.IsServing), "{group}", "Groups this silo serves.");
-        metrics.Meter.CreateObservableGauge(
-            "activeactive.strong.groups.alone", () => Count(g => g.Holder.Required.Count < options.Sites.Count), "{group}",
-            "Groups this silo holds that not every site's store has.");
-        metrics.Meter.CreateObservableGauge(
-            "activeactive.strong.groups.unowned", CountUnowned, "{group}", "Groups without a live holder in any site, as this silo knows.");
-        metrics.Meter.CreateObservableGauge(
-            "activeactive.strong.uncommitted", () => Sum(static g => g.Uncommitted), "{entry}", "Entries under way.");
-        metrics.Meter.CreateObservableGauge(
-            "activeactive.strong.tail", () => Sum(static g => g.TailEntries), "{entry}",
-            "Committed entries that are in the log and not yet in the own store's cells.");
-        metrics.Meter.CreateObservableGauge(
-            "activeactive.strong.lease.remaining", () => Math.Max(0, LeaseRemaining.TotalSeconds), "s",
-            "How long this silo may serve without another renewal.");
+        Reports.Observe(metrics.Meter);
     }
 
-    public SiteId Site => _site;
-
-    public string Silo => _silo;
-
-    public StrongStateOptions Options => _options;
-
-    public TimeProvider Clock => _time;
-
-    public StrongMetrics Metrics => _metrics;
-
-    public GroupStores Stores => _stores;
-
+    public SiteId Site { get; }
+    public string Silo { get; }
+    public StrongStateOptions Options { get; }
+    public TimeProvider Clock { get; }
+    public StrongMetrics Metrics { get; }
+    public GroupStores Stores { get; }
     public required TransactionRuntime Transactions { get; init; }
+    public GroupLocator Locator { get; }
+    public CellLoader Cells { get; }
+    public OwnershipReports Reports { get; }
+
+    /// <summary>The one lock. Whoever holds it sees the state between two steps.</summary>
+    public Lock Gate => _gate;
+
+    /// <summary>The current incarnation's state machine. Read it under <see cref="Gate"/>; change it only in a step.</summary>
+    public SiloOwnership Machine => _ownership;
+
+    /// <summary>The holds. Read them under <see cref="Gate"/>.</summary>
+    public IReadOnlyDictionary<GroupId, HeldGroup> Held => _held;
 
     /// <summary>Why the machine last had to restart, for the health check; null if it never did.</summary>
     public string? Trouble => Volatile.Read(ref _trouble);
 
     /// <summary>The present on this process's monotonic clock.</summary>
-    public MonotonicTime Now => new(_time.GetElapsedTime(_started));
+    public MonotonicTime Now => new(Clock.GetElapsedTime(_started));
 
     public TimeSpan LeaseRemaining => TimeSpan.FromTicks(Math.Max(0, Volatile.Read(ref _deadlineTicks) - Now.SinceStart.Ticks));
 
@@ -111,12 +82,34 @@ internal sealed partial class OwnershipEngine : IDisposable
     /// <summary>Whether a hold may be read and written at this instant (S4). Any thread, without the lock.</summary>
     public bool Serves(HeldGroup held) => held.IsServing && Now.SinceStart.Ticks < Volatile.Read(ref _deadlineTicks);
 
+    /// <summary>Waits, for a short while, until a hold is served again.</summary>
+    /// <returns>Whether it is served now.</returns>
+    public async Task<bool> WaitAsync(HeldGroup held)
+    {
+        var began = Clock.GetTimestamp();
+        while (true)
+        {
+            var changed = held.Changed;
+            if (Serves(held)) return true;
+            var left = Options.ServingWait - Clock.GetElapsedTime(began);
+            if (held.IsClosed || left <= TimeSpan.Zero || Now.SinceStart.Ticks >= Volatile.Read(ref _deadlineTicks)) return false;
+            try
+            {
+                await changed.WaitAsync(left, Clock);
+            }
+            catch (TimeoutException)
+            {
+                return Serves(held);
+            }
+        }
+    }
+
     /// <summary>Lets time pass.</summary>
     public void Tick() => Step(now =>
     {
         _ownership.Tick(now);
-        foreach (var held in _held.Values) held.Trim(now, _options);
-        TellUnowned(now);
+        foreach (var held in _held.Values) held.Trim(now, Options);
+        Reports.TellUnowned(now);
     });
 
     public void OnHint() => Step(_ => _ownership.OnHint());
@@ -146,46 +139,16 @@ internal sealed partial class OwnershipEngine : IDisposable
             CloseAll(CloseReason.LeaseLapsed);
             _isStopped = true;
         });
-        _stopping.Cancel();
+        _requests.Stop();
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose() => _requests.Dispose();
 
     /// <summary>The hold of a group, in whatever phase; null when it is not held here.</summary>
     public HeldGroup? FindHeld(GroupId group)
     {
         lock (_gate) return _held.GetValueOrDefault(group);
-    }
-
-    /// <summary>Where a call for a group should go, redirects that came in since included.</summary>
-    public GroupLocation Locate(GroupId group)
-    {
-        lock (_gate)
-        {
-            var location = _ownership.Locate(group, Now);
-            if (location.Whereabouts == GroupWhereabouts.Here || !_redirects.TryGetValue(group, out var redirect)) return location;
-            if (redirect.Epoch > location.Epoch.Value)
-                return new(GroupWhereabouts.Elsewhere, new SiloIncarnation(redirect.OwnerSite, redirect.OwnerSilo, string.Empty),
-                    new Epoch(redirect.Epoch));
-            _redirects.Remove(group); // the arbiter has caught up with it
-            return location;
-        }
-    }
-
-    /// <summary>Trusts a redirect until the arbiter's listing catches up.</summary>
-    public void Learn(NotOwnerException redirect)
-    {
-        if (redirect.Group.Value >= _options.Groups) return;
-        lock (_gate)
-            if (!_redirects.TryGetValue(redirect.Group, out var known) || known.Epoch < redirect.Epoch)
-                _redirects[redirect.Group] = redirect;
-    }
-
-    /// <summary>Changes a hold within a step.</summary>
-    public void With(HeldGroup held, Action<HeldGroup> change)
-    {
-        lock (_gate) change(held);
     }
 
     /// <summary>Puts an entry into a group's log.</summary>
@@ -201,21 +164,24 @@ internal sealed partial class OwnershipEngine : IDisposable
         Step(now =>
         {
             if (!_ownership.Serves(held.Group, now) || _held.GetValueOrDefault(held.Group) != held) return;
-            isFull = !held.HasRoom(body.Length, _options);
+            isFull = !held.HasRoom(body.Length, Options);
             if (isFull) return;
             if (held.Holder.Submit(operation, body, now) is { } place) committed = held.AddPending(place, body.Length);
         }, held);
         return isFull
             ? throw new OverloadedException(
-                $"group {held.Group} has {_options.MaxUncommittedEntries} entries or "
-                + $"{_options.MaxUncommittedBytes} bytes under way.", _options.Timings.ResendEvery)
+                $"group {held.Group} has {Options.MaxUncommittedEntries} entries or "
+                + $"{Options.MaxUncommittedBytes} bytes under way.", Options.Timings.ResendEvery)
             : committed;
     }
+
+    /// <summary>Within a step: defers an action until the lock is released.</summary>
+    public void AfterStep(Action effect) => _effects.Add(effect);
 
     /// <summary>One change of the machine.</summary>
     /// <param name="change">The input.</param>
     /// <param name="only">The only hold it can affect; the others, possibly hundreds, are then skipped.</param>
-    private void Step(Action<MonotonicTime> change, HeldGroup? only = null)
+    public void Step(Action<MonotonicTime> change, HeldGroup? only = null)
     {
         Action[] effects;
         lock (_gate)
@@ -237,7 +203,7 @@ internal sealed partial class OwnershipEngine : IDisposable
 
             if (only is null) Publish();
             else only.Publish();
-            TellLeases(now);
+            _trace.Write(now, _deadlineTicks);
             effects = [.. _effects];
             _effects.Clear();
         }
@@ -259,7 +225,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     private void Publish()
     {
         var deadline = _ownership.HasEnded ? long.MinValue : _ownership.LeaseDeadline.SinceStart.Ticks;
-        if (deadline > _deadlineTicks && _held.Count > 0 && LeaseRemaining < _options.Timings.HolderSpan / 5) _metrics.RenewedLate();
+        if (deadline > _deadlineTicks && _held.Count > 0 && LeaseRemaining < Options.Timings.HolderSpan / 5) Metrics.RenewedLate();
         Volatile.Write(ref _deadlineTicks, deadline);
         foreach (var held in _held.Values) held.Publish();
     }
@@ -295,21 +261,21 @@ internal sealed partial class OwnershipEngine : IDisposable
         switch (output)
         {
             case ReadOwnership read:
-                _effects.Add(() => _ = ReadAsync(ownership, read.Request));
+                _effects.Add(() => _ = _requests.ReadAsync(ownership, read.Request));
                 break;
             case CommitOwnership commit:
-                _effects.Add(() => _ = CommitAsync(ownership, commit));
+                _effects.Add(() => _ = _requests.CommitAsync(ownership, commit));
                 break;
             case ProbeStore:
                 var sentAt = Now;
-                _effects.Add(() => _ = ProbeAsync(ownership, sentAt));
+                _effects.Add(() => _ = _requests.ProbeAsync(ownership, sentAt));
                 break;
             case HoldGroup hold:
-                var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == _site).StoreIncarnation;
+                var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == Site).StoreIncarnation;
                 if (_held.Remove(hold.Holder.Group, out var previous)) Close(previous, CloseReason.Superseded);
                 _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation));
-                TellArrival(hold.Holder.Group);
-                _metrics.Held();
+                Locator.TellArrival(hold.Holder.Group);
+                Metrics.Held();
                 _diagnostics.Raise(new StrongEvent.Held(hold.Holder.Group, hold.Holder.Epoch));
                 LogHeld(_logger, hold.Holder.Group, hold.Holder.Epoch);
                 break;
@@ -327,7 +293,7 @@ internal sealed partial class OwnershipEngine : IDisposable
         switch (output)
         {
             case SendToStore send:
-                _effects.Add(() => _ = SendAsync(held, send.Site, send.Request));
+                _effects.Add(() => _ = _requests.SendAsync(held, send.Site, send.Request));
                 break;
             case HolderRecovered recovered:
                 Keep(held, () => held.OnRecovered(recovered.Log));
@@ -364,7 +330,7 @@ internal sealed partial class OwnershipEngine : IDisposable
         if (held.IsClosed) return;
         held.OnClosed(reason);
         if (_held.GetValueOrDefault(held.Group) == held) _held.Remove(held.Group);
-        _metrics.Closed(reason);
+        Metrics.Closed(reason);
         _diagnostics.Raise(new StrongEvent.Closed(held.Group, held.Holder.Epoch, reason));
         LogClosed(_logger, held.Group, held.Holder.Epoch, reason);
         _effects.Add(held.Cancel);
@@ -382,7 +348,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     private void Abandon(Exception bug)
     {
         LogAbandoned(_logger, bug);
-        _metrics.MachineFailed();
+        Metrics.MachineFailed();
         Volatile.Write(ref _trouble, bug.Message);
         _effects.Clear();
         CloseAll(CloseReason.LeaseLapsed); // whoever holds on to a group is still to be told
@@ -390,6 +356,35 @@ internal sealed partial class OwnershipEngine : IDisposable
     }
 
     private SiloOwnership CreateOwnership() =>
-        new(new SiloIncarnation(_site, _silo, Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8))),
-            [.. _options.Sites], _options.Timings);
+        new(new SiloIncarnation(Site, Silo, Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8))),
+            [.. Options.Sites], Options.Timings);
+
+    [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]
+    private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);
+
+    [LoggerMessage(EventId = 2, Level = LogLevel.Information,
+        Message = "group {Group}: served here under {Epoch}, {Committed} places committed")]
+    private static partial void LogServing(ILogger logger, GroupId group, Epoch epoch, long committed);
+
+    [LoggerMessage(EventId = 3, Level = LogLevel.Information, Message = "group {Group}: no longer held here under {Epoch}: {Reason}")]
+    private static partial void LogClosed(ILogger logger, GroupId group, Epoch epoch, CloseReason reason);
+
+    [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
+        Message = "silo incarnation {Incarnation} has ended ({Reason}) and holds nothing any more")]
+    private static partial void LogIncarnationEnded(ILogger logger, string incarnation, CloseReason reason);
+
+    [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "group {Group}: being handed over to site {Site}")]
+    private static partial void LogHandOver(ILogger logger, GroupId group, SiteId site);
+
+    [LoggerMessage(EventId = 8, Level = LogLevel.Critical,
+        Message = "the ownership machine failed; everything held here was given up, and another incarnation begins")]
+    private static partial void LogAbandoned(ILogger logger, Exception bug);
+
+    [LoggerMessage(EventId = 10, Level = LogLevel.Error,
+        Message = "group {Group} cannot be served by this version: {Reason} Stop this silo, so that one of the newer "
+            + "version takes the group over")]
+    private static partial void LogUnreadable(ILogger logger, GroupId group, string reason);
+
+    [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "a callback on the loss of ownership failed")]
+    private static partial void LogEffectFailed(ILogger logger, Exception error);
 }

@@ -61,10 +61,10 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public int Groups => Engine.Options.Groups;
 
     /// <inheritdoc/>
-    public OwnershipSnapshot Snapshot() => Engine.Snapshot();
+    public OwnershipSnapshot Snapshot() => Engine.Reports.Snapshot();
 
     /// <inheritdoc/>
-    public GroupOwnership? Find(GroupId group) => Engine.Find(group);
+    public GroupOwnership? Find(GroupId group) => Engine.Reports.Find(group);
 
     /// <inheritdoc/>
     public GroupId GroupOf(GrainId grain) =>

@@ -1,3 +1,5 @@
+using ActiveActive.Protocol.Ownership;
+
 namespace ActiveActive.Arbitration;
 
 /// <summary>One grain's state within a hold: the committed value, remembered results, and operations in flight.</summary>
@@ -12,4 +14,320 @@ internal abstract class StrongCell(string name, HeldGroup held)
 
     /// <summary>Whether nothing is in flight.</summary>
     public abstract bool IsIdle { get; }
+}
+
+/// <summary>One grain's state within a hold.</summary>
+/// <remarks>
+/// <para>Operations queue up while a batch is in flight and form the next one. Each batch is one log entry, with the resulting state and
+/// the operations' results. So an operation always sees committed state plus the earlier changes of its own batch, and nothing is answered
+/// before the batch commits.</para>
+/// <para>The pump runs in the turns of the first enqueuer. Everything else may be called from any thread.</para>
+/// </remarks>
+internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : class, new()
+{
+    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
+
+    private readonly OwnershipEngine _engine;
+    private readonly IStrongStateCodec _codec;
+    private readonly Lock _gate = new();
+    private readonly Queue<StrongOperation<T>> _queue = [];
+    private readonly RememberedResults _results;
+    private ReadOnlyMemory<byte> _state;
+    private T? _value;
+    private bool _isPumping;
+    private int _oneByOne;
+    private volatile Participant? _participant;
+
+    /// <summary>Whether a batch is in flight; it may predate the lock.</summary>
+    private bool _isWriting;
+
+    public StrongCell(
+        string name, HeldGroup held, OwnershipEngine engine, IStrongStateCodec codec, StoredCell stored,
+        IEnumerable<(long Place, CommitBody Body)> tail)
+        : base(name, held)
+    {
+        (_engine, _codec, _state) = (engine, codec, stored.State);
+        var results = stored.Results.ToDictionary(r => r.Key, r => new StoredResult(r.Key, r.Value));
+        foreach (var (place, body) in tail)
+        {
+            foreach (var operation in body.Forgotten) results.Remove(operation);
+            foreach (var result in body.Results) results[result.Operation] = result;
+            if (place > stored.Place) _state = body.State;
+        }
+
+        _results = new RememberedResults(results.Values);
+        if (PreparedState.TryDecode(_state) is not { } prepared) return;
+        (_state, _participant) = (prepared.Before, new(this, engine.Transactions.Participants, prepared, isBeingWritten: false));
+    }
+
+    public override bool IsIdle
+    {
+        get
+        {
+            lock (_gate) return !_isPumping;
+        }
+    }
+
+    /// <summary>Whether nothing was ever written.</summary>
+    public bool IsNew => _state.IsEmpty;
+
+    /// <summary>The committed state.</summary>
+    /// <exception cref="FormatException">This version cannot read it; <see cref="CellLoader.AttachAsync"/> detects that before anyone
+    /// gets the cell.</exception>
+    public T Value
+    {
+        get
+        {
+            if (Volatile.Read(ref _value) is { } value) return value;
+            lock (_gate) return _value ??= Decode(_state);
+        }
+    }
+
+    /// <summary>Made when it is first needed, so that a state without transactions pays nothing for them.</summary>
+    public Participant Participant
+    {
+        get
+        {
+            if (_participant is { } participant) return participant;
+            lock (_gate) return _participant ??= new(this, _engine.Transactions.Participants, found: null, _isWriting);
+        }
+    }
+
+    /// <inheritdoc cref="Participant.IsInDoubt"/>
+    public bool IsInDoubt => _participant is { IsInDoubt: true };
+
+    /// <inheritdoc/>
+    public ReadOnlyMemory<byte> Committed
+    {
+        get
+        {
+            lock (_gate) return _state;
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool IsServed => _engine.Serves(Held);
+
+    /// <inheritdoc/>
+    public CancellationToken OwnershipLost => Held.OwnershipLost;
+
+    /// <inheritdoc cref="Participant.IsStoredAsPrepared"/>
+    public bool IsStoredAsPrepared => _participant is { IsStoredAsPrepared: true };
+
+    /// <summary>Writes a state.</summary>
+    /// <exception cref="StateNotKeptException">It would not round-trip unchanged.</exception>
+    public static byte[] Encode(IStrongStateCodec codec, T state, string name)
+    {
+        try
+        {
+            return codec.Encode(state);
+        }
+        catch (Exception error) when (error is not ActiveActiveException)
+        {
+            throw new StateNotKeptException($"{name} cannot be stored: {error.Message}");
+        }
+    }
+
+    /// <summary>Makes a new object from an encoded state.</summary>
+    public T Decode(ReadOnlyMemory<byte> state) => state.IsEmpty ? new T() : _codec.Decode<T>(state);
+
+    /// <summary>The encoded result of a committed operation; null when none is remembered.</summary>
+    public ReadOnlyMemory<byte>? Recall(OperationId operation)
+    {
+        lock (_gate) return _results.Find(operation) is { } known ? known.Result : default(ReadOnlyMemory<byte>?);
+    }
+
+    public async Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
+    {
+        bool begins;
+        lock (_gate)
+        {
+            if (_queue.Count >= _engine.Options.MaxQueuedOperations)
+                throw new OverloadedException(
+                    $"{_engine.Options.MaxQueuedOperations} operations of {Name} wait already.", _engine.Options.Timings.ResendEvery);
+            _queue.Enqueue(operation);
+            begins = !_isPumping;
+            _isPumping = true;
+        }
+
+        if (begins) _ = PumpAsync();
+        if (!cancellationToken.CanBeCanceled) return await operation.Done;
+        await using var registration = cancellationToken.Register(() => operation.Abandon(cancellationToken));
+        return await operation.Done;
+    }
+
+    /// <inheritdoc/>
+    public ActiveActiveException Refusal() => _engine.Locator.Refusal(Held.Group);
+
+    /// <inheritdoc/>
+    public void Adopt(ReadOnlyMemory<byte> state)
+    {
+        lock (_gate) (_state, _value) = (state, null);
+    }
+
+    /// <inheritdoc/>
+    public Task StoreAsync(PreparedState prepared) => prepared.Length <= _engine.Options.MaxUncommittedBytes
+        ? RetainedAsync(() => SubmitAsync(new CommitBody(Name, [], [], prepared.Encode()).Encode()))
+        : throw new TransactionRefusedException(
+            TransactionRefusal.TooLarge,
+            $"{Name} has {prepared.Length} bytes before and after the transaction together, and {_engine.Options.MaxUncommittedBytes} "
+            + "are allowed.");
+
+    /// <inheritdoc/>
+    public Task RewriteAsync() => RetainedAsync(
+        () => RunAsync(new StrongOperation<T, bool>(default, state => (state, true), changesInPlace: false), CancellationToken.None));
+
+    private async Task PumpAsync()
+    {
+        while (true)
+        {
+            var batch = new List<StrongOperation<T>>();
+            Participant? participant;
+            lock (_gate)
+            {
+                var most = _oneByOne > 0 ? 1 : _engine.Options.MaxBatch;
+                if (_oneByOne > 0) _oneByOne--;
+                while (batch.Count < most && _queue.TryDequeue(out var operation))
+                    if (!operation.IsAbandoned) batch.Add(operation);
+                if (batch.Count == 0)
+                {
+                    _isPumping = false;
+                    break;
+                }
+
+                (participant, _isWriting) = (_participant, true);
+            }
+
+            var isStored = false;
+            try
+            {
+                if (participant is not null)
+                {
+                    await participant.BeginWriteAsync();
+                    batch.RemoveAll(operation => operation.IsAbandoned);
+                }
+
+                isStored = await RunAsync(batch);
+            }
+            catch (Exception error)
+            {
+                // Answer everyone, whatever happened; existing answers are kept.
+                foreach (var operation in batch) operation.Fail(error);
+            }
+
+            lock (_gate) (participant, _isWriting) = (_participant, false);
+            participant?.EndWrite(isStored);
+        }
+
+        lock (_engine.Gate) RemoveUnused();
+    }
+
+    /// <summary>Under the engine's lock.</summary>
+    public void RemoveUnused()
+    {
+        if (Users == 0 && IsIdle && Held.FindCell(Name) == this) Held.RemoveCell(Name);
+    }
+
+    /// <returns>Whether an entry was committed.</returns>
+    private async Task<bool> RunAsync(List<StrongOperation<T>> batch)
+    {
+        if (!_engine.Serves(Held) && !await _engine.WaitAsync(Held))
+        {
+            var refusal = _engine.Locator.Refusal(Held.Group);
+            foreach (var operation in batch) operation.Fail(refusal);
+            if (refusal is not NotOwnerException) _engine.Metrics.Refused(batch.Count);
+            return false;
+        }
+
+        var work = new CellBatch<T>(this, _results, _codec, _engine.Options, _engine.Clock);
+        CommitBody? body;
+        try
+        {
+            foreach (var operation in batch.TakeWhile(_ => !work.IsFull)) work.Take(operation);
+            if (work.Taken < batch.Count)
+            {
+                Requeue(batch[work.Taken..], oneByOne: false);
+                batch.RemoveRange(work.Taken, batch.Count - work.Taken);
+            }
+
+            work.Finish(out body);
+        }
+        catch (ActiveActiveException error) when (batch.Count > 1 && error is StateNotKeptException or StrongStateTooLargeException)
+        {
+            // Only the culprit may get the error.
+            Requeue(batch, oneByOne: true);
+            return false;
+        }
+
+        if (body is not null && !await CommitAsync(body, work, batch)) return false;
+        foreach (var answer in work.Answers) answer();
+        _engine.Metrics.Applied(batch.Count);
+        return body is not null;
+    }
+
+    private async Task<bool> CommitAsync(CommitBody body, CellBatch<T> work, List<StrongOperation<T>> batch)
+    {
+        var began = _engine.Clock.GetTimestamp();
+        var entry = body.Results.Count > 0 ? body.Results[0].Operation : default;
+        if (_engine.Submit(Held, entry, body.Encode()) is not { } committed)
+        {
+            Requeue(batch, oneByOne: false); // it ceased to be served this moment; the next round finds out what that means
+            return false;
+        }
+
+        _engine.Metrics.Batch(batch.Count);
+        await committed;
+        _engine.Metrics.Committed(_engine.Clock.GetElapsedTime(began));
+        lock (_gate)
+        {
+            (_state, _value) = (body.State, work.Shared);
+            _results.OnCommitted(body);
+        }
+
+        return true;
+    }
+
+    /// <summary>Requeues at the head, in order; one by one if the batch was too much.</summary>
+    private void Requeue(List<StrongOperation<T>> batch, bool oneByOne)
+    {
+        lock (_gate)
+        {
+            StrongOperation<T>[] behind = [.. _queue];
+            _queue.Clear();
+            foreach (var operation in batch.Concat(behind)) _queue.Enqueue(operation);
+            if (oneByOne) _oneByOne = batch.Count;
+        }
+    }
+
+    /// <summary>Waits for room in the log: the same transaction may be filling it, and would be refused every time.</summary>
+    private async Task SubmitAsync(byte[] body)
+    {
+        var began = _engine.Clock.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                await (_engine.Submit(Held, default, body) ?? throw Refusal());
+                return;
+            }
+            catch (OverloadedException) when (_engine.Clock.GetElapsedTime(began) < _engine.Options.Timings.Duration)
+            {
+                await Task.Delay(RoomPause, _engine.Clock, CancellationToken.None);
+            }
+        }
+    }
+
+    /// <summary>Writes may come after the activation has ended. A second cell of this name would know nothing of them.</summary>
+    private async Task RetainedAsync(Func<Task> write)
+    {
+        if (!_engine.Cells.Retain(this)) throw new OwnerUnreachableException($"the activation that had {Name} has ended.");
+        try
+        {
+            await write();
+        }
+        finally
+        {
+            _engine.Cells.Detach(this);
+        }
+    }
 }

@@ -23,7 +23,7 @@ internal sealed class StrongGrainActivator(IGrainActivator grains, Type grainCla
     public object CreateInstance(IGrainContext context)
     {
         var group = runtime.GroupOf(context.GrainId);
-        var arrival = runtime.Engine.ArrivalOf(group);
+        var arrival = runtime.Engine.Locator.ArrivalOf(group);
         var activation = new StrongActivation(group, isRelay: arrival is not null);
         context.SetComponent(activation);
         if (arrival is not { } here) return grains.CreateInstance(context);

@@ -86,7 +86,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     public FencingToken Token => Require().Held.Token;
 
     /// <inheritdoc/>
-    public CancellationToken OwnershipLost => _cell?.Held.OwnershipLost ?? throw _engine.Refusal(_group);
+    public CancellationToken OwnershipLost => _cell?.Held.OwnershipLost ?? throw _engine.Locator.Refusal(_group);
 
     /// <inheritdoc/>
     public async Task<TResult> ReadAsync<TResult>(Func<T, TResult> read)
@@ -126,7 +126,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         {
             if (_engine.Serves(cell.Held) || await _engine.WaitAsync(cell.Held)) return;
             if (cell.Held.IsClosed) Leave(_context); // the next call needs another activation, whatever became of the notice below
-            throw _engine.Refusal(_group);
+            throw _engine.Locator.Refusal(_group);
         }
 
         // The next activation has the state by now; leftover code of this one must not write its stale copy.
@@ -172,14 +172,14 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     {
         _isOver = true;
         _leaving.Unregister(); // the hold outlives most activations, and would keep all of them
-        if (_cell is { } cell) _engine.Detach(cell);
+        if (_cell is { } cell) _engine.Cells.Detach(cell);
         _cell = null;
         return Task.CompletedTask;
     }
 
     private async Task AttachAsync()
     {
-        var cell = await _engine.AttachAsync<T>(_group, $"{_context.GrainId}|{_state.Name}", _codec);
+        var cell = await _engine.Cells.AttachAsync<T>(_group, $"{_context.GrainId}|{_state.Name}", _codec);
         try
         {
             if (_state.ImportFrom is not null && cell.IsNew) await ImportAsync(cell);
@@ -187,7 +187,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
         catch (Exception)
         {
-            _engine.Detach(cell);
+            _engine.Cells.Detach(cell);
             throw;
         }
 
@@ -261,7 +261,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
     }
 
-    private StrongCell<T> Require() => _cell is { } cell && _engine.Serves(cell.Held) ? cell : throw _engine.Refusal(_group);
+    private StrongCell<T> Require() => _cell is { } cell && _engine.Serves(cell.Held) ? cell : throw _engine.Locator.Refusal(_group);
 }
 
 /// <summary>

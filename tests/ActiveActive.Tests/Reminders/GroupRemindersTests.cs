@@ -50,11 +50,11 @@ public sealed class GroupRemindersTests
             DueIn = reminder.DueIn is null ? null : Later, // or they would be taken for a wrong clock's
         });
         var engine = world["a-1"].Engine;
-        var table = await engine.AttachAsync<ReminderTable>(Group, ReminderTable.CellOf(0), Codec);
+        var table = await engine.Cells.AttachAsync<ReminderTable>(Group, ReminderTable.CellOf(0), Codec);
         await table.RunAsync(
             new StrongOperation<ReminderTable, bool>(default, _ => (new ReminderTable { Reminders = old }, true), false),
             CancellationToken.None);
-        engine.Detach(table);
+        engine.Cells.Detach(table);
 
         await HandOverAsync(world, StrongWorld.B);
         Assert.Equal(400, (await OpenAsync(world["b-1"])).Count);
@@ -79,7 +79,7 @@ public sealed class GroupRemindersTests
         var reminders = await OpenAsync(world["a-1"]);
         await reminders.SetAsync("g/1\u001fa", new(Later, 1_000, Home: "a"));
         var engine = world["a-1"].Engine;
-        var table = await engine.AttachAsync<ReminderTable>(Group, ReminderTable.CellOf(0), Codec);
+        var table = await engine.Cells.AttachAsync<ReminderTable>(Group, ReminderTable.CellOf(0), Codec);
         await table.RunAsync(
             new StrongOperation<ReminderTable, bool>(default, t => (t.With("g/1\u001fa", new StrongReminder(Later + 5, 2_000)), true), false),
             CancellationToken.None);
@@ -135,7 +135,7 @@ public sealed class GroupRemindersTests
         Retry.UntilOwnedAsync(() => silo.Services.GetRequiredService<StrongReminders>().OpenAsync(Group));
 
     private static async Task<int> FirstTableAsync(StrongSilo silo) =>
-        (await silo.Engine.AttachAsync<ReminderTable>(Group, ReminderTable.CellOf(0), Codec)).Value.Reminders.Count;
+        (await silo.Engine.Cells.AttachAsync<ReminderTable>(Group, ReminderTable.CellOf(0), Codec)).Value.Reminders.Count;
 
     private static async Task HandOverAsync(StrongWorld world, SiteId to)
     {

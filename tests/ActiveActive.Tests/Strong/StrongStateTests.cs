@@ -34,7 +34,7 @@ public sealed class StrongStateTests
                     OwnershipRecords.Encode(new ForcedTakeOverNote(by, "site b burnt down", before, DateTimeOffset.UnixEpoch))),
                 TestContext.Current.CancellationToken);
 
-        await silo.Engine.RefreshAsync().WaitAsync(Limit);
+        await silo.Engine.Locator.RefreshAsync().WaitAsync(Limit);
 
         var told = silo.Ownership.Find(group)!.TakeOver!;
         Assert.Equal((1007, "kim", before.Epoch.Value, DateTimeOffset.UnixEpoch), (told.Epoch, told.By, told.ExpectedEpoch, told.At));

@@ -81,7 +81,7 @@ public sealed class Bank : IAsyncLifetime
     internal Task MoveAsync(Func<int, TestSite> to) => Until.HoldsAsync("the groups to be where they belong, in both stores", () =>
     {
         var missing = Enumerable.Range(0, Groups).Where(group =>
-            EngineOf(to(group)).Find(new(group)) is not { IsServedHere: true, InSync.Count: 2 }).ToArray();
+            EngineOf(to(group)).Reports.Find(new(group)) is not { IsServedHere: true, InSync.Count: 2 }).ToArray();
         foreach (var group in missing) EngineOf(to(group) == Sites.A ? Sites.B : Sites.A).HandOver(new(group), to(group).Id);
         return Task.FromResult(missing.Length == 0 ? null : $"not {string.Join(", ", missing)}");
     });
@@ -89,7 +89,8 @@ public sealed class Bank : IAsyncLifetime
     /// <summary>Has both sites know who owns what.</summary>
     internal Task KnownAsync() => Until.HoldsAsync("each site to know the other's groups", () => Task.FromResult(
         Enumerable.Range(0, Groups).Select(group => new GroupId(group)).All(group =>
-            EngineOf(Sites.A).Locate(group).Holder is { } holder && holder.Site == EngineOf(Sites.B).Locate(group).Holder?.Site)
+            EngineOf(Sites.A).Locator.Locate(group).Holder is { } holder
+            && holder.Site == EngineOf(Sites.B).Locator.Locate(group).Holder?.Site)
             ? null : "they differ"));
 
     /// <summary>Holds up the next call of a method where its grain is owned.</summary>

@@ -12,13 +12,13 @@ namespace ActiveActive.Arbitration;
 /// compaction and nothing else: no etcd lease, whose time is a hint in both directions, and no etcd lock.
 /// </summary>
 /// <remarks>Dispose ends observations. May be used concurrently.</remarks>
-public sealed partial class EtcdArbiter : IArbiter, IDisposable
+public sealed class EtcdArbiter : IArbiter, IDisposable
 {
     private readonly EtcdArbiterOptions _options;
     private readonly TimeProvider _time;
     private readonly ArbiterMembers _members;
     private readonly EtcdJson _json;
-    private readonly ILogger _logger;
+    private readonly EtcdHistory _history;
     private string? _token;
     private EtcdListing? _listing;
 
@@ -36,12 +36,12 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
     /// <exception cref="ArgumentException">The options are invalid.</exception>
     public EtcdArbiter(EtcdArbiterOptions options, TimeProvider time, ILogger<EtcdArbiter> logger)
     {
-        _logger = logger;
         _members = new ArbiterMembers(options, time);
         _options = options;
         _time = time;
         _json = new EtcdJson(options.KeyPrefix);
-        NotCompacted.Expect();
+        _history = new EtcdHistory(options, CompactAsync, time, logger);
+        EtcdHistory.ExpectFailures();
     }
 
     /// <inheritdoc/>
@@ -78,7 +78,7 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
     {
         ArbiterRequests.RequireNotEmpty(transaction);
         var exchange = await SendAsync("/v3/kv/txn", _json.Commit(transaction), isRepeatable: false, cancellationToken);
-        if (exchange.Verdict != ArbiterVerdict.Answered && exchange.Reason.Contains(NoSpace, StringComparison.Ordinal)) TellFull();
+        _history.TellIfFull(exchange);
         if (exchange.Verdict == ArbiterVerdict.NotApplied) return ArbiterCommit.Unavailable(exchange.Reason);
         if (exchange.Verdict == ArbiterVerdict.Unclear) return ArbiterCommit.Unknown(exchange.Reason);
         using var answer = JsonDocument.Parse(exchange.Body);
@@ -104,9 +104,12 @@ public sealed partial class EtcdArbiter : IArbiter, IDisposable
         if (exchange.Verdict != ArbiterVerdict.Answered) return (ArbiterRead.Unavailable(exchange.Reason), 0);
         using var answer = JsonDocument.Parse(exchange.Body);
         var revision = EtcdJson.Revision(answer.RootElement);
-        CompactWhenDue(revision);
+        _history.CompactWhenDue(revision);
         return (ArbiterRead.Found(revision, _json.Entries(answer.RootElement)), EtcdJson.Count(answer.RootElement));
     }
+
+    private Task<ArbiterExchange> CompactAsync(ArbiterRevision revision) =>
+        SendAsync("/v3/kv/compaction", EtcdJson.Compact(revision), isRepeatable: true, CancellationToken.None);
 
     private ArbiterRead Keep(EtcdListing listing)
     {

@@ -5,10 +5,13 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Arbitration;
 
-/// <content>Keeps etcd from filling up with old revisions. Each client compacts independently, up to a revision it saw long enough ago: a
-/// second one finds the work done, and a dead silo is not missed. Compaction never touches current values, so no call here depends on its
-/// progress.</content>
-public sealed partial class EtcdArbiter
+/// <summary>
+/// Keeps etcd from filling up with old revisions, and reports when it is full. Each client compacts independently, up to a revision it saw
+/// long enough ago: a second one finds the work done, and a dead silo is not missed. Compaction never touches current values, so no call
+/// depends on its progress. Thread-safe.
+/// </summary>
+internal sealed partial class EtcdHistory(
+    EtcdArbiterOptions options, Func<ArbiterRevision, Task<ArbiterExchange>> compact, TimeProvider time, ILogger logger)
 {
     private const string NoSpace = "database space exceeded";
     private const string IsCompacted = "has been compacted";
@@ -22,14 +25,17 @@ public sealed partial class EtcdArbiter
     private (ArbiterRevision Revision, long At)? _mark;
     private long? _toldFull;
 
-    private void CompactWhenDue(ArbiterRevision revision)
+    /// <summary>Exports the metric before its first event.</summary>
+    public static void ExpectFailures() => NotCompacted.Expect();
+
+    public void CompactWhenDue(ArbiterRevision revision)
     {
-        if (_options.KeepHistory == TimeSpan.Zero) return;
+        if (options.KeepHistory == TimeSpan.Zero) return;
         ArbiterRevision due;
         lock (_gate)
         {
-            var now = _time.GetTimestamp();
-            if (_mark is { } mark && _time.GetElapsedTime(mark.At, now) < _options.KeepHistory) return;
+            var now = time.GetTimestamp();
+            if (_mark is { } mark && time.GetElapsedTime(mark.At, now) < options.KeepHistory) return;
             due = _mark?.Revision ?? default;
             _mark = (revision, now);
         }
@@ -38,13 +44,27 @@ public sealed partial class EtcdArbiter
         if (due != default) _ = CompactAsync(due);
     }
 
+    /// <summary>Logs, at most once a minute, if a write was refused because etcd is full.</summary>
+    public void TellIfFull(ArbiterExchange write)
+    {
+        if (write.Verdict == ArbiterVerdict.Answered || !write.Reason.Contains(NoSpace, StringComparison.Ordinal)) return;
+        lock (_gate)
+        {
+            var now = time.GetTimestamp();
+            if (_toldFull is { } told && time.GetElapsedTime(told, now) < TellAgain) return;
+            _toldFull = now;
+        }
+
+        LogFull(logger);
+    }
+
     private async Task CompactAsync(ArbiterRevision revision)
     {
         var reason = string.Empty;
         var isForbidden = false;
         try
         {
-            var exchange = await SendAsync("/v3/kv/compaction", EtcdJson.Compact(revision), isRepeatable: true, CancellationToken.None);
+            var exchange = await compact(revision);
             if (exchange.Verdict == ArbiterVerdict.Answered || exchange.Reason.Contains(IsCompacted, StringComparison.Ordinal)) return;
             (reason, isForbidden) = (exchange.Reason, exchange.Status == HttpStatusCode.Forbidden);
         }
@@ -54,20 +74,8 @@ public sealed partial class EtcdArbiter
         }
 
         NotCompacted.Add(1);
-        if (isForbidden) LogMayNotCompact(_logger, _options.UserName, reason);
-        else LogNotCompacted(_logger, revision.Value, reason);
-    }
-
-    private void TellFull()
-    {
-        lock (_gate)
-        {
-            var now = _time.GetTimestamp();
-            if (_toldFull is { } told && _time.GetElapsedTime(told, now) < TellAgain) return;
-            _toldFull = now;
-        }
-
-        LogFull(_logger);
+        if (isForbidden) LogMayNotCompact(logger, options.UserName, reason);
+        else LogNotCompacted(logger, revision.Value, reason);
     }
 
     [LoggerMessage(1, LogLevel.Critical,

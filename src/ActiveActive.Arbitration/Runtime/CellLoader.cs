@@ -1,0 +1,101 @@
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Loads the cells of held groups and counts their users, so that each state has one <see cref="StrongCell"/> at a time. Thread-safe: it
+/// takes the engine's lock, under which a hold's log tail and cells change.
+/// </summary>
+internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
+{
+    /// <summary>
+    /// Finds or loads a cell for a facet, and decodes its state before anyone relies on it: a failure now is known not applied.
+    /// </summary>
+    /// <exception cref="ActiveActiveException">The group is not served here, the store did not answer, or the state cannot be read; not
+    /// applied.</exception>
+    public async Task<StrongCell<T>> AttachAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
+    {
+        var cell = await FindCellAsync<T>(group, name, codec).ConfigureAwait(false);
+        try
+        {
+            _ = cell.Value;
+            return cell;
+        }
+        catch (FormatException error)
+        {
+            Detach(cell);
+            // The other stores in the set have it too, each from the log rather than from this store.
+            var other = engine.Reports.Find(group)?.InSync.FirstOrDefault(s => s.Site != engine.Site)?.Site;
+            LogUnreadableState(logger, group, name, engine.Site, error.Message);
+            throw new StateUnreadableException(
+                $"the state {name} of group {group} cannot be read from the store of site {engine.Site}: {error.Message} "
+                + (other is { } site
+                    ? $"Site {site} has a copy of its own: 'client ownership move {site} --group {group.Value}' "
+                    + $"hands the group over to it." : "No other site has a copy: restore the store from a backup."));
+        }
+    }
+
+    private async Task<StrongCell<T>> FindCellAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
+    {
+        var found = engine.FindHeld(group);
+        if (found is null && (await engine.Locator.LocateAsync(group)).Whereabouts == GroupWhereabouts.Here)
+            found = engine.FindHeld(group);
+        if (found is not { } held || (!engine.Serves(held) && !await engine.WaitAsync(held))) throw engine.Locator.Refusal(group);
+        List<(long, CommitBody)> tail;
+        lock (engine.Gate)
+        {
+            if (Use<T>(held, name) is { } known) return known;
+            tail = [.. held.TailOf(name)];
+        }
+
+        // The log tail is taken both before and after the cell is read, so no entry can slip through.
+        var stored = await engine.Stores.Own.ReadCellAsync(group, held.Source, name, held.OwnershipLost).ConfigureAwait(false)
+            ?? throw engine.Locator.Refusal(group);
+        lock (engine.Gate)
+        {
+            if (held.IsClosed) throw engine.Locator.Refusal(group);
+            if (Use<T>(held, name) is { } meanwhile) return meanwhile;
+            var from = tail.Count == 0 ? 0 : tail[^1].Item1;
+            tail.AddRange(held.TailOf(name).Where(e => e.Place > from));
+            var cell = new StrongCell<T>(name, held, engine, codec, stored, tail) { Users = 1 };
+            held.AddCell(cell);
+            return cell;
+        }
+    }
+
+    /// <summary>Keeps a cell until <see cref="Detach"/>.</summary>
+    /// <returns>False if it was already released.</returns>
+    public bool Retain(StrongCell cell)
+    {
+        lock (engine.Gate)
+        {
+            if (cell.Held.FindCell(cell.Name) != cell) return false;
+            cell.Users++;
+            return true;
+        }
+    }
+
+    /// <summary>Releases a cell.</summary>
+    public void Detach<T>(StrongCell<T> cell) where T : class, new()
+    {
+        lock (engine.Gate)
+        {
+            cell.Users--;
+            cell.RemoveUnused();
+        }
+    }
+
+    private static StrongCell<T>? Use<T>(HeldGroup held, string name) where T : class, new()
+    {
+        if (held.FindCell(name) is not { } found) return null;
+        var cell = found as StrongCell<T> ?? throw new InvalidOperationException($"the state {name} is used as two different types.");
+        cell.Users++;
+        return cell;
+    }
+
+    [LoggerMessage(EventId = 13, Level = LogLevel.Error,
+        Message = "group {Group}: the state {State} cannot be read from the store of site {Site}; its calls fail, those "
+            + "of others do not: {Reason}")]
+    private static partial void LogUnreadableState(ILogger logger, GroupId group, string state, SiteId site, string reason);
+}

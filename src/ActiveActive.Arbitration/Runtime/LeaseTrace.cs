@@ -1,0 +1,41 @@
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Logs, at level Trace, when this silo may serve a group from memory, by the machine's monotonic clock. Processes on one machine share
+/// that clock, so a test can check several silos' leases against each other (S4). Used under the engine's lock.
+/// </summary>
+internal sealed partial class LeaseTrace(OwnershipEngine engine, long started, ILogger logger)
+{
+    private readonly Dictionary<HeldGroup, long> _toldDeadlines = [];
+
+    /// <summary>At the end of a step, when what other threads see is published.</summary>
+    /// <param name="now">When the step began: a hold that is served from this step on was not served before.</param>
+    /// <param name="deadlineTicks">The published end of the lease.</param>
+    public void Write(MonotonicTime now, long deadlineTicks)
+    {
+        if (!logger.IsEnabled(LogLevel.Trace)) return;
+        foreach (var held in _toldDeadlines.Keys.Where(h => !h.IsServing).ToArray())
+        {
+            _toldDeadlines.Remove(held);
+            LogSilent(logger, held.Group, held.Holder.Epoch, OnMachine(engine.Now.SinceStart.Ticks));
+        }
+
+        foreach (var held in engine.Held.Values.Where(h => h.IsServing && _toldDeadlines.GetValueOrDefault(h) != deadlineTicks))
+        {
+            _toldDeadlines[held] = deadlineTicks;
+            LogAnswering(logger, held.Group, held.Holder.Epoch, OnMachine(now.SinceStart.Ticks), OnMachine(deadlineTicks));
+        }
+    }
+
+    private long OnMachine(long ticks) => started + (long)((Int128)ticks * engine.Clock.TimestampFrequency / TimeSpan.TicksPerSecond);
+
+    [LoggerMessage(EventId = 11, Level = LogLevel.Trace,
+        Message = "group {Group}: may be answered for under {Epoch} from {From} until {Until}")]
+    private static partial void LogAnswering(ILogger logger, GroupId group, Epoch epoch, long from, long until);
+
+    [LoggerMessage(EventId = 12, Level = LogLevel.Trace, Message = "group {Group}: not answered for any more under {Epoch} since {At}")]
+    private static partial void LogSilent(ILogger logger, GroupId group, Epoch epoch, long at);
+}

@@ -1,0 +1,117 @@
+using System.Diagnostics.Metrics;
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Reports ownership without changing it: snapshots for callers, gauges, and a warning about groups that nobody takes. Thread-safe: it
+/// reads under the engine's lock.
+/// </summary>
+internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger logger)
+{
+    /// <summary>Maximum reasons reported at once: more differ only in their groups.</summary>
+    private const int MostObstaclesTold = 4;
+
+    private MonotonicTime _unownedSince;
+    private MonotonicTime _unownedToldAt;
+    private MonotonicTime _unownedLookedAt;
+
+    /// <summary>Publishes the gauges.</summary>
+    public void Observe(Meter meter)
+    {
+        meter.CreateObservableGauge(
+            "activeactive.strong.groups.held", () => Count(static g => true), "{group}", "Groups this silo holds.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.groups.serving", () => Count(static g => g.IsServing), "{group}", "Groups this silo serves.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.groups.alone", () => Count(g => g.Holder.Required.Count < engine.Options.Sites.Count), "{group}",
+            "Groups this silo holds that not every site's store has.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.groups.unowned", CountUnowned, "{group}",
+            "Groups without a live holder in any site, as this silo knows.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.uncommitted", () => Sum(static g => g.Uncommitted), "{entry}", "Entries under way.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.tail", () => Sum(static g => g.TailEntries), "{entry}",
+            "Committed entries that are in the log and not yet in the own store's cells.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.lease.remaining", () => Math.Max(0, engine.LeaseRemaining.TotalSeconds), "s",
+            "How long this silo may serve without another renewal.");
+    }
+
+    /// <summary>Everything recorded, as known here.</summary>
+    public OwnershipSnapshot Snapshot()
+    {
+        lock (engine.Gate)
+        {
+            var now = engine.Now;
+            var age = engine.Machine.HeardAt == MonotonicTime.Never ? TimeSpan.MaxValue : now - engine.Machine.HeardAt;
+            return new(engine.Site, engine.Silo, [.. engine.Machine.Groups.Select(g => Describe(g, now))], age)
+            {
+                LiveSites = engine.Machine.SitesWithSilos(now), KnownSites = engine.Machine.SitesWithSilos(),
+                TakeOvers = engine.Machine.TakeOvers,
+            };
+        }
+    }
+
+    /// <summary>What is recorded of one group; null when none is.</summary>
+    public GroupOwnership? Find(GroupId group)
+    {
+        lock (engine.Gate) return engine.Machine.RecordOf(group) is null ? null : Describe(group, engine.Now);
+    }
+
+    private GroupOwnership Describe(GroupId group, MonotonicTime now)
+    {
+        var record = engine.Machine.RecordOf(group)!;
+        var serves = engine.Machine.Serves(group, now);
+        return new(
+            group,
+            record.Epoch.Value,
+            record.Holder?.Site ?? default,
+            record.Holder?.Silo ?? string.Empty,
+            [.. record.InSync.Select(m => new InSyncStore(m.Site, m.StoreIncarnation))],
+            record.InSyncVersion,
+            record.PreferredSite,
+            record.Holder is { } holder && engine.Machine.IsLive(holder, now),
+            serves,
+            serves ? engine.Machine.LeaseDeadline - now : TimeSpan.Zero,
+            engine.Machine.NoteOf(group) is { } take ? Report(take.Epoch, take.Note) : null);
+    }
+
+    private static TakeOverReport Report(Epoch epoch, ForcedTakeOverNote note) =>
+        new(epoch.Value, note.At, note.Operator, note.Reason, note.Before.Epoch.Value, [.. note.Before.InSync.Select(m => m.ToString())]);
+
+    private int CountUnowned()
+    {
+        lock (engine.Gate) return engine.Machine.Unowned(engine.Now).Count();
+    }
+
+    /// <summary>Within a step: logs why groups are still unowned when a takeover is long overdue; repeats at the same interval.</summary>
+    public void TellUnowned(MonotonicTime now)
+    {
+        if (now - _unownedLookedAt < engine.Options.Timings.RenewEvery) return;
+        _unownedLookedAt = now;
+        GroupId[] unowned = [.. engine.Machine.Unowned(now)];
+        if (unowned.Length == 0) _unownedSince = _unownedToldAt = now;
+        if (now - _unownedToldAt < 4 * engine.Options.Timings.ChallengerSpan) return;
+        _unownedToldAt = now;
+        foreach (var alike in unowned.GroupBy(group => engine.Machine.ObstacleTo(group, now) ?? "it is another silo's turn")
+            .Take(MostObstaclesTold))
+            LogUnowned(logger, alike.Count(), alike.First(), now - _unownedSince, alike.Key);
+    }
+
+    private int Count(Func<HeldGroup, bool> which)
+    {
+        lock (engine.Gate) return engine.Held.Values.Count(which);
+    }
+
+    private int Sum(Func<HeldGroup, int> what)
+    {
+        lock (engine.Gate) return engine.Held.Values.Sum(what);
+    }
+
+    [LoggerMessage(EventId = 11, Level = LogLevel.Warning,
+        Message = "{Count} groups, {Group} among them, have had no live owner for {Time}, and this silo does not take them: {Reason}")]
+    private static partial void LogUnowned(ILogger logger, int count, GroupId group, TimeSpan time, string reason);
+}

@@ -1,0 +1,139 @@
+using ActiveActive.Protocol.Arbiter;
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Sends the state machine's requests to the arbiter and the stores, outside the engine's lock. Each ends in a step or in silence, never
+/// in an exception that nobody sees.
+/// </summary>
+internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter arbiter, ILogger logger) : IDisposable
+{
+    private readonly CancellationTokenSource _stopping = new();
+
+    public async Task ReadAsync(SiloOwnership ownership, long request)
+    {
+        using var deadline = Deadline();
+        ArbiterRead read;
+        try
+        {
+            read = await arbiter.ListAsync(OwnershipKeys.Root, deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            read = ArbiterRead.Unavailable("no answer in time");
+        }
+
+        if (!read.IsAvailable)
+        {
+            engine.Metrics.ArbiterFailed("read");
+            LogArbiterSilent(logger, "a read", read.Reason);
+        }
+
+        engine.Step(now =>
+        {
+            ownership.OnRead(request, read, now);
+            engine.Locator.TellArrivals(now);
+        });
+        engine.Locator.OnListed();
+    }
+
+    public async Task CommitAsync(SiloOwnership ownership, CommitOwnership commit)
+    {
+        using var deadline = Deadline();
+        ArbiterCommit outcome;
+        try
+        {
+            outcome = await arbiter.CommitAsync(commit.Transaction, deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            outcome = ArbiterCommit.Unknown("no answer in time");
+        }
+
+        if (outcome.Status is ArbiterCommitStatus.Unknown or ArbiterCommitStatus.Unavailable)
+        {
+            engine.Metrics.ArbiterFailed(outcome.Status.ToString());
+            LogArbiterSilent(logger, "a transaction", $"{outcome.Status}: {outcome.Reason}");
+        }
+
+        engine.Step(now => ownership.OnCommit(commit.Request, outcome, now));
+    }
+
+    public async Task ProbeAsync(SiloOwnership ownership, MonotonicTime sentAt)
+    {
+        using var deadline = Deadline();
+        try
+        {
+            var incarnation = await engine.Stores.Own.ProbeAsync(engine.Silo, deadline.Token).ConfigureAwait(false);
+            engine.Step(_ => ownership.OnStoreWritten(incarnation, sentAt));
+        }
+        catch (Exception error)
+        {
+            engine.Metrics.StoreFailed(engine.Site);
+            LogSilence(engine.Site, "a probe", error);
+        }
+    }
+
+    public async Task SendAsync(HeldGroup held, SiteId site, StoreRequest request)
+    {
+        try
+        {
+            var reply = request.Kind == StoreRequestKind.Install
+                ? await engine.Stores.InstallAsync(
+                    site, held.Group, request, engine.Options.Timings.JoinTimeout, OnPart, held.OwnershipLost).ConfigureAwait(false)
+                : await engine.Stores.ExecuteAsync(site, held.Group, request, held.OwnershipLost).ConfigureAwait(false);
+            if (reply is null) return;
+            engine.Step(now =>
+            {
+                if (request.Kind == StoreRequestKind.Trim && reply.Status == LogStatus.Accepted)
+                    held.OnTrimmed(site, engine.Site, reply.Confirmed);
+                held.Holder.OnReply(site, request, reply, now);
+            }, held);
+        }
+        catch (Exception error)
+        {
+            // The state machine is built for silence: it resends, and detects failures by timeout.
+            engine.Metrics.StoreFailed(site);
+            LogSilence(site, request.Kind.ToString(), error);
+        }
+
+        bool OnPart()
+        {
+            var isGoingOn = false;
+            engine.Step(now => isGoingOn = held.Holder.OnCopyAdvanced(site, request.Attempt, now), held);
+            return isGoingOn;
+        }
+    }
+
+    /// <summary>Cancels the calls to the arbiter and the probes.</summary>
+    public void Stop() => _stopping.Cancel();
+
+    /// <inheritdoc/>
+    public void Dispose() => _stopping.Dispose();
+
+    /// <summary>Network failures are expected; anything else is a bug that they would mask.</summary>
+    private void LogSilence(SiteId site, string what, Exception error)
+    {
+        if (error is ActiveActiveException or OperationCanceledException) LogStoreSilent(logger, site, what, error.Message);
+        else LogStoreFailed(logger, error, site, what);
+    }
+
+    private CancellationTokenSource Deadline()
+    {
+        var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        deadline.CancelAfter(engine.Options.Timings.ArbiterTimeout);
+        return deadline;
+    }
+
+    [LoggerMessage(EventId = 6, Level = LogLevel.Debug, Message = "the arbiter gave no certain answer to {What}: {Reason}")]
+    private static partial void LogArbiterSilent(ILogger logger, string what, string reason);
+
+    [LoggerMessage(EventId = 7, Level = LogLevel.Debug, Message = "the store of site {Site} gave no answer to {What}: {Reason}")]
+    private static partial void LogStoreSilent(ILogger logger, SiteId site, string what, string reason);
+
+    [LoggerMessage(EventId = 9, Level = LogLevel.Error,
+        Message = "the request {What} to the store of site {Site} failed in an unforeseen way")]
+    private static partial void LogStoreFailed(ILogger logger, Exception error, SiteId site, string what);
+}
