@@ -59,7 +59,7 @@ public sealed class TestSite
     {
         var store = Services.GetRequiredService<ReplicationRuntime>().Store;
         for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
-            while ((await store.ReadInboxAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
+            while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
                 await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
     }
 

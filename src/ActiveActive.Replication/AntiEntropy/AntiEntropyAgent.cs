@@ -122,7 +122,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var isKnown = false;
         try
         {
-            var inbox = await runtime.Store.ReadInboxAsync(partition, peer, cancellationToken);
+            var inbox = await runtime.Store.Inbox.ReadAsync(partition, peer, cancellationToken);
             isKnown = true;
             care.Expect(inbox.NeedsState);
             if (inbox.IsInDebt) await TellAsync(partition, peer, inbox.Owed, cancellationToken);
@@ -208,7 +208,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     {
         await runtime.Link.GetPeer(peer).CallAsync(
             AskAgainHandler.Name, PartitionRequest.Write(partition), new ArrayBufferWriter<byte>(), TellTimeout, cancellationToken);
-        await runtime.Store.NoteToldAsync(partition, peer, debt, cancellationToken);
+        await runtime.Store.Inbox.NoteToldAsync(partition, peer, debt, cancellationToken);
         LogTold(logger, partition, peer);
     }
 

@@ -85,7 +85,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
         try
         {
             var relays = runtime.Relay.Owned.ToArray();
-            var counts = await runtime.Store.CountAsync(relays.Select(r => r.Partition), cancellationToken);
+            var counts = await runtime.Store.Counts.ReadAsync(relays.Select(r => r.Partition), cancellationToken);
             foreach (var (relay, count) in relays.Zip(counts))
                 if (relay.Head.Incarnation is var counted && (counted.Length == 0 || counted == count.Incarnation))
                     relay.Unconfirmed.Inherit(count.Confirmed);

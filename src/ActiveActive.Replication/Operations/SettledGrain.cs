@@ -40,7 +40,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
             // Shipped writes count as waiting until the store is told, which happens only now and then.
             await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
             var at = Runtime.Time.GetUtcNow();
-            var counts = await Runtime.Store.CountAsync(Partitions);
+            var counts = await Runtime.Store.Counts.ReadAsync(Partitions);
             if (counts.All(c => c.Incarnation == Runtime.Store.Incarnation.Value || c.Incarnation.Length == 0))
                 _history.Saw(at, counts.Select(c => c.OldestDirty), [.. counts.Select(c => c.Confirmed)]);
             return _history.Until(await Task.WhenAll(Runtime.Peers.Select(AppliedAsync)));

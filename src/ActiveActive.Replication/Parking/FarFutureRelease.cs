@@ -16,9 +16,9 @@ internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task SweepAsync(PartitionCounts counts, CancellationToken cancellationToken)
     {
-        var parked = counts.Parked == 0 ? [] : await runtime.Store.ListParkedAsync(partition, cancellationToken);
+        var parked = counts.Parked == 0 ? [] : await runtime.Store.Parking.ListAsync(partition, cancellationToken);
         foreach (var id in _schedule.Sync(parked).Take(PerRound))
-            if (await runtime.Store.ReadParkedAsync(partition, id, cancellationToken) is { } content)
+            if (await runtime.Store.Parking.ReadAsync(partition, id, cancellationToken) is { } content)
                 _schedule.Learn(id, DueOf(ParkedEvent.Decode(content.Span)));
         foreach (var id in _schedule.Due(runtime.Time.GetUtcNow(), PerRound)) await TryAsync(id, cancellationToken);
     }

@@ -220,7 +220,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
             (incarnation, confirmed) = (_incarnation, _outbox.Confirmed);
         }
 
-        var clean = await runtime.Store.MarkShippedAsync(partition, incarnation, confirmed, marks, cancellationToken);
+        var clean = await runtime.Store.Outbox.MarkShippedAsync(partition, incarnation, confirmed, marks, cancellationToken);
         var left = false;
         lock (_gate)
         {

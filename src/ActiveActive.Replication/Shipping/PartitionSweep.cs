@@ -61,9 +61,9 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     private async Task SweepAsync(Action<string> mark, CancellationToken cancellationToken)
     {
         // One query for all partitions nearly always shows that there is nothing to do.
-        var counts = await runtime.Store.CountAsync(partition, cancellationToken);
+        var counts = await runtime.Store.Counts.ReadAsync(partition, cancellationToken);
         if (counts.Dirty > 0)
-            foreach (var (grain, _) in await runtime.Store.ReadDirtyAsync(partition, MostGrains, cancellationToken)) mark(grain);
+            foreach (var (grain, _) in await runtime.Store.Outbox.ReadDirtyAsync(partition, MostGrains, cancellationToken)) mark(grain);
         await _release.SweepAsync(counts, cancellationToken);
         if (counts.HasUntoldLives || IsAnyTombstoneDue(counts)) await _collector.SweepAsync(cancellationToken);
     }

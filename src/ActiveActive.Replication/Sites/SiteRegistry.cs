@@ -57,7 +57,7 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
         await Task.WhenAll(
             asked.SelectMany(
                 peer => Enumerable.Range(0, ReplicatedKeys.Partitions).Select(
-                    partition => runtime.Store.AskForStateAsync(partition, peer))));
+                    partition => runtime.Store.Inbox.AskForStateAsync(partition, peer))));
         return kept;
     }
 

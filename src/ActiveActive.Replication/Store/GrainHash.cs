@@ -213,7 +213,7 @@ internal static class GrainHash
     /// <summary>The total ever. If it is damaged, the number kept is used, and the ring resumes at an arbitrary slot.</summary>
     private static long Count(RedisValue value) => value.TryParse(out long count) && count > 0 ? count : 0;
 
-    /// <summary>Names the unreadable field. <see cref="ReplicatedStore.RenewAsync"/> repairs it.</summary>
+    /// <summary>Names the unreadable field. <see cref="DigestStore.RenewAsync(int, string, CancellationToken)"/> repairs it.</summary>
     private static StoreException Damaged(string field, RedisValue value)
     {
         var text = value.ToString();

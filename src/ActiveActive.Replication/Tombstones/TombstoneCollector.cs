@@ -26,7 +26,7 @@ internal sealed partial class TombstoneCollector(int partition, ReplicationRunti
         {
             var incarnation = runtime.Store.Incarnation.Value;
             await runtime.Tombstones.TellAsync(partition, incarnation, cancellationToken);
-            var oldest = await runtime.Store.ReadTombstonesAsync(partition, runtime.Options.TombstoneBatchSize, cancellationToken);
+            var oldest = await runtime.Store.Tombstones.ListAsync(partition, runtime.Options.TombstoneBatchSize, cancellationToken);
             if (oldest.Count > 0) await CollectAsync(incarnation, oldest, cancellationToken);
             _pause = TimeSpan.Zero;
         }
@@ -62,7 +62,7 @@ internal sealed partial class TombstoneCollector(int partition, ReplicationRunti
         if (plan.Forgetting is { Count: > 0 } grains && !await RetireAsync(incarnation, plan.Retired, grains, others, cancellationToken))
             return;
         if (plan.Living.Count + plan.Postponed.Count > 0)
-            await runtime.Store.SettleTombstonesAsync(partition, incarnation, plan.Living, plan.Postponed, cancellationToken);
+            await runtime.Store.Tombstones.SettleAsync(partition, incarnation, plan.Living, plan.Postponed, cancellationToken);
     }
 
     /// <summary>
