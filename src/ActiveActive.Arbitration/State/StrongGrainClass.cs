@@ -1,6 +1,8 @@
 using System.Reflection;
+using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Concurrency;
+using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Transactions.Abstractions;
 
@@ -94,3 +96,20 @@ internal enum StrongStateForm
 
 /// <summary>Strong state is used or set up in a way that cannot work: thrown at start-up, with the remedy.</summary>
 public sealed class StrongStateSetupException(string message, Exception? inner = null) : Exception(message, inner);
+
+/// <summary>Refuses to start a silo with a strong state that would not survive serialization (G9).</summary>
+internal sealed class StrongStateCheck(IOptions<GrainTypeOptions> grains, IStrongStateCodec codec) : IConfigurationValidator
+{
+    /// <inheritdoc/>
+    public void ValidateConfiguration()
+    {
+        // An application's codec need not know the ledger, as long as the application has no transactions.
+        var problems = grains.Value.Classes.Where(c => !c.IsAbstract && c != typeof(CoordinatorGrain)).SelectMany(Problems).ToArray();
+        if (problems.Length > 0) throw new OrleansConfigurationException(string.Join(Environment.NewLine, problems));
+    }
+
+    private IEnumerable<string> Problems(Type grainClass) =>
+        from state in StrongGrainClass.Read(grainClass)
+        from problem in codec.Problems(StrongGrainClass.StateOf(state.Parameter))
+        select $"{grainClass.FullName}, [StrongState(\"{state.Name}\")]: {problem}";
+}

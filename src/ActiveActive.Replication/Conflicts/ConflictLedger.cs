@@ -51,8 +51,8 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
         var record = await runtime.Store.Conflicts.FindAsync(runtime.Keys.Grain(grain, state).ToString(), id);
         if (record is null) return ConflictReplayFate.NotFound;
         if (record.Replay is not { } replay) return ConflictReplayFate.NotReplayable;
-        if (!await runtime.Merging.RestoreAsync(grain, state, new EncodedDelta(record.Schema, replay)))
-            return ConflictReplayFate.AlreadyShown;
+        var reached = runtime.Merging.Reach(grain) ?? throw new NotFoundException($"there is no grain {grain}.");
+        if (!await reached.Restore(state, new EncodedDelta(record.Schema, replay))) return ConflictReplayFate.AlreadyShown;
         // The write stands even if the note fails.
         await runtime.Store.Conflicts.NoteReplayAsync(NameOf(grain, state, id), runtime.Time.GetUtcNow())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

@@ -40,11 +40,7 @@ internal static partial class RemoteMerges
             facet.Enqueue(change);
             return await change.Task == ChangeOutcome.Applied ? MergeAnswer.Applied : MergeAnswer.AlreadyApplied;
         }
-        catch (StateTooLargeException)
-        {
-            return MergeAnswer.TooLarge;
-        }
-        catch (CausalGapException)
+        catch (Exception error) when (error is StateTooLargeException or CausalGapException)
         {
             return MergeAnswer.TooLarge;
         }

@@ -88,13 +88,26 @@ internal sealed class ReplicatedClassState<T>(
     {
         try
         {
-            await new StateImport<T>(merged, classes, former, from, context.GrainId).RunAsync();
+            await SeedAsync(former, from);
         }
         catch (ActiveActiveException error)
         {
             // If thrown here, callers would see a failed activation and not learn that nothing was applied.
             _refusal = error;
         }
+    }
+
+    /// <summary>Seeds the grain with each site's state from before the migration, once per site.</summary>
+    /// <exception cref="ActiveActiveException">A site did not answer; nothing changed. Continuing without it could later resurrect data
+    /// removed meanwhile.</exception>
+    private async Task SeedAsync(IFormerStates former, IImportedState from)
+    {
+        var missing = former.Sites.Where(site => !MergedClass.IsImported(merged.Value, site)).ToArray();
+        var found = new List<(SiteId Site, T? State)>();
+        foreach (var site in missing) found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId)));
+        // Nothing is stored for a grain that never existed.
+        if (missing.Length == former.Sites.Count && found.TrueForAll(f => f.State is null)) return;
+        foreach (var (site, had) in found) await merged.ApplyAsync((now, m) => classes.Import(now, site, had, m));
     }
 
     private Task<bool> ApplyAsync(Func<MergedValue, MutationContext, MergedValue> change)

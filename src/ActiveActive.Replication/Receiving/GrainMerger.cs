@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
+using ActiveActive.Protocol.Replication;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Orleans.Metadata;
 
 namespace ActiveActive.Replication;
@@ -33,15 +36,6 @@ internal sealed class GrainMerger(ReplicationRuntime runtime, IServiceProvider s
         return await reached.Merge(state, deltas, incarnation);
     }
 
-    /// <summary>Makes a grain rewrite a discarded value.</summary>
-    /// <returns>False if the value is already visible.</returns>
-    /// <exception cref="NotFoundException">There is no such grain or state.</exception>
-    public async Task<bool> RestoreAsync(string grain, string state, EncodedDelta replay)
-    {
-        if (Reach(grain) is not { } reached) throw new NotFoundException($"there is no grain {grain}.");
-        return await reached.Restore(state, replay);
-    }
-
     /// <summary>The replicated states of a grain; null when no silo has its type.</summary>
     public IReplicaExtension? Reach(string grain)
     {
@@ -49,4 +43,160 @@ internal sealed class GrainMerger(ReplicationRuntime runtime, IServiceProvider s
         return GrainId.TryParse(grain, null, out var id) && _types.TryGetGrainProperties(id.Type, out _)
             ? new GrainReach(runtime, id, grain) : null;
     }
+}
+
+/// <summary>
+/// The replicated states of one grain, wherever it is. An active grain merges by itself, so that its callers see the result at once. An
+/// inactive grain stays inactive and a <see cref="StandIn"/> merges for it, so merges do not depend on whether the application can
+/// activate it (G7). The stand-in also takes over when an active grain does not answer, because its code blocks or its activation hangs.
+/// </summary>
+/// <remarks>Every request here is safe to repeat.</remarks>
+internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string grain) : IReplicaExtension
+{
+    public Task<MergeAnswer[]> Merge(string state, EncodedDelta[] deltas, string? incarnation) =>
+        AskAsync(state, there => there.Merge(state, deltas, incarnation), here => here.MergeAsync(deltas, incarnation));
+
+    public Task<bool> Restore(string state, EncodedDelta replay) =>
+        AskAsync(state, there => there.Restore(state, replay), here => here.RestoreAsync(replay.Schema, replay.Bytes));
+
+    public Task<BuriedGrain?> Bury(string state, string incarnation, long retired) =>
+        AskAsync(state, there => there.Bury(state, incarnation, retired), here => here.BuryAsync(incarnation, retired));
+
+    public Task Forget(string state, string incarnation, long retired) => AskAsync(
+        state,
+        async there =>
+        {
+            await there.Forget(state, incarnation, retired);
+            return true;
+        },
+        async here =>
+        {
+            await here.ForgetAsync(incarnation, retired);
+            return true;
+        });
+
+    private async Task<T> AskAsync<T>(string state, Func<IReplicaExtension, Task<T>> askGrain, Func<IReplica, Task<T>> askState)
+    {
+        // Its class is in other silos only.
+        if (runtime.StandIns.KindOf(id.Type, state) is not { } kind) return await AskGrainAsync();
+        // New activations then land here and wait for the stand-in, so one check for others is enough.
+        var comesHere = kind.IsPlaced && runtime.IsPlacedHere(ReplicatedKeys.PartitionOf(grain));
+        if (!runtime.Silent.Has(grain) && !(comesHere && runtime.StandIns.Has(grain, state)) && await IsActiveAsync(state))
+        {
+            var asked = AskGrainAsync();
+            if (await runtime.Silent.IsAnsweredAsync(asked) && !IsApplicationsFault(asked)) return await asked;
+            runtime.Silent.Add(grain);
+        }
+
+        var answer = await AskStandInAsync(state, kind, askState);
+        // A grain that was activated meanwhile may have read the store before the merge.
+        if (runtime.Directory.Find(grain, state) is { } here) here.Doubt();
+        else if (!comesHere && !runtime.Silent.Has(grain) && await IsActiveAsync(state))
+            await runtime.Silent.IsAnsweredAsync(AskGrainAsync());
+        return answer;
+
+        Task<T> AskGrainAsync() => askGrain(runtime.Grains.GetGrain(id).AsReference<IReplicaExtension>());
+    }
+
+    private async Task<T> AskStandInAsync<T>(string state, StandIns.Kind kind, Func<IReplica, Task<T>> ask)
+    {
+        while (true)
+        {
+            var standIn = runtime.StandIns.Get(id, grain, state, kind);
+            try
+            {
+                if (await standIn.TryAskAsync(ask) is (true, var answer)) return answer;
+            }
+            catch
+            {
+                runtime.StandIns.Drop(grain, state, standIn);
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Whether the grain is active in this cluster, as far as its directory knows.</summary>
+    private async Task<bool> IsActiveAsync(string state)
+    {
+        if (runtime.Directory.Find(grain, state) is { } here) return here.IsActive;
+        try
+        {
+            return await runtime.Grains.GetGrain<IManagementGrain>(0).GetActivationAddress(runtime.Grains.GetGrain(id)) is not null;
+        }
+        catch (ArgumentException)
+        {
+            // Orleans cannot look up a generic grain. Call it, which activates it if needed.
+            return true;
+        }
+        catch (Exception error) when (error is OrleansException or TimeoutException)
+        {
+            // Membership is changing. If the grain is active, it finds out by itself within its maximum memory age.
+            return false;
+        }
+    }
+
+    /// <summary>Whether the failure is the grain's own. A store failure would hit a stand-in too.</summary>
+    private static bool IsApplicationsFault(Task asked) =>
+        asked.Exception?.InnerException is { } error && error is not (ActiveActiveException or OperationCanceledException);
+}
+
+/// <summary>
+/// Active grains that did not take a merge: their code blocks, or their activation fails or hangs. They are skipped for 30 s, and merges
+/// reach them through the store. Thread-safe.
+/// </summary>
+internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics metrics, ILogger logger)
+{
+    /// <summary>More than ever hang at once; any beyond it are waited for every time.</summary>
+    private const int Most = 10_000;
+
+    /// <summary>Maximum named in reports.</summary>
+    public const int MostRead = 16;
+
+    /// <summary>Minimum time a grain gets. The rest of the delivery waits meanwhile.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
+
+    private readonly ConcurrentDictionary<string, long> _since = new(StringComparer.Ordinal);
+    private volatile Limit? _limit;
+    private int _count;
+
+    /// <summary>Whether a grain was silent recently.</summary>
+    public bool Has(string grain)
+    {
+        // Called for every merge.
+        if (Volatile.Read(ref _count) == 0 || !_since.TryGetValue(grain, out var since)) return false;
+        if (time.GetElapsedTime(since) < Memory) return true;
+        if (_since.TryRemove(new(grain, since))) Interlocked.Decrement(ref _count);
+        return false;
+    }
+
+    public void Add(string grain)
+    {
+        metrics.Silent(GrainTypes.Of(grain));
+        if (Volatile.Read(ref _count) >= Most || !_since.TryAdd(grain, time.GetTimestamp())) return;
+        Interlocked.Increment(ref _count);
+        LogSilent(logger, grain);
+    }
+
+    /// <summary>Some of them.</summary>
+    public string[] Read() => Volatile.Read(ref _count) == 0 ? [] : [.. _since.Keys.Where(Has).Take(MostRead)];
+
+    /// <summary>Waits for an answer, for one to two seconds; one timer serves all who wait.</summary>
+    /// <returns>Whether it answered, even with a failure.</returns>
+    public async ValueTask<bool> IsAnsweredAsync(Task asked)
+    {
+        if (asked.IsCompleted) return true;
+        var now = time.GetTimestamp();
+        if (_limit is not { } limit || time.GetElapsedTime(limit.Begun, now) > Patience)
+            _limit = limit = new Limit(now, Task.Delay(2 * Patience, time));
+        return await Task.WhenAny(asked, limit.Reached) == asked;
+    }
+
+    private sealed record Limit(long Begun, Task Reached);
+
+    [LoggerMessage(1, LogLevel.Warning,
+        "{Grain} is active and does not take what another site wrote, which is stored without it: its code blocks, or its activation fails "
+        + "or hangs")]
+    private static partial void LogSilent(ILogger logger, string grain);
 }

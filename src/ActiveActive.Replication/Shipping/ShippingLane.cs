@@ -1,3 +1,4 @@
+using System.Numerics;
 using ActiveActive.Protocol.Replication;
 using Microsoft.Extensions.Logging;
 using Orleans.Streams;
@@ -127,4 +128,70 @@ internal sealed partial class ShippingLane(
 
     [LoggerMessage(2, LogLevel.Warning, "partition {HubPartition} of the own hub: {Depth} grains wait to be shipped: {Reason}")]
     private static partial void LogNotShipped(ILogger logger, int hubPartition, int depth, string reason);
+}
+
+/// <summary>
+/// How long a lane rests after a shipment; usually not at all. When load makes shipments much slower than they can be, a site's lanes rest
+/// until the same moments, so more is sent, received and applied together, which is cheaper for all.
+/// </summary>
+/// <param name="least">The configured minimum (<see cref="ReplicationOptions.ShipInterval"/>).</param>
+internal sealed class ShippingPace(TimeSpan least)
+{
+    private static readonly TimeSpan Fast = TimeSpan.FromMilliseconds(4);
+
+    /// <summary>Cap on a measured duration: one slow shipment says little about the load, and should not delay the next.</summary>
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(16);
+
+    private TimeSpan _usual;
+    private TimeSpan _fastest = TimeSpan.MaxValue;
+
+    /// <summary>The rest after a shipment of this duration that just ended.</summary>
+    public TimeSpan RestAfter(TimeSpan took, DateTimeOffset now)
+    {
+        if (took < _fastest) _fastest = took;
+        _usual += ((took < Slow ? took : Slow) - _usual) / 8;
+        // A distant hub does not mean load.
+        var isBusy = _usual > Fast && _usual / 3 > _fastest;
+        var rest = isBusy ? UntilNext(PeriodOf(4 * _usual), now) : TimeSpan.Zero;
+        return rest > least ? rest : least;
+    }
+
+    /// <summary>A power of two, so that lanes with different paces align too.</summary>
+    private static long PeriodOf(TimeSpan span) => (long)BitOperations.RoundUpToPowerOf2((ulong)span.TotalMilliseconds);
+
+    private static TimeSpan UntilNext(long period, DateTimeOffset now) =>
+        TimeSpan.FromMilliseconds(period - (now.ToUnixTimeMilliseconds() % period));
+}
+
+/// <summary>
+/// The hub's message size limit, learned from its refusals. Packs are sized to fit, and a message that can never fit is not retried forever
+/// while the rest waits. Decides only; not thread-safe.
+/// </summary>
+internal sealed class HubRoom
+{
+    /// <summary>Fits every hub: with overhead, below the 256 KB of the Azure Event Hubs basic tier.</summary>
+    public const int UsualPack = 240 << 10;
+
+    /// <summary>After this the hub is tried again; its limit may have been raised.</summary>
+    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
+
+    private int _refused = int.MaxValue;
+    private DateTimeOffset _until;
+
+    /// <summary>Maximum pack size.</summary>
+    public int PackBytes => Math.Min(UsualPack, _refused / 2);
+
+    /// <summary>Whether the hub may take a message of this size.</summary>
+    public bool Fits(int bytes) => bytes < _refused;
+
+    /// <summary>The hub has refused messages because one of them was too large.</summary>
+    /// <param name="largest">Size of the largest: whichever one was refused, this one would be too.</param>
+    /// <param name="now">The time.</param>
+    public void OnRefused(int largest, DateTimeOffset now) => (_refused, _until) = (Math.Min(_refused, largest), now + Remembered);
+
+    /// <summary>Expires an old limit.</summary>
+    public void Pass(DateTimeOffset now)
+    {
+        if (_refused != int.MaxValue && now >= _until) _refused = int.MaxValue;
+    }
 }
