@@ -125,7 +125,7 @@ public sealed class ScriptedStore : IAsyncDisposable
         }
         catch (Exception error) when (StoreFailures.IsOfTheStore(error))
         {
-            throw new StoreException(CallOutcome.NotApplied, $"the store did not say who it is: {error.Message}", error);
+            throw new StoreException(CallOutcome.NotApplied, $"the store did not report its identity: {error.Message}", error);
         }
 
         if (!now.Continues(current.Facts)) await _lookout.LookAsync(current, isAnother: true, cancellationToken).ConfigureAwait(false);
@@ -224,7 +224,7 @@ public sealed class ScriptedStore : IAsyncDisposable
             throw StoreFailures.OutcomeOf(error) == CallOutcome.NotApplied
                 ? new StoreException(
                     CallOutcome.NotApplied,
-                    $"the store takes no writes now, or is away, and '{script.Name}' has changed nothing: {error.Message}", error)
+                    $"the store is unreachable or rejects writes, and '{script.Name}' has changed nothing: {error.Message}", error)
                 : new StoreException(
                     CallOutcome.Unknown, $"'{script.Name}' was sent to the store and its outcome is unknown: {error.Message}", error);
         }

@@ -37,12 +37,12 @@ internal sealed class AttemptEnding(
         catch (Exception error)
         {
             throw new OutcomeUnknownException(
-                $"the coordinator of transaction '{request.Id}' was lost before it answered. Ask for the transaction by this id, or repeat "
-                + "it under the same operation id.", error);
+                $"the coordinator of transaction '{request.Id}' was lost before it answered. Look the transaction up by this id, or retry "
+                + "it with the same operation id.", error);
         }
 
         return settled ?? throw new TransactionRefusedException(
-            TransactionRefusal.Contention, "the transaction's coordinator was lost before it had decided. Repeat the transaction.");
+            TransactionRefusal.Contention, "the transaction's coordinator was lost before it had decided. Retry the transaction.");
     }
 
     /// <summary>Drops the locks of an attempt, which aborts one that wrote and commits one that only read.</summary>

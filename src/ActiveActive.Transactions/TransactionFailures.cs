@@ -7,13 +7,13 @@ internal static class TransactionFailures
 {
     public static TransactionRefusedException LockLost(object state) => new(
         TransactionRefusal.Contention,
-        $"the transaction has no lock on {state} any more: an older one needed it, it took too long or has ended, or the state changed "
-        + "owners. Repeat the transaction.");
+        $"the transaction has lost its lock on {state}: an older one needed it, it took too long or has ended, or the state changed "
+        + "owners. Retry the transaction.");
 
     /// <summary>Orleans' own messages name silos and types, so they stay in the inner exception.</summary>
     public static TransactionRefusedException Unreachable(object what, Exception cause) => new(
         TransactionRefusal.Interrupted,
-        $"the transaction was aborted, because {what} did not answer. Repeat it."
+        $"the transaction was aborted, because {what} did not answer. Retry it."
         + (cause is ActiveActiveException { Outcome: CallOutcome.NotApplied } ? $" The cause: {cause.Message}" : string.Empty), cause);
 
     /// <summary>A transient refusal, as the exception that Orleans programs retry on.</summary>

@@ -100,7 +100,7 @@ public sealed class StrongBackup
             for (var group = 0; group < _copies.Length; group++)
             {
                 if (!_copies[group].NeedsCells) continue;
-                if (beginnings[group]++ == MaxBeginnings) throw TooFast($"group {group} was begun {MaxBeginnings} times");
+                if (beginnings[group]++ == MaxBeginnings) throw TooFast($"group {group} was restarted {MaxBeginnings} times");
                 await SaveCellsAsync(group, cancellationToken).ConfigureAwait(false);
             }
 
@@ -127,7 +127,7 @@ public sealed class StrongBackup
             before = after;
         }
 
-        throw TooFast($"{MaxLooks} looks found no moment at which nothing was missing");
+        throw TooFast($"{MaxLooks} attempts found no consistent snapshot");
     }
 
     private async Task SaveCellsAsync(int group, CancellationToken cancellationToken)
@@ -135,7 +135,7 @@ public sealed class StrongBackup
         var (copy, look) = (_copies[group], (await FollowAsync(cancellationToken).ConfigureAwait(false))[group]);
         for (; look.IsReceiving; look = (await FollowAsync(cancellationToken).ConfigureAwait(false))[group])
         {
-            if (_pauses == MaxPauses) throw TooFast($"it is still getting a copy of group {group} itself");
+            if (_pauses == MaxPauses) throw TooFast($"it is itself still receiving a copy of group {group}");
             await PauseAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -252,7 +252,7 @@ public sealed class StrongBackup
     }
 
     private ConflictException TooFast(string how) => new(
-        $"the store of site {_site} changes faster than it can be read: {how}. Back up when less is written, or from a machine nearer to "
+        $"the store of site {_site} changes faster than it can be read: {how}. Back up under less write load, or from a machine closer to "
         + "it.");
 
     private static long Number(RedisValue value) => value.IsNullOrEmpty ? 0 : long.Parse(value.ToString(), CultureInfo.InvariantCulture);

@@ -57,8 +57,8 @@ public sealed class StrongRestore
         var restore = new StrongRestore(store, arbiter, site, holder, time.GetUtcNow().ToUnixTimeMilliseconds(), backup.Groups);
         if ((await restore.ReadGroupsAsync(cancellationToken).ConfigureAwait(false)).Any(g => !restore.IsOwn(g.Value)))
             throw new ConflictException(
-                "the arbiter knows groups of strong state: a backup is restored to an empty installation only. Stop all silos, empty the "
-                + "arbiter and every site's store, and begin again.");
+                "the arbiter already has groups of strong state: a backup can only be restored to an empty installation. Stop all silos, "
+                + "empty the arbiter and every site's store, and start again.");
         await restore.ForAllGroupsAsync(StoreRequestKind.BeginJoin, cancellationToken).ConfigureAwait(false);
         return restore;
     }
@@ -102,7 +102,7 @@ public sealed class StrongRestore
             var commit = await _arbiter.CommitAsync(creation, cancellationToken).ConfigureAwait(false);
             if (commit.Status != ArbiterCommitStatus.Committed)
                 throw new OutcomeUnknownException(
-                    $"the arbiter did not create the groups ({commit.Status}: {commit.Reason}). Begin the restore again.");
+                    $"the arbiter did not create the groups ({commit.Status}: {commit.Reason}). Start the restore again.");
         }
     }
 
@@ -144,6 +144,7 @@ public sealed class StrongRestore
     }
 
     private static StoreException Refused(int group, string what) => new(
-        CallOutcome.NotApplied, $"the store refused {what} of group {group}: it restarted, or has strong state of another history. Empty "
-        + "it, and begin the restore again.");
+        CallOutcome.NotApplied,
+            $"the store refused {what} of group {group}: it restarted, or holds unrelated strong state. Empty it, and start the restore "
+            + "again.");
 }

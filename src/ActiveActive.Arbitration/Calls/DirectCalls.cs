@@ -49,7 +49,7 @@ internal sealed class DirectCalls(
         try
         {
             await call.Invoke().ConfigureAwait(false);
-            return call.Response ?? throw new InvalidOperationException($"an outgoing call filter has not let {call.MethodName} go on.");
+            return call.Response ?? throw new InvalidOperationException($"an outgoing call filter did not invoke {call.MethodName}.");
         }
         catch (NotOwnerException redirect) when (redirect.Group == group)
         {

@@ -41,13 +41,14 @@ internal sealed class SiteLinkCalls(
 
     private static ActiveActiveException Explain(SiteId site, SiteLinkException failure) => failure switch
     {
-        { Error: SiteLinkError.PayloadTooLarge } => new InvalidRequestException("payload", $"the call is one for site {site}: {failure.Message}"),
+        { Error: SiteLinkError.PayloadTooLarge } => new InvalidRequestException("payload",
+            $"the call must be forwarded to site {site}: {failure.Message}"),
         { Outcome: CallOutcome.NotApplied } => new SiteUnavailableException(failure.Message),
         { Outcome: CallOutcome.Applied } => new ActiveActiveException(
             ErrorSlugs.Internal, CallOutcome.Applied,
-            $"site {site} has carried the call out and cannot send its result: {failure.Message} Raise SiteLink:MaxPayloadBytes at both ends."),
+            $"site {site} executed the call but cannot send its result: {failure.Message} Raise SiteLink:MaxPayloadBytes at both ends."),
         _ => new OutcomeUnknownException(
-            $"the call was sent on to site {site} and was not answered: {failure.Message} Retry with the same operation id."),
+            $"the call was forwarded to site {site} and not answered: {failure.Message} Retry with the same operation id."),
     };
 
     private TimeSpan DeadlineOf(IInvokable request)
@@ -116,7 +117,7 @@ internal static class SentBytes
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            throw new InvalidRequestException("payload", $"these bytes are no {what} that this version knows: {error.Message}");
+            throw new InvalidRequestException("payload", $"the bytes are not a {what} that this version can read: {error.Message}");
         }
     }
 }

@@ -31,7 +31,7 @@ internal sealed class StrongCallHandler(
         var call = calls.Read(request, "call");
         if (call?.Request is not IInvokable invokable
             || _orleans.Value.Grains.GetGrain(call.Target, call.Interface) is not GrainReference target)
-            throw new InvalidRequestException("payload", "this is no call of a grain.");
+            throw new InvalidRequestException("payload", "the request is not a grain call.");
         foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
         RequestContext.Set(StrongGroups.NotForwarded, call.Target);
         for (var i = 0; i < invokable.GetArgumentCount(); i++)

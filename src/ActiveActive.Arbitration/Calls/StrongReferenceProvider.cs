@@ -71,7 +71,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
             const BindingFlags Any = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
             var constructor = proxy.GetConstructor(Any, [typeof(GrainReferenceShared), typeof(IdSpan)])
                 ?? throw new StrongStateSetupException(
-                    $"{proxy} has no constructor for references of its kind: this version of Orleans generates others.");
+                    $"{proxy} lacks the expected grain reference constructor: this version of Orleans generates a different one.");
             var parameters =
                 (ParameterExpression[])[Expression.Parameter(typeof(GrainReferenceShared)), Expression.Parameter(typeof(IdSpan))];
             (_shared, _make) =

@@ -30,7 +30,7 @@ internal sealed class AgreedDocumentGrain(IServiceProvider services) : Grain, IA
     public async Task<long?> ReplaceAsync(long expected, byte[] content)
     {
         if (content is not { Length: > 0 and <= IAgreedDocumentGrain.MaxBytes })
-            throw new InvalidRequestException(nameof(content), $"1 to {IAgreedDocumentGrain.MaxBytes} bytes are taken.");
+            throw new InvalidRequestException(nameof(content), $"use 1 to {IAgreedDocumentGrain.MaxBytes} bytes.");
         var before = (await Arbiter.ListAsync(Root, CancellationToken.None)).RequireEntries();
         if ((before.Count == 0 ? 0 : before[0].Revision.Value) != expected) return null;
         var change = ArbiterTransaction.Empty;

@@ -18,6 +18,6 @@ internal static class ArbiterAnswers
         ArbiterCommitStatus.Committed => true,
         ArbiterCommitStatus.Conflict => false,
         ArbiterCommitStatus.Unavailable => throw new ArbiterUnreachableException($"the arbiter does not answer: {made.Reason}"),
-        _ => throw new OutcomeUnknownException($"the arbiter did not tell whether it took the change: {made.Reason}"),
+        _ => throw new OutcomeUnknownException($"the arbiter did not confirm whether it applied the change: {made.Reason}"),
     };
 }

@@ -64,7 +64,7 @@ public sealed class GroupCreation(
             await arbiter.CommitAsync(creation, cancellationToken).ConfigureAwait(false);
         }
 
-        throw new OutcomeUnknownException($"the groups could not be created in {Attempts} tries. Doing it again does no harm.");
+        throw new OutcomeUnknownException($"the groups could not be created in {Attempts} attempts. It is safe to retry.");
     }
 
     private async Task<HashSet<GroupId>> PresentAsync(CancellationToken cancellationToken)

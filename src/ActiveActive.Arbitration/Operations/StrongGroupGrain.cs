@@ -32,7 +32,7 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
             var changed = held.Changed;
             if (held.IsClosed) break;
             if (runtime.Engine.Serves(held))
-                throw new ConflictException($"group {Group} was kept: the silo it was meant for, or its store, went away meanwhile.");
+                throw new ConflictException($"group {Group} was kept: the target silo or its store became unavailable.");
             try
             {
                 await changed.WaitAsync(runtime.Engine.Options.HandOverTimeout, runtime.Engine.Clock);
@@ -40,15 +40,15 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
             catch (TimeoutException)
             {
                 throw new OutcomeUnknownException(
-                    $"group {Group} stopped serving and is not with site {to} after {runtime.Engine.Options.HandOverTimeout} yet: what "
-                    + $"it had under way is not finished, or the arbiter does not answer.");
+                    $"group {Group} stopped serving but has not reached site {to} after {runtime.Engine.Options.HandOverTimeout}: its "
+                    + "writes in flight have not finished, or the arbiter does not answer.");
             }
         }
 
         DeactivateOnIdle();
         return held.Reason == Protocol.Ownership.CloseReason.HandedOver
             ? runtime.Find(Group)!
-            : throw new OutcomeUnknownException($"the hold of group {Group} ended while it was handed over: {held.Reason}.");
+            : throw new OutcomeUnknownException($"the hold of group {Group} ended during the handover: {held.Reason}.");
     }
 
     /// <summary>Checks the arbiter for a silo that has just joined before reporting that there is none.</summary>

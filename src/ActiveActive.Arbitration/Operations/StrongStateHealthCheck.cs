@@ -14,11 +14,11 @@ internal sealed class StrongStateHealthCheck(StrongStateRuntime runtime) : IHeal
         {
             // Not unready: everything else still works, and an arbiter outage would take every silo of every site out of service.
             return Task.FromResult(
-                HealthCheckResult.Degraded("the arbiter has not been heard for the length of a lease: strong state is closed here."));
+                HealthCheckResult.Degraded("the arbiter has not responded for a full lease: strong state is closed here."));
         }
 
         if (runtime.Engine.Trouble is { } trouble)
-            return Task.FromResult(HealthCheckResult.Degraded($"the ownership machine had to begin anew: {trouble}"));
+            return Task.FromResult(HealthCheckResult.Degraded($"the ownership state machine had to restart: {trouble}"));
         if (snapshot.Groups.Count != runtime.Groups)
             return Task.FromResult(
                 HealthCheckResult.Degraded(

@@ -23,6 +23,6 @@ internal sealed class TakeOverGrain(IServiceProvider services) : Grain, ITakeOve
         if (before.Exists && OwnershipRecords.DecodeTakeOvers(before.Value.Span) is { } known && !rule.IsNewerThan(known)) return;
         var made = await _arbiter.CommitAsync(
             ArbiterTransaction.Empty.Put(OwnershipKeys.TakeOvers, before.Revision, OwnershipRecords.Encode(rule)), CancellationToken.None);
-        if (!made.RequireKnown()) throw new ConflictException("somebody else made a rule at the same moment: do it again.");
+        if (!made.RequireKnown()) throw new ConflictException("another rule was set concurrently: try again.");
     }
 }

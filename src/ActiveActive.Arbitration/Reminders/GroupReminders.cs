@@ -106,8 +106,7 @@ internal sealed class GroupReminders
             var most = _engine.Options.MaxRemindersPerGroup;
             if (!_places.Has(key) && _places.Count >= most)
                 throw new OverloadedException(
-                    $"group {Held.Group} has {most} reminders, and may not have more (Strong:MaxRemindersPerGroup); nothing was "
-                    + $"registered.",
+                    $"group {Held.Group} has reached its limit of {most} reminders (Strong:MaxRemindersPerGroup); nothing was registered.",
                     TimeSpan.FromMinutes(1));
             var table = TableAt(_places.Enter(key, isOfFirstRelease: reminder is { Cron: null, Home: null }));
             return ChangeAsync(

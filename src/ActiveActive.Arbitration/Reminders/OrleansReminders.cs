@@ -23,7 +23,7 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
         CheckName(reminderName);
         if (dueTime < TimeSpan.Zero || dueTime > DateTime.MaxValue - runtime.Engine.Clock.GetUtcNow().UtcDateTime)
             throw new ArgumentOutOfRangeException(
-                nameof(dueTime), dueTime, "a reminder comes first after zero or more, and before the year 10000.");
+                nameof(dueTime), dueTime, "a reminder's due time must be zero or more, and before the year 10000.");
         if (period < TimeSpan.FromSeconds(1))
             throw new ArgumentException($"reminder '{reminderName}' has the period {period}: use 1 s or more.", nameof(period));
         // A grain with strong state has one owner, which is called wherever it is.

@@ -47,7 +47,7 @@ internal sealed partial class ReminderCalls(
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        var sent = serializer.Read(request, "reminder") ?? throw new InvalidRequestException("payload", "this is no reminder.");
+        var sent = serializer.Read(request, "reminder") ?? throw new InvalidRequestException("payload", "the request is not a reminder.");
         response.Write([(byte)(await CallAsync(sent.Grain, sent.Name, sent.Status, cancellationToken) ? 1 : 0)]);
     }
 
@@ -98,10 +98,10 @@ internal sealed partial class ReminderCalls(
         error is NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException || StrongRefusals.IsTemporary(error);
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
-        Message = "reminder '{Name}' of {Grain} was not received, and comes again soon: {Reason}")]
+        Message = "reminder '{Name}' of {Grain} was not delivered and will be retried soon: {Reason}")]
     private static partial void LogNotReceived(ILogger logger, GrainId grain, string name, string reason);
 
-    [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "reminder '{Name}' of {Grain} failed, and comes again when it is due")]
+    [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "reminder '{Name}' of {Grain} failed; it fires again when next due")]
     private static partial void LogFailed(ILogger logger, Exception error, GrainId grain, string name);
 }
 

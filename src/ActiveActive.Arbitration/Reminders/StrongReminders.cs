@@ -47,7 +47,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
             "activeactive.strong.reminders.kept", () => Open.Sum(g => g.Count), "{reminder}", "Reminders of the groups this silo holds.");
         Engine.Metrics.Meter.CreateObservableGauge(
             "activeactive.strong.reminders.late", () => Open.Select(g => Math.Max(0, Now - g.NextAt) / 1e3).DefaultIfEmpty().Max(), "s",
-            "Since when the reminder is due that waits longest to be called.");
+            "How long the most overdue reminder has been due.");
     }
 
     private OwnershipEngine Engine => _runtime.Engine;
@@ -297,9 +297,9 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "the reminders of group {Group} cannot be read yet: {Reason}")]
     private static partial void LogNotRead(ILogger logger, GroupId group, string reason);
 
-    [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "the reminders failed and are looked at again")]
+    [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "the reminder loop failed and will be retried")]
     private static partial void LogFailed(ILogger logger, Exception error);
 
-    [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "reminder '{Name}' of {Grain} does not come at this silo: {Reason}")]
+    [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "reminder '{Name}' of {Grain} cannot fire on this silo: {Reason}")]
     private static partial void LogLeftOut(ILogger logger, string name, GrainId grain, string reason);
 }

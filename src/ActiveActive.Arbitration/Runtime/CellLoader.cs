@@ -95,7 +95,8 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     }
 
     [LoggerMessage(EventId = 13, Level = LogLevel.Error,
-        Message = "group {Group}: the state {State} cannot be read from the store of site {Site}; its calls fail, those "
-            + "of others do not: {Reason}")]
+        Message =
+            "group {Group}: the state {State} cannot be read from the store of site {Site}; its calls fail, other states are unaffected: "
+            + "{Reason}")]
     private static partial void LogUnreadableState(ILogger logger, GroupId group, string state, SiteId site, string reason);
 }

@@ -121,7 +121,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
             GroupWhereabouts.Elsewhere => new NotOwnerException(group, location.Holder!.Site, location.Holder.Silo, location.Epoch.Value),
             GroupWhereabouts.ArbiterSilent =>
                 new ArbiterUnreachableException(
-                    $"silo {engine.Silo} has not heard the arbiter for the length of a lease: nobody can prove to own group {group}."),
+                    $"silo {engine.Silo} has not heard from the arbiter for a full lease: ownership of group {group} cannot be proven."),
             GroupWhereabouts.NotCreated =>
                 new OwnerUnreachableException(
                     $"the arbiter knows no group {group}: create the groups of the installation first "

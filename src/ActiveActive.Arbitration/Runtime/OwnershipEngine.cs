@@ -170,8 +170,8 @@ internal sealed partial class OwnershipEngine : IDisposable
         }, held);
         return isFull
             ? throw new OverloadedException(
-                $"group {held.Group} has {Options.MaxUncommittedEntries} entries or "
-                + $"{Options.MaxUncommittedBytes} bytes under way.", Options.Timings.ResendEvery)
+                $"group {held.Group} has {Options.MaxUncommittedEntries} entries or {Options.MaxUncommittedBytes} bytes in "
+                + "flight.", Options.Timings.ResendEvery)
             : committed;
     }
 
@@ -363,28 +363,27 @@ internal sealed partial class OwnershipEngine : IDisposable
     private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Information,
-        Message = "group {Group}: served here under {Epoch}, {Committed} places committed")]
+        Message = "group {Group}: served here under {Epoch}, {Committed} entries committed")]
     private static partial void LogServing(ILogger logger, GroupId group, Epoch epoch, long committed);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Information, Message = "group {Group}: no longer held here under {Epoch}: {Reason}")]
     private static partial void LogClosed(ILogger logger, GroupId group, Epoch epoch, CloseReason reason);
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
-        Message = "silo incarnation {Incarnation} has ended ({Reason}) and holds nothing any more")]
+        Message = "silo incarnation {Incarnation} has ended ({Reason}) and no longer holds any group")]
     private static partial void LogIncarnationEnded(ILogger logger, string incarnation, CloseReason reason);
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "group {Group}: being handed over to site {Site}")]
     private static partial void LogHandOver(ILogger logger, GroupId group, SiteId site);
 
     [LoggerMessage(EventId = 8, Level = LogLevel.Critical,
-        Message = "the ownership machine failed; everything held here was given up, and another incarnation begins")]
+        Message = "the ownership state machine failed; all groups held here were released, and a new incarnation starts")]
     private static partial void LogAbandoned(ILogger logger, Exception bug);
 
     [LoggerMessage(EventId = 10, Level = LogLevel.Error,
-        Message = "group {Group} cannot be served by this version: {Reason} Stop this silo, so that one of the newer "
-            + "version takes the group over")]
+        Message = "group {Group} cannot be served by this version: {Reason} Stop this silo, so that a newer one takes the group over")]
     private static partial void LogUnreadable(ILogger logger, GroupId group, string reason);
 
-    [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "a callback on the loss of ownership failed")]
+    [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "an ownership-lost callback failed")]
     private static partial void LogEffectFailed(ILogger logger, Exception error);
 }

@@ -26,7 +26,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             "activeactive.strong.groups.serving", () => Count(static g => g.IsServing), "{group}", "Groups this silo serves.");
         meter.CreateObservableGauge(
             "activeactive.strong.groups.alone", () => Count(g => g.Holder.Required.Count < engine.Options.Sites.Count), "{group}",
-            "Groups this silo holds that not every site's store has.");
+            "Groups this silo holds whose in-sync set lacks a site.");
         meter.CreateObservableGauge(
             "activeactive.strong.groups.unowned", CountUnowned, "{group}",
             "Groups without a live holder in any site, as this silo knows.");
@@ -34,7 +34,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             "activeactive.strong.uncommitted", () => Sum(static g => g.Uncommitted), "{entry}", "Entries under way.");
         meter.CreateObservableGauge(
             "activeactive.strong.tail", () => Sum(static g => g.TailEntries), "{entry}",
-            "Committed entries that are in the log and not yet in the own store's cells.");
+            "Committed log entries not yet compacted into the local store's cells.");
         meter.CreateObservableGauge(
             "activeactive.strong.lease.remaining", () => Math.Max(0, engine.LeaseRemaining.TotalSeconds), "s",
             "How long this silo may serve without another renewal.");

@@ -127,13 +127,13 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         return deadline;
     }
 
-    [LoggerMessage(EventId = 6, Level = LogLevel.Debug, Message = "the arbiter gave no certain answer to {What}: {Reason}")]
+    [LoggerMessage(EventId = 6, Level = LogLevel.Debug, Message = "the arbiter gave no definite answer to {What}: {Reason}")]
     private static partial void LogArbiterSilent(ILogger logger, string what, string reason);
 
     [LoggerMessage(EventId = 7, Level = LogLevel.Debug, Message = "the store of site {Site} gave no answer to {What}: {Reason}")]
     private static partial void LogStoreSilent(ILogger logger, SiteId site, string what, string reason);
 
     [LoggerMessage(EventId = 9, Level = LogLevel.Error,
-        Message = "the request {What} to the store of site {Site} failed in an unforeseen way")]
+        Message = "the request {What} to the store of site {Site} failed unexpectedly")]
     private static partial void LogStoreFailed(ILogger logger, Exception error, SiteId site, string what);
 }

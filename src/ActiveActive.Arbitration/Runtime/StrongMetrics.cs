@@ -35,19 +35,19 @@ internal sealed class StrongMetrics
         Meter.CreateObservableCounter<long>(
             "activeactive.strong.operations",
             () => [new(Volatile.Read(ref _applied), Outcome("applied")), new(Volatile.Read(ref _refused), Outcome("refused"))],
-            description: "Operations, by outcome; what is sent on to the owner is none.");
-        _holds = Meter.CreateCounter<long>("activeactive.strong.holds", description: "Groups this silo began to hold.");
+            description: "Operations, by outcome; forwarded ones are not counted.");
+        _holds = Meter.CreateCounter<long>("activeactive.strong.holds", description: "Groups this silo acquired.");
         _closed = new RareEvents(Meter, "activeactive.strong.closed", null, "Holds that ended, by reason.");
         foreach (var reason in Enum.GetValues<CloseReason>().Where(r => r != CloseReason.None)) _closed.Expect(Reason(reason));
         _storeFailures = new RareEvents(
             Meter, "activeactive.strong.store_failures", null, "Requests to a store without an answer, by site.");
         _arbiterFailures = Meter.CreateCounter<long>(
-            "activeactive.strong.arbiter_failures", description: "Calls to the arbiter without a certain answer, by kind.");
+            "activeactive.strong.arbiter_failures", description: "Calls to the arbiter without a definite answer, by kind.");
         _lateRenewals = new RareEvents(
             Meter, "activeactive.strong.lease.late", null, "Renewals that came when less than a fifth of the lease was left.");
         _lateRenewals.Expect();
         _bugs = new RareEvents(
-            Meter, "activeactive.strong.machine_failures", null, "Times the ownership machine gave up because of a bug and began anew.");
+            Meter, "activeactive.strong.machine_failures", null, "Restarts of the ownership state machine caused by a bug.");
         _bugs.Expect();
         _reminders = Meter.CreateCounter<long>("activeactive.strong.reminders", description: "Reminders that were due and called.");
     }

@@ -109,7 +109,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        _loops = Task.WhenAll(SuperviseAsync("the clock", TickAsync), SuperviseAsync("the observation of the arbiter", ObserveAsync));
+        _loops = Task.WhenAll(SuperviseAsync("the clock", TickAsync), SuperviseAsync("the arbiter watch", ObserveAsync));
         return Task.CompletedTask;
     }
 
@@ -181,14 +181,14 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         }
     }
 
-    [LoggerMessage(EventId = 1, Level = LogLevel.Warning, Message = "the store of strong state could not be looked at yet: {Reason}")]
+    [LoggerMessage(EventId = 1, Level = LogLevel.Warning, Message = "the store of strong state could not be checked yet: {Reason}")]
     private static partial void LogStoreAway(ILogger logger, string reason);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
         Message = "not every group was handed over within {Limit}; others take the rest over after the lease")]
     private static partial void LogNotHandedOver(ILogger logger, TimeSpan limit);
 
-    [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "{What} failed and begins anew")]
+    [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "{What} failed and is restarting")]
     private static partial void LogLoopFailed(ILogger logger, Exception error, string what);
 }
 

@@ -35,7 +35,7 @@ internal struct BodyReader(ReadOnlyMemory<byte> bytes)
     public ReadOnlyMemory<byte> Bytes()
     {
         var length = BinaryPrimitives.ReadInt32LittleEndian(Take(4));
-        if (length < 0 || length > _rest.Length) throw new FormatException($"{length} bytes are announced and {_rest.Length} are left.");
+        if (length < 0 || length > _rest.Length) throw new FormatException($"{length} bytes are declared but {_rest.Length} are left.");
         var taken = _rest[..length];
         _rest = _rest[length..];
         return taken;
@@ -50,7 +50,7 @@ internal struct BodyReader(ReadOnlyMemory<byte> bytes)
     private readonly int Fitting(int count, int least)
     {
         if (count < 0 || (long)count * least > _rest.Length)
-            throw new FormatException($"{count} items are announced and {_rest.Length} bytes are left.");
+            throw new FormatException($"{count} items are declared but {_rest.Length} bytes are left.");
         return count;
     }
 

@@ -144,7 +144,8 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         {
             if (_queue.Count >= _engine.Options.MaxQueuedOperations)
                 throw new OverloadedException(
-                    $"{_engine.Options.MaxQueuedOperations} operations of {Name} wait already.", _engine.Options.Timings.ResendEvery);
+                    $"{_engine.Options.MaxQueuedOperations} operations of {Name} are already "
+                    + "queued.", _engine.Options.Timings.ResendEvery);
             _queue.Enqueue(operation);
             begins = !_isPumping;
             _isPumping = true;

@@ -56,8 +56,8 @@ internal static class StrongGrainClass
                 $"parameter '{parameter.Name}' has [StrongState] and is a {type.Name}: declare it as IStrongState<TState>.");
         var state = type.GetGenericArguments()[0];
         Require(!state.IsValueType && (state.IsGenericParameter || state.GetConstructor(Type.EmptyTypes) is not null), owner,
-            $"parameter '{parameter.Name}' has [StrongState] and is of a {state.Name}, of which no new one can be made: give it a public "
-            + $"constructor without parameters, or keep it in a class that has one.");
+            $"parameter '{parameter.Name}' has [StrongState], but its type {state.Name} cannot be instantiated: give it a public "
+            + "constructor without parameters, or keep it in a class that has one.");
         return state;
     }
 

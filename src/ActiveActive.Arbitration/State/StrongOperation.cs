@@ -72,7 +72,7 @@ internal sealed class StrongOperation<T, TResult>(
         }
         catch (FormatException)
         {
-            _done.TrySetException(new ConflictException($"operation id '{Id}' was used for an operation with another kind of result."));
+            _done.TrySetException(new ConflictException($"operation id '{Id}' was used for an operation with a different result type."));
         }
     }
 

@@ -160,7 +160,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
             _context.Deactivate(
                 new DeactivationReason(
                     DeactivationReasonCode.ApplicationRequested, refusal is NotOwnerException ? null : refusal.ForCallers(),
-                    "its strong state cannot be had here"),
+                    "its strong state is not available here"),
                 CancellationToken.None);
             cancellationToken.ThrowIfCancellationRequested();
             throw;
@@ -210,7 +210,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     }
 
     private OwnerUnreachableException Ended() =>
-        new($"the activation of {_context.GrainId} that this was asked of has ended: call the grain again.");
+        new($"the activation of {_context.GrainId} that received this request has ended: call the grain again.");
 
     private static void Leave(IGrainContext context) =>
         context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost"));

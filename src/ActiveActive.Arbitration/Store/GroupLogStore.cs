@@ -88,7 +88,8 @@ public sealed class GroupLogStore
         }
 
         // Others are trimming concurrently; the fence's holder retries anyway.
-        throw new StoreException(CallOutcome.NotApplied, $"the log of group {group} changed under {MaxTrimAttempts} attempts to trim it.");
+        throw new StoreException(CallOutcome.NotApplied,
+            $"the log of group {group} changed during each of {MaxTrimAttempts} attempts to trim it.");
     }
 
     /// <summary>A request as scripts take it, which begins with its kind.</summary>
@@ -132,7 +133,7 @@ public sealed class GroupLogStore
             "diverged" => LogStatus.Diverged,
             "stale" => LogStatus.StaleJoin,
             "incarnation" => LogStatus.OtherIncarnation,
-            var other => throw new InvalidOperationException($"the group log answered '{other}', which no request has for an answer."),
+            var other => throw new InvalidOperationException($"unexpected answer from the group log: '{other}'."),
         };
         var committed = (long)answer[4];
         LogCopy? log = null;

@@ -64,7 +64,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         {
             await connection.Store.ReadmitAsync(cancellationToken).ConfigureAwait(false);
             throw new StoreException(
-                CallOutcome.NotApplied, $"the store's life is '{probe.Life}' and not the one this silo knew; it has been looked at anew.");
+                CallOutcome.NotApplied, $"the store's life is '{probe.Life}', not the one this silo knew; it has been checked again.");
         }
 
         if (before is not null && before.Life == probe.Life && probe.Count <= before.Count)
@@ -166,8 +166,8 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         await connection.Store.ReadmitAsync(cancellationToken).ConfigureAwait(false);
         return new StoreException(
             CallOutcome.NotApplied,
-            $"the store lacks something that it had acknowledged as life '{life}': it goes on as another one, and gets its "
-            + $"state from the other site.");
+            $"the store lost data that it had acknowledged as life '{life}': it starts a new life, and gets its state from the other "
+            + "site.");
     }
 
     private static RedisValue[] Arguments(StoreHolder holder, string generation) =>
@@ -279,12 +279,12 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     private sealed record Probe(string Life, long Count);
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
-        Message = "group {Group}: what an earlier copy left in the store could not be dropped and stays until the next join: {Reason}")]
+        Message =
+            "group {Group}: leftovers of an earlier copy could not be dropped from the store and stay until the next join: {Reason}")]
     private static partial void LogDropFailed(ILogger logger, GroupId group, string reason);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Error,
-        Message = "the store came back older than it was: it lacks something that it had acknowledged as life "
-            + "{Life}, and begins another one")]
+        Message = "the store came back with older data: it lost writes that it had acknowledged as life {Life}, and starts a new life")]
     private static partial void LogOlder(ILogger logger, string life);
 }
 

@@ -68,7 +68,7 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
             await arbiter.CommitAsync(put, cancellationToken).ConfigureAwait(false);
         }
 
-        return "its life could not be recorded at the arbiter, because others keep recording theirs: check that every silo of the "
+        return "its life could not be recorded at the arbiter, because other stores keep recording theirs: check that every silo of the "
             + "site uses the same store.";
     }
 }

@@ -115,7 +115,7 @@ internal sealed class StrongTransactions(
 
     private async Task<TAnswer> AskAsync<TAnswer>(OperationId id, Func<ITransactionCoordinator, Task<TAnswer>> question)
     {
-        if (id.IsNone) throw new ArgumentException("a transaction is asked for by its id.", nameof(id));
+        if (id.IsNone) throw new ArgumentException("looking up a transaction requires its id.", nameof(id));
         try
         {
             return await question(agent.Ending.CoordinatorOf(id));
@@ -141,7 +141,7 @@ internal sealed class StrongTransactions(
         }
         catch (FormatException)
         {
-            throw new ConflictException($"transaction '{id}' has committed with another kind of result, or with none.");
+            throw new ConflictException($"transaction '{id}' committed with a different result type, or with no result.");
         }
     }
 }

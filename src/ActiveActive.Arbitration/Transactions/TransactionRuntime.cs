@@ -33,7 +33,7 @@ internal sealed partial class TransactionRuntime
             "activeactive.strong.locks.waiting", () => Volatile.Read(ref _waiting), "{call}", "Calls that wait for a transaction.");
         metrics.Meter.CreateObservableGauge(
             "activeactive.strong.transactions.unfinished", () => Volatile.Read(ref _unfinished), "{state}",
-            "States that a coordinator in this silo could not tell of a commit, and tries again.");
+            "States that a coordinator in this silo could not notify of a commit, and is retrying.");
     }
 
     public ParticipantContext Participants { get; }
@@ -45,6 +45,6 @@ internal sealed partial class TransactionRuntime
         error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException ? LogLevel.Debug : LogLevel.Warning;
 
     [LoggerMessage(
-        EventId = 20, Message = "transaction {Attempt} has committed, and {State} could not be told; it is tried again: {Reason}")]
+        EventId = 20, Message = "transaction {Attempt} committed, but {State} could not be notified; retrying: {Reason}")]
     private static partial void LogNotFinished(ILogger logger, LogLevel level, Guid attempt, StateAddress state, string reason);
 }

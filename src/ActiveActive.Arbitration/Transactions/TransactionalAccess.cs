@@ -54,8 +54,8 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
         if (!StrongTransactionAgent.HasBegun(attempt))
             throw new TransactionRefusedException(
                 TransactionRefusal.CannotTakePart,
-                $"strong state '{state.Name}' of {grain.GrainId} cannot take part in a transaction that Orleans' own agent has begun. "
-                + "Remove UseTransactions() where it begins: AddActiveActiveSilo and AddActiveActiveClient bring transactions along.");
+                $"strong state '{state.Name}' of {grain.GrainId} cannot take part in a transaction started by Orleans' own agent. Remove "
+                + "UseTransactions() where it starts: AddActiveActiveSilo and AddActiveActiveClient include transactions.");
     }
 
     private (T, TResult) Run<TResult>(Func<T, (T, TResult)> operation, T value)

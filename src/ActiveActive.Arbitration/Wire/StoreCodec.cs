@@ -78,7 +78,7 @@ internal static class StoreCodec
         var reader = new BodyReader(answer);
         RequireVersion(reader.Byte());
         var status = (LogStatus)reader.Byte();
-        if (!Enum.IsDefined(status)) throw new FormatException($"{(int)status} is no answer of a log.");
+        if (!Enum.IsDefined(status)) throw new FormatException($"{(int)status} is not a valid log status.");
         var hasLog = reader.Byte() == 1;
         var reply = new LogReply(
             status, reader.Text(), reader.Long(), new Epoch(reader.Long()), reader.Long(), hasLog ? ReadCopy(ref reader) : null);

@@ -53,7 +53,7 @@ public readonly record struct GrainLife : IComparable<GrainLife>
     /// <summary>Reads what <see cref="ToString"/> wrote.</summary>
     /// <exception cref="CrdtFormatException">The text is not a valid life.</exception>
     public static GrainLife Parse(string text) =>
-        TryParse(text, out var life) ? life : throw new CrdtFormatException($"'{text}' names no life.");
+        TryParse(text, out var life) ? life : throw new CrdtFormatException($"'{text}' is not a grain life.");
 
     /// <summary>Reads what <see cref="ToString"/> wrote; false, and the default value, for any other text.</summary>
     public static bool TryParse(string text, out GrainLife life)

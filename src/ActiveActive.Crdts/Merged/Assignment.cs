@@ -42,7 +42,7 @@ internal readonly struct AssignmentCodec : IValueCodec<Assignment>
         {
             0 => false,
             1 => true,
-            var other => throw new CrdtFormatException($"{other} is no kind of assignment."),
+            var other => throw new CrdtFormatException($"{other} is not a valid assignment kind."),
         };
         var (stamp, over) = (HlcTimestamp.Read(reader), HlcTimestamp.Read(reader));
         return SiteId.TryParse(reader.ReadString(), out var by)

@@ -218,16 +218,16 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     private static partial void LogRepaired(
         ILogger logger, int partition, SiteId peer, int differences, int pushed, int pulled, int refused, long bytes, long milliseconds);
 
-    [LoggerMessage(2, LogLevel.Debug, "partition {Partition}: not compared with {Peer} now, tried again: {Reason}")]
+    [LoggerMessage(2, LogLevel.Debug, "partition {Partition}: comparison with {Peer} failed and will be retried: {Reason}")]
     private static partial void LogNotCompared(ILogger logger, int partition, SiteId peer, string reason);
 
     [LoggerMessage(3, LogLevel.Information,
-        "partition {Partition}: {Peer} was told to ask for state again: events it may have lost were applied here late")]
+        "partition {Partition}: {Peer} was told to request state again: events it may have lost were applied here late")]
     private static partial void LogTold(ILogger logger, int partition, SiteId peer);
 
     [LoggerMessage(4, LogLevel.Warning,
-        "partition {Partition}: {Differences} grains differed from {Peer} for longer than writes take to cross, and "
-        + "nothing had said so; repaired")]
+        "partition {Partition}: {Differences} grains differed from {Peer} for longer than replication takes, with no known cause; "
+        + "repaired")]
     private static partial void LogLasting(ILogger logger, int partition, SiteId peer, int differences);
 
     /// <summary>What is known of one partition and one other site.</summary>
@@ -296,7 +296,7 @@ internal static class DamageMetrics
     private static long _unreadable;
 
     static DamageMetrics() => Meter.CreateObservableCounter("activeactive.replication.damaged", Read, "{state}",
-        "Times that a grain's state was found to be damaged in the store, by outcome: mended, unreadable (no other copy could be had).");
+        "Damaged grain states found in the store, by outcome: mended, unreadable (no other copy was available).");
 
     /// <summary>Starts publishing the values.</summary>
     public static void Begin()

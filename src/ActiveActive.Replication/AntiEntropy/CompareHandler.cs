@@ -41,7 +41,7 @@ internal sealed class CompareHandler(ReplicationRuntime runtime) : ISiteLinkHand
     {
         var grains = reader.ReadInt64();
         var bits = reader.ReadBlock();
-        if (bits.Length != (groups + 7) / 8) throw new FormatException($"{bits.Length} bytes say nothing of {groups} groups.");
+        if (bits.Length != (groups + 7) / 8) throw new FormatException($"{bits.Length} bytes do not match {groups} groups.");
         return (Enumerable.Range(0, groups).Select(group => (bits[group / 8] >> (group % 8) & 1) == 1).ToArray(), grains);
     });
 
@@ -49,7 +49,7 @@ internal sealed class CompareHandler(ReplicationRuntime runtime) : ISiteLinkHand
     {
         var (partition, incarnation, salt, marks) = ReadRequest(request.Payload);
         if (marks.Length is not (1 or ReplicatedKeys.Buckets))
-            throw new InvalidRequestException("marks", $"{marks.Length} marks stand for no groups of buckets.");
+            throw new InvalidRequestException("marks", $"{marks.Length} marks do not match any grouping of buckets.");
         // Before any read: whatever is applied here later is owed to the requester.
         if (incarnation.Length > 0) await runtime.Store.Inbox.NotePeerAsync(partition, request.From, incarnation, cancellationToken);
         var differing = ComparisonReply.Differing(marks, await runtime.Digests.ReadAsync(partition, cancellationToken), salt);

@@ -102,7 +102,8 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         catch (OperationCanceledException) when (runtime.Stopping.IsCancellationRequested)
         {
             // Not a bug: if mistaken for an error in the grain's own code, it would park the event being merged.
-            throw new SiteUnavailableException($"a silo of site {runtime.Site} stops, and did not wait for what site {peer} has of this grain.");
+            throw new SiteUnavailableException(
+                $"a silo of site {runtime.Site} is stopping and did not wait for site {peer}'s copy of this grain.");
         }
     }
 
@@ -126,8 +127,8 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
             {
                 if (HasFailedForLong(peer)) break;
                 throw new SiteUnavailableException(
-                    $"the store of site {runtime.Site} is still incomplete, and site {peer} did not say what it has of "
-                    + $"this grain: {error.Message}", error);
+                    $"the store of site {runtime.Site} is still incomplete, and site {peer} did not send its copy of this grain: "
+                    + $"{error.Message}", error);
             }
         }
 
@@ -166,6 +167,6 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     }
 
     [LoggerMessage(1, LogLevel.Warning,
-        "{State} was loaded without what {Peer} may have of it, which is away; this site's store is incomplete")]
+        "{State} was loaded without the copy of {Peer}, which is unreachable; this site's store is incomplete")]
     private static partial void LogNotFetched(ILogger logger, string state, SiteId peer);
 }

@@ -23,11 +23,11 @@ internal static class RepairMessage
         try
         {
             var message = read(reader);
-            return stream.Position == stream.Length ? message : throw new FormatException("there are bytes behind it.");
+            return stream.Position == stream.Length ? message : throw new FormatException("it has trailing bytes.");
         }
         catch (Exception error) when (error is IOException or FormatException or ArgumentException)
         {
-            throw new InvalidRequestException("message", $"these bytes are no message of a comparison: {error.Message}");
+            throw new InvalidRequestException("message", $"invalid comparison message: {error.Message}");
         }
     }
 
@@ -39,7 +39,7 @@ internal static class RepairMessage
     {
         var count = reader.Read7BitEncodedInt();
         if (count < 0 || (long)count * leastBytes > reader.BaseStream.Length - reader.BaseStream.Position)
-            throw new FormatException($"it has no {count} entries.");
+            throw new FormatException($"it does not have {count} entries.");
         var items = new T[count];
         for (var i = 0; i < count; i++) items[i] = read(reader);
         return items;

@@ -17,7 +17,7 @@ internal sealed class ShippedHandler(ReplicationRuntime runtime) : ISiteLinkHand
     /// <exception cref="FormatException">It is not a valid reply.</exception>
     public static ShipChain Read(ReadOnlySpan<byte> answer) => answer.Length > sizeof(long)
         ? new ShipChain(Encoding.UTF8.GetString(answer[sizeof(long)..]), BinaryPrimitives.ReadInt64LittleEndian(answer))
-        : throw new FormatException($"{answer.Length} bytes do not say what was shipped.");
+        : throw new FormatException($"a reply of {answer.Length} bytes is too short for a shipped position.");
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {

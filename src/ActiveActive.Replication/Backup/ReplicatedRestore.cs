@@ -113,7 +113,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
     }
 
     private static StoreException Refused(string what) => new(
-        CallOutcome.NotApplied, $"the store refused {what}: it restarted, or somebody else writes to it. Begin the restore again.");
+        CallOutcome.NotApplied, $"the store refused {what}: it restarted, or another client is writing to it. Start the restore again.");
 
     private static ConflictSlot AtItsTime(ConflictSlot slot) =>
         slot with { At = ConflictRecord.Decode(slot.Content.Span)?.At.ToUnixTimeMilliseconds() ?? 0 };

@@ -23,11 +23,11 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         var shape = Of(type);
         var name = StateTypeCheck.NameOf(type);
         if (shape.Kind is MergeKind.Value or MergeKind.Sum)
-            problems.Add($"{name} is a single value: make it a member of a class, and that the state.");
+            problems.Add($"{name} is a single value: make it a member of a class, and use that class as the state.");
         else if (ConstructedOf(type) is { } parameter)
             problems.Add(
-                $"{name} cannot be made without '{parameter}', and a grain begins with an empty state: give the parameter a default value, or "
-                + $"the class a constructor without parameters.");
+                $"{name} cannot be constructed without '{parameter}', but a grain starts with an empty state: give the parameter a "
+                + "default value, or the class a constructor without parameters.");
         Look(shape, name, [], problems);
         if (problems.Count == 0) LookAtBeginning(shape, JsonSerializer.SerializeToElement(Initial(json.GetTypeInfo(type)), type, json), name, problems);
         return problems;
@@ -97,7 +97,8 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         foreach (var member in info.Properties)
         {
             if (member.IsExtensionData && member.AttributeProvider is not null)
-                members.Add(new(StateTypeCheck.NameOf(member), Refused("what is in [JsonExtensionData] has no members of its own to merge by. Make it a dictionary without the attribute.")));
+                members.Add(new(StateTypeCheck.NameOf(member), Refused(
+                    "[JsonExtensionData] has no declared members to merge by. Make it a dictionary without the attribute.")));
             // Computed members are not read either.
             if (member.IsExtensionData || member.Get is null || (member.Set is null && member.AssociatedParameter is null)) continue;
             members.Add(new(member.Name, OfMember(member, initial)));

@@ -26,7 +26,7 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
             throw new InvalidRequestException("most", $"{query.Most} is out of range: 1 to {ConflictPage.MaxConflicts}.");
         ConflictMark? after = query.After.Length == 0 ? null
             : ConflictMark.TryParse(query.After, out var place)
-            ? place : throw new InvalidRequestException("after", "this is no place that a page ended at.");
+            ? place : throw new InvalidRequestException("after", "this is not a valid page cursor.");
         IEnumerable<int> partitions = query.Grain.Length > 0
             ? [ReplicatedKeys.PartitionOf(query.Grain)] : Enumerable.Range(0, ReplicatedKeys.Partitions);
         var portion = query.Grain.Length + query.Type.Length > 0 ? FilteredPortion : Portion;

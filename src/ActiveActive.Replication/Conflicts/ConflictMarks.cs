@@ -70,7 +70,7 @@ internal static class ConflictMetrics
         "Writes that did not see each other and met in a merge, by grain type and the rule that decided.");
     private static readonly RareEvents Lost = new(
         Meter, "activeactive.replication.conflicts.lost", "{conflict}",
-        "Records that fell out of the conflict ledger, or cannot be replayed for the length of their value.");
+        "Records that were evicted from the conflict ledger, or whose value is too long to replay.");
 
     /// <summary>Exports the loss metric from the start.</summary>
     public static void Expect()

@@ -31,8 +31,9 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
     {
         if (grain.Length <= MaxText / 3 || Utf8.GetByteCount(grain) is var length && length <= MaxText) return;
         throw new InvalidRequestException(
-            "key", $"the id of the grain, type and key, is {length} bytes and at most {MaxText} are allowed: no other site could be told "
-                + $"of it. Use a shorter key.");
+            "key",
+                $"the id of the grain, type and key, is {length} bytes and at most {MaxText} are allowed: it could not be replicated. Use "
+                + "a shorter key.");
     }
 
     /// <summary>Writes and signs.</summary>

@@ -16,7 +16,7 @@ internal sealed class ChangeCompletion() : TaskCompletionSource<ChangeOutcome>(T
     /// <summary>The caller's error: unknown stays unknown, whatever the store's client reported.</summary>
     private static Exception Describe(ChangeOutcome outcome, Exception error) =>
         outcome == ChangeOutcome.Unknown && error is not ActiveActiveException { Outcome: CallOutcome.Unknown }
-            ? new OutcomeUnknownException($"what became of the write is unknown: {error.Message}", error)
+            ? new OutcomeUnknownException($"the outcome of the write is unknown: {error.Message}", error)
             : outcome == ChangeOutcome.NotApplied && error is StoreException { Outcome: not CallOutcome.NotApplied }
                 ? new SiteUnavailableException($"the store did not answer before anything was written: {error.Message}", error)
                 : error;

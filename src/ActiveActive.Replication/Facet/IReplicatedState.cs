@@ -145,7 +145,7 @@ public static class ReplicatedStateChanges
         ArgumentNullException.ThrowIfNull(change);
         if (MergedClass.MergesItself(typeof(T)))
             throw new ArgumentException(
-                $"a {typeof(T).Name} merges by itself: write (value, mutation) => …, which returns what its own methods do.", nameof(change));
+                $"a {typeof(T).Name} is a CRDT: write (value, mutation) => …, and return the result of its own methods.", nameof(change));
         return ApplyAsync(state, (value, _) => change(value), operation, ack, cancellationToken);
     }
 
@@ -172,12 +172,12 @@ public static class ReplicatedStateChanges
     }
 
     /// <summary>Do not use: an async change would be written before it has finished.</summary>
-    [Obsolete("A change cannot wait for anything: await before it, and change the state with what came of it.", error: true)]
+    [Obsolete("A change cannot be asynchronous: await first, then change the state with the result.", error: true)]
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<bool> ChangeAsync<T>(
         this IReplicatedState<T> state, Func<T, Task> change, Operation operation = default, Ack ack = Ack.Local,
         CancellationToken cancellationToken = default)
-        where T : class => throw new NotSupportedException("a change cannot wait for anything.");
+        where T : class => throw new NotSupportedException("a change cannot be asynchronous.");
 
     private static Task<bool> ApplyAsync<T>(
         IReplicatedState<T> state, Func<T, MutationContext, T> change, Operation operation, Ack ack, CancellationToken cancellationToken)

@@ -155,7 +155,7 @@ internal static class ToldFailures
     /// <summary>The replacement; null for an error that can be passed on as it is.</summary>
     internal static ActiveActiveException? Told(ActiveActiveException error) => error switch
     {
-        StateTooLargeException => new ConflictException($"it would hold more than fits: {error.Message}"),
+        StateTooLargeException => new ConflictException($"the state would be too large: {error.Message}"),
         { Outcome: CallOutcome.Applied } => null,
         { InnerException: null } when error.GetType().Assembly == typeof(ActiveActiveException).Assembly => null,
         { Outcome: CallOutcome.NotApplied } => new SiteUnavailableException($"{error.Message} Nothing was changed. Try again."),

@@ -137,7 +137,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         }
         catch (CrdtFormatException error)
         {
-            throw new ConflictException($"the discarded value is of another form of the state: {error.Message}");
+            throw new ConflictException($"the discarded value does not match the state's current type: {error.Message}");
         }
 
         return isWritten;
@@ -235,7 +235,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     public void Enqueue(ReplicaChange<T> change)
     {
         if (!_replica.TryEnqueue(change))
-            throw new OverloadedException("too many changes of this grain wait for the store.", TimeSpan.FromSeconds(1));
+            throw new OverloadedException("too many changes of this grain are waiting for the store.", TimeSpan.FromSeconds(1));
         _ = RunAsync();
     }
 
@@ -376,6 +376,6 @@ internal sealed partial class ReplicatedStateFacet<T>
     [LoggerMessage(1, LogLevel.Warning, "{Grain}/{State}: the store failed to {Step}: {Reason}")]
     private static partial void LogStoreFailed(ILogger logger, GrainId grain, string state, ReplicaStepKind step, string reason);
 
-    [LoggerMessage(4, LogLevel.Error, "{Grain}/{State}: a handler of merges threw")]
+    [LoggerMessage(4, LogLevel.Error, "{Grain}/{State}: a Merged handler threw")]
     private static partial void LogHandlerFailed(ILogger logger, Exception error, GrainId grain, string state);
 }

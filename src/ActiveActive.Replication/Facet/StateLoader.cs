@@ -80,7 +80,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         if (facet.Replica.IsSettling(incarnation))
         {
             if (isDamaged) throw new SiteUnavailableException(
-                "what became of a write cannot be told: the stored state is damaged", new FormatException());
+                "the outcome of a write cannot be determined: the stored state is damaged", new FormatException());
             Take(record, incarnation, retired);
             EndReading();
             return;
@@ -142,7 +142,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     {
         if (!facet.Replica.Accepts(missing.Delta.Value.LatestStamp, facet.Runtime.Time.GetUtcNow()))
             throw new SiteUnavailableException(
-                "what this site's store lacks of the grain was written by a clock too far ahead of this one", new FarFutureException());
+                "the part of the grain that this site's store lacks has a timestamp too far in the future", new FarFutureException());
         facet.Replica.Precede(missing);
         (_isIncomplete, _shown) = (true, known.Context.IsEmpty ? null : known);
     }
@@ -186,8 +186,8 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         catch (CrdtFormatException error)
         {
             throw new SiteUnavailableException(
-                $"the stored state of {facet.Context.GrainId}/{facet.Name} is of another form than this code reads; run the code that "
-                + $"wrote it: {error.Message}", error);
+                $"the stored state of {facet.Context.GrainId}/{facet.Name} does not match this code's type; run the code that wrote it: "
+                + $"{error.Message}", error);
         }
     }
 
@@ -244,12 +244,12 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     {
         DamageMetrics.Unreadable();
         var remedy = silent.Count > 0
-            ? $"site {string.Join(" and ", silent)}, which may have it, did not answer; it is mended with the first "
-            + $"call after that is connected"
+            ? $"site {string.Join(" and ", silent)}, which may have it, did not answer; the first call after it reconnects repairs the "
+                + "state"
             : $"no other site has it. Restore the store from a backup, or give the state up: delete the key '{facet.Key}' in the "
             + $"store and run 'client repair'";
         return new SiteUnavailableException(
-            $"what site {facet.Runtime.Site} stores of {facet.Context.GrainId}/{facet.Name} is damaged, and {remedy}.",
+            $"site {facet.Runtime.Site}'s stored copy of {facet.Context.GrainId}/{facet.Name} is damaged, and {remedy}.",
             new FormatException());
     }
 
@@ -285,16 +285,16 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     }
 
     [LoggerMessage(10, LogLevel.Warning,
-        "{Grain}/{State}: the stored state was damaged, and is whole again from other copies of it: look at the store's disk and memory")]
+        "{Grain}/{State}: the stored state was damaged and has been restored from other copies: check the store's disk and memory")]
     private static partial void LogMended(ILogger logger, GrainId grain, string state);
 
     [LoggerMessage(11, LogLevel.Error,
-        "{Grain}/{State}: the stored state was damaged; it was taken from other copies, which lack the last {Lost} writes of this site: "
-        + "they had not been shipped, and are lost")]
+        "{Grain}/{State}: the stored state was damaged and has been restored from other copies, which lack the last {Lost} writes of this "
+        + "site: they had not been shipped, and are lost")]
     private static partial void LogMendedInPart(ILogger logger, GrainId grain, string state, long lost);
 
     [LoggerMessage(12, LogLevel.Warning,
-        "{Grain}/{State}: what waited to be shipped was damaged in the store; the whole state is shipped in its place")]
+        "{Grain}/{State}: the pending delta was damaged in the store; the full state is shipped instead")]
     private static partial void LogDeltaDamaged(ILogger logger, GrainId grain, string state);
 }
 

@@ -70,7 +70,7 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
             return;
         }
 
-        if (began < _silentUntil) throw Unconfirmed("it has just left that question open.");
+        if (began < _silentUntil) throw Unconfirmed("the last check has just failed.");
         // The next answer may belong to a request that is too old; then the one after it counts.
         while (!memory.MayBeShown(ConfirmedAt, began) && facet.Loader.Failure is null)
         {
@@ -88,7 +88,7 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
         : new((long)(Math.Max(0, age.TotalSeconds) * facet.Runtime.Time.TimestampFrequency) + 1);
 
     private static SiteUnavailableException Unconfirmed(string reason) =>
-        new($"this site's store does not say whether it still has what is remembered of the grain: {reason}");
+        new($"this site's store did not confirm that the grain's cached state is current: {reason}");
 
     private void Compare()
     {

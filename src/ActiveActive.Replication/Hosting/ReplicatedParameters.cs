@@ -54,8 +54,8 @@ internal static class ReplicatedParameters
                     if (IsPersistent(parameter))
                         yield return $"{grainClass}: '{attribute.Name}' is a {type.Name}, which merges by itself: make it an IReplicatedState<{type.Name}>.";
                     if (attribute.ImportFrom is not null)
-                        yield return $"{grainClass}: '{attribute.Name}' cannot be imported from '{attribute.ImportFrom}' as a {type.Name}, which no storage of "
-                            + $"Orleans had. Make it the class that it was there.";
+                        yield return $"{grainClass}: '{attribute.Name}' cannot be imported from '{attribute.ImportFrom}' as a "
+                            + $"{type.Name}, which no Orleans storage holds. Use the class it was stored as.";
                 }
                 else
                 {
@@ -64,7 +64,7 @@ internal static class ReplicatedParameters
 
                 if (!IsLegalName(attribute.Name))
                 {
-                    yield return $"{grainClass}: '{attribute.Name}' is no name of a replicated state: 1 to "
+                    yield return $"{grainClass}: '{attribute.Name}' is not a valid name of a replicated state: use 1 to "
                         + $"{ReplicatedStateAttribute.MaxNameLength} characters: letters a to z, digits, '-' and '_'.";
                 }
                 else if (!names.Add(attribute.Name))

@@ -41,22 +41,22 @@ internal sealed class ReplicationMetrics : IDisposable
     {
         _meter = meters.Create(MeterName);
         _shipDelay = _meter.CreateHistogram<double>(
-            "activeactive.replication.ship.delay", "ms", "Age of the oldest write of an event when the own hub had it.");
+            "activeactive.replication.ship.delay", "ms", "Age of an event's oldest write when the local hub acknowledged it.");
         _lag = _meter.CreateHistogram<double>(
-            "activeactive.replication.lag", "ms", "Age of the oldest write of an event when it was durable here, by the origin's clock.");
+            "activeactive.replication.lag", "ms", "Age of an event's oldest write when it became durable here, by the origin's clock.");
         _shippedEvents = _meter.CreateCounter<long>(
-            "activeactive.replication.shipped.events", "{event}", "Events the own hub has acknowledged.");
+            "activeactive.replication.shipped.events", "{event}", "Events the local hub has acknowledged.");
         _shippedBytes = _meter.CreateCounter<long>("activeactive.replication.shipped.bytes", "By", "Bytes of these events.");
         _shipFailures = _meter.CreateCounter<long>(
-            "activeactive.replication.ship.failures", "{batch}", "Batches the own hub or store did not take; they are shipped again.");
+            "activeactive.replication.ship.failures", "{batch}", "Batches the local hub or store did not accept; they are shipped again.");
         _applied = _meter.CreateCounter<long>(
-            "activeactive.replication.applied.events", "{event}", "Events of another site that were met, by outcome: applied, duplicate.");
+            "activeactive.replication.applied.events", "{event}", "Events received from another site, by outcome: applied, duplicate.");
         _parked = _meter.CreateCounter<long>(
-            "activeactive.replication.parked.events", "{event}", "Events that could not be applied and were put aside, by reason.");
+            "activeactive.replication.parked.events", "{event}", "Events that could not be applied and were parked, by reason.");
         _refused = new RareEvents(
             _meter, "activeactive.replication.refused.events", "{event}", "Events that were not authentic, by reason.");
         _gaps = new RareEvents(
-            _meter, "activeactive.replication.gaps", "{gap}", "Times that an event was found to be missing and state was asked for.");
+            _meter, "activeactive.replication.gaps", "{gap}", "Gaps: times an event was missing and state was requested.");
         _silent = new RareEvents(
             _meter, "activeactive.replication.silent.grains", "{merge}",
             "Merges that were stored without their grain, because it was active and did not answer, by grain type.");
@@ -64,7 +64,7 @@ internal sealed class ReplicationMetrics : IDisposable
             "activeactive.replication.state.grains", "{grain}", "Grains whose whole state was received over the site link.");
         _statesSent = _meter.CreateCounter<long>(
             "activeactive.replication.state.sent", "{grain}",
-            "Grains whose whole state was sent to another site because it lacked something of it.");
+            "Grains whose full state was sent to another site that lacked part of it.");
         _comparisons = _meter.CreateCounter<long>(
             "activeactive.replication.comparisons", "{comparison}",
             "Comparisons of a partition with another site, by outcome: equal, repaired, failed.");
@@ -72,17 +72,17 @@ internal sealed class ReplicationMetrics : IDisposable
             _meter, "activeactive.replication.differences", "{grain}",
             "Grains found to differ and repaired, by cause: missing (it was known), lasting (it was not), command.");
         _replayed = _meter.CreateCounter<long>(
-            "activeactive.replication.replayed.events", "{event}", "Parked events that were tried again, by outcome.");
+            "activeactive.replication.replayed.events", "{event}", "Parked events that were replayed, by outcome.");
         _collected = _meter.CreateCounter<long>(
             "activeactive.replication.tombstones.collected", "{grain}", "Grains that were emptied, and forgotten in all sites.");
         Observe(
             "activeactive.replication.memory.comparisons", _remembered,
             [.. Enum.GetValues<MemoryComparison>().Select(outcome => outcome.ToString().ToLowerInvariant())],
             "{comparison}",
-            "Times that what a grain remembers was compared with the own store, by outcome: same, behind (it was read anew), failed.");
+            "Checks of a grain's cached state against the local store, by outcome: same, behind (it was reread), failed.");
         Observe(
             "activeactive.replication.writes.failed", _failed, ["not-applied", "unknown"],
-            "{write}", "Writes of grains that the own store did not confirm, by outcome: not-applied, unknown.");
+            "{write}", "Grain writes that the local store did not confirm, by outcome: not-applied, unknown.");
         _stateBytes = _meter.CreateCounter<long>("activeactive.replication.state.bytes", "By", "Bytes of these states.");
     }
 
@@ -142,29 +142,30 @@ internal sealed class ReplicationMetrics : IDisposable
         IEnumerable<PartitionCounts> Counts() => runtime.Watch.Counts;
         _meter.CreateObservableGauge(
             "activeactive.replication.outbox.grains", () => Counts().Sum(c => c.Dirty), "{grain}",
-            "Grains that wait to be shipped to the own hub.");
+            "Grains waiting to be shipped to the local hub.");
         _meter.CreateObservableGauge(
             "activeactive.replication.outbox.fill", () => Fill(c => c.Dirty, runtime.Options.Store.MaxDirtyGrains), "1",
-            "The fullest partition's share of the most grains that may wait in one.");
+            "Outbox usage of the fullest partition, as a share of its limit.");
         _meter.CreateObservableGauge(
-            "activeactive.replication.outbox.age", () => Age(), "ms", "Since when the oldest grain waits to be shipped; 0 when none does.");
+            "activeactive.replication.outbox.age", () => Age(), "ms",
+                "How long the oldest grain has been waiting to be shipped; 0 if none is.");
         _meter.CreateObservableGauge(
             "activeactive.replication.parked", () => Counts().Sum(c => c.Parked), "{event}", "Events that are parked now.");
         _meter.CreateObservableGauge(
             "activeactive.replication.parked.fill", () => Fill(c => c.Parked, runtime.Options.Store.MaxParked), "1",
-            "The fullest partition's share of the most events that may be parked in one.");
+            "Parked events of the fullest partition, as a share of its limit.");
         _meter.CreateObservableGauge(
             "activeactive.replication.tombstones", () => Counts().Sum(c => c.Tombstones), "{grain}",
-            "Grains that were emptied and are remembered still.");
+            "Tombstones: emptied grains not yet collected.");
         _meter.CreateObservableGauge(
             "activeactive.replication.tombstones.overdue", () => Overdue(), "ms",
-            "Since when the oldest of them should be forgotten; 0 when none should.");
+            "How long the oldest tombstone is overdue for collection; 0 if none is.");
         _meter.CreateObservableGauge(
             "activeactive.replication.retired.intervals", () => Counts().Sum(c => c.RetiredIntervals), "{interval}",
-            "Intervals that the retired lives of forgotten grains are kept in.");
+            "Intervals that store the retired lives of collected grains.");
         _meter.CreateObservableGauge(
             "activeactive.replication.unconfirmed", Unconfirmed, "{event}",
-            "Events in the own hub that no other site is known to have, by grain type.");
+            "Events in the local hub that no other site has confirmed, by grain type.");
         _meter.CreateObservableGauge(
             "activeactive.replication.loss", () => Counts().Sum(c => c.Dirty) + runtime.Watch.Read().Unconfirmed.Values.Sum(), "{item}",
             "What would be lost if the site died now: grains that wait and events that no other site is known to have.");
@@ -179,10 +180,10 @@ internal sealed class ReplicationMetrics : IDisposable
             "{grain}", "Grains still to be compared or exchanged where something is known to be missing; an estimate.");
         _meter.CreateObservableGauge(
             "activeactive.replication.compared.age", () => (long)runtime.AntiEntropy.Age().TotalMilliseconds, "ms",
-            "For how long a partition was not compared with another site: the longest.");
+            "Longest time since a partition was last compared with another site.");
         _meter.CreateObservableGauge(
             "activeactive.replication.memory.kept", () => runtime.Keeper.Count, "{state}",
-            "States whose memory is compared with the own store ahead of their calls.");
+            "States whose cached copy is checked against the local store ahead of their calls.");
         _meter.CreateObservableGauge(
             "activeactive.replication.store.durability", Durability, "1",
             "What an acknowledged write survives: 0 nothing, 1 the death of the store's process, 2 loss of power.");

@@ -172,7 +172,7 @@ internal sealed class ReplicationOptionsValidator(ISiteIdentity site) : IValidat
             "Store.Connection.ConnectionString is empty: say where the site's store is.");
         Require(options.Keys is not null,
             "Keys is missing: events must be signed. Make a key with 'openssl rand -base64 32', and give all sites the same one.");
-        Require(options.Hub is not null, "Hub is missing: say how to reach the own site's hub.");
+        Require(options.Hub is not null, "Hub is missing: say how to reach this site's hub.");
         Require(!options.Peers.ContainsKey(site.Site), $"Peers has the own site '{site.Site}': name the other sites only.");
         Within("MaxStateBytes", options.MaxStateBytes, ReplicationBounds.StateBytes);
         Range("ShipBatchSize", options.ShipBatchSize, 1, 1_000);

@@ -266,8 +266,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     }
 
     [LoggerMessage(1, LogLevel.Warning,
-        "site {Site}: the store's acknowledged writes survive {Durability} only; a loss of power may take writes that were "
-        + "acknowledged and not yet shipped")]
+        "site {Site}: the store's acknowledged writes survive {Durability} only; a power failure may lose writes that were acknowledged "
+        + "but not yet shipped")]
     private static partial void LogWeakStore(ILogger logger, SiteId site, StoreDurability durability);
 
     [LoggerMessage(2, LogLevel.Warning, "site {Site}: waiting for the store: {Reason}")]

@@ -90,7 +90,7 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
     {
         RequirePartition(partition);
         if (!Runtime.Peers.Contains(peer))
-            throw new InvalidRequestException("peer", $"{peer} is none of the other sites: {string.Join(", ", Runtime.Peers)}.");
+            throw new InvalidRequestException("peer", $"{peer} is not one of the other sites: {string.Join(", ", Runtime.Peers)}.");
         return await Runtime.AntiEntropy.RepairAsync(partition, peer);
     }
 
@@ -112,7 +112,7 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
         ParkedEvent.Decode(content.Span) is { } parked
         ? new ParkedEntry(
             partition, id, parked.Origin, parked.Grain, parked.State, parked.Reason, parked.At, parked.Offset, parked.Event.Length)
-        : new ParkedEntry(partition, id, "", "", "", "what was parked cannot be read", default, 0, content.Length);
+        : new ParkedEntry(partition, id, "", "", "", "the parked event cannot be read", default, 0, content.Length);
 
     private static string PlaceOf(int partition, string id) => string.Create(CultureInfo.InvariantCulture, $"{partition}:{id}");
 
@@ -123,12 +123,12 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
         return colon > 0 && int.TryParse(place.AsSpan(0, colon), NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
             && (uint)partition < ReplicatedKeys.Partitions
             ? (partition, place[(colon + 1)..])
-            : throw new InvalidRequestException("after", "this is no place that a page ended at.");
+            : throw new InvalidRequestException("after", "this is not a valid page cursor.");
     }
 
     private static void RequirePartition(int partition)
     {
         if ((uint)partition >= ReplicatedKeys.Partitions)
-            throw new InvalidRequestException("partition", $"{partition} is no partition: 0 to {ReplicatedKeys.Partitions - 1}.");
+            throw new InvalidRequestException("partition", $"{partition} is not a partition: use 0 to {ReplicatedKeys.Partitions - 1}.");
     }
 }

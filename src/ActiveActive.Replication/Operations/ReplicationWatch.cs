@@ -114,7 +114,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
             var request = ProgressHandler.WriteRequest(incarnation, [.. relays.Select(r => r.Partition)]);
             await runtime.Link.GetPeer(peer).CallAsync(ProgressHandler.Name, request, answer, 2 * Period, cancellationToken);
             if (answer.WrittenCount != 8 * relays.Length)
-                throw new FormatException($"{answer.WrittenCount} bytes are no progress of {relays.Length} partitions.");
+                throw new FormatException($"a progress reply of {answer.WrittenCount} bytes does not match {relays.Length} partitions.");
             for (var i = 0; i < relays.Length; i++)
             {
                 var number = BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(8 * i)..]);
@@ -130,12 +130,12 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
         }
     }
 
-    [LoggerMessage(1, LogLevel.Debug, "what waits in the store could not be counted: {Reason}")]
+    [LoggerMessage(1, LogLevel.Debug, "the backlog in the store could not be counted: {Reason}")]
     private static partial void LogNotCounted(ILogger logger, string reason);
 
-    [LoggerMessage(3, LogLevel.Error, "how replication stands could not be found out; tried again")]
+    [LoggerMessage(3, LogLevel.Error, "reading the replication status failed; retrying")]
     private static partial void LogFailed(ILogger logger, Exception error);
 
-    [LoggerMessage(2, LogLevel.Debug, "site {Peer} did not say how far it is with {Partitions} partitions: {Reason}")]
+    [LoggerMessage(2, LogLevel.Debug, "site {Peer} did not report its progress on {Partitions} partitions: {Reason}")]
     private static partial void LogNotConfirmed(ILogger logger, SiteId peer, int partitions, string reason);
 }

@@ -46,9 +46,9 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
 
     private async Task<(MergeAnswer? Answer, string Reason, string Target)> TryAsync(int partition, ParkedEvent? parked)
     {
-        if (parked is null || !SiteId.TryParse(parked.Origin, out var origin)) return (null, "what was parked cannot be read", "");
+        if (parked is null || !SiteId.TryParse(parked.Origin, out var origin)) return (null, "the parked event cannot be read", "");
         if (!runtime.Peers.Contains(origin))
-            return (null, $"its origin '{origin}' is no site of this installation", Target(parked.Grain, parked.State));
+            return (null, $"its origin '{origin}' is not a site of this installation", Target(parked.Grain, parked.State));
         var status = runtime.Codec.TryRead(parked.Event, runtime.HubName(origin), out var delta);
         if (status != EnvelopeStatus.Read) return (null, status.ToString(), Target(parked.Grain, parked.State));
         var target = Target(delta!.Grain, delta.State);
@@ -74,7 +74,8 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     [LoggerMessage(1, LogLevel.Information, "partition {Partition}: parked event {Id} for {Target} replayed: {Answer}")]
     private static partial void LogReplayed(ILogger logger, int partition, string id, string target, MergeAnswer answer);
 
-    [LoggerMessage(2, LogLevel.Warning, "partition {Partition}: parked event {Id} for {Target} replayed and parked still: {Reason}")]
+    [LoggerMessage(2, LogLevel.Warning,
+        "partition {Partition}: parked event {Id} for {Target} was replayed and is still parked: {Reason}")]
     private static partial void LogStays(ILogger logger, int partition, string id, string target, string reason);
 
     [LoggerMessage(3, LogLevel.Warning, "partition {Partition}: parked event {Id} for {Target} dropped; it had been parked for {Reason}")]

@@ -65,7 +65,7 @@ internal sealed class ApplyHandler(ReplicationRuntime runtime) : ISiteLinkHandle
     {
         var bytes = request.Payload;
         if (!ApplyRequest.TryRead(ref bytes, out var grain, out var state, out var delta))
-            throw new InvalidRequestException("request", "these bytes are no delta.");
+            throw new InvalidRequestException("request", "the request is not a valid delta.");
         var answers = await runtime.Merging.MergeAsync(grain, state, [delta], isWhole: true);
         response.GetSpan(1)[0] = (byte)answers[0];
         response.Advance(1);

@@ -196,7 +196,7 @@ internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics
     private sealed record Limit(long Begun, Task Reached);
 
     [LoggerMessage(1, LogLevel.Warning,
-        "{Grain} is active and does not take what another site wrote, which is stored without it: its code blocks, or its activation fails "
-        + "or hangs")]
+        "{Grain} is active but does not accept another site's writes, so they are stored without it: its code blocks, or its activation "
+        + "fails or hangs")]
     private static partial void LogSilent(ILogger logger, string grain);
 }

@@ -30,7 +30,7 @@ internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     {
         var bytes = request.Payload;
         if (bytes.Length < 1 || bytes.Length < 1 + bytes.Span[0])
-            throw new InvalidRequestException("request", "these bytes ask for no progress.");
+            throw new InvalidRequestException("request", "invalid progress request.");
         var incarnation = Encoding.UTF8.GetString(bytes.Span.Slice(1, bytes.Span[0]));
         var partitions = bytes[(1 + bytes.Span[0])..].ToArray();
         if (Array.Exists(partitions, p => p >= ReplicatedKeys.Partitions))

@@ -244,7 +244,7 @@ internal sealed partial class ReplicationApplierGrain(
 
     private readonly ILogger _logger = logger;
 
-    [LoggerMessage(1, LogLevel.Warning, "site {Origin}, partition {Partition}: events are missing; its state will be asked for")]
+    [LoggerMessage(1, LogLevel.Warning, "site {Origin}, partition {Partition}: events are missing; its state will be requested")]
     private static partial void LogGap(ILogger logger, SiteId origin, int partition);
 
     [LoggerMessage(2, LogLevel.Error, "site {Origin}, partition {Partition}, offset {Offset}: event refused: {Reason}")]
@@ -255,11 +255,11 @@ internal sealed partial class ReplicationApplierGrain(
         ILogger logger, SiteId origin, int partition, long offset, string grain, string state, string reason);
 
     [LoggerMessage(5, LogLevel.Warning,
-        "partition {HubPartition} of a hub: the store could not be told how far it is applied; it is told again: {Reason}")]
+        "hub partition {HubPartition}: the checkpoint could not be stored; retrying: {Reason}")]
     private static partial void LogNotRecorded(ILogger logger, int hubPartition, string reason);
 
     [LoggerMessage(4, LogLevel.Warning,
-        "site {Origin}, partition {Partition}: {Events} events could not be applied now and are delivered again: {Reason}")]
+        "site {Origin}, partition {Partition}: {Events} events could not be applied now and will be redelivered: {Reason}")]
     private static partial void LogNotApplied(ILogger logger, SiteId origin, int partition, int events, string reason);
 }
 
@@ -314,7 +314,7 @@ public interface IReplicationApplier : IGrainWithStringKey;
 /// or dropped.
 /// </summary>
 internal sealed class PartitionFullException(int partition, long offset)
-    : Exception($"partition {partition} has as many parked events as may be: replay or drop some (offset {offset} waits).")
+    : Exception($"partition {partition} has reached its limit of parked events: replay or drop some (offset {offset} is waiting).")
 {
     /// <summary>Offset of the event that waits.</summary>
     public long Offset { get; } = offset;

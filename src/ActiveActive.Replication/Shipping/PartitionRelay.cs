@@ -321,11 +321,11 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         shipment.Grains.Add(new PartitionShipment.Sent(key, GrainTypes.Of(grain), pending, replica, number.Number, bytes.Length));
     }
 
-    [LoggerMessage(3, LogLevel.Error, "partition {Partition}: '{Key}' is in the dirty set and is no grain")]
+    [LoggerMessage(3, LogLevel.Error, "partition {Partition}: '{Key}' is in the dirty set but is not a grain")]
     private static partial void LogForeignKey(ILogger logger, int partition, string key);
 
     [LoggerMessage(5, LogLevel.Error,
-        "partition {Partition}: no event can be made of what '{Key}' has to ship, which stays in the outbox: {Reason}")]
+        "partition {Partition}: the pending delta of '{Key}' cannot be encoded as an event, and stays in the outbox: {Reason}")]
     private static partial void LogNoEvent(ILogger logger, int partition, string key, string reason);
 }
 

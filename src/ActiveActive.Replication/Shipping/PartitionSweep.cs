@@ -72,6 +72,6 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     private bool IsAnyTombstoneDue(PartitionCounts counts) => counts.Tombstones > 0
         && counts.OldestTombstone <= (runtime.Time.GetUtcNow() - runtime.Options.TombstoneAge).ToUnixTimeMilliseconds();
 
-    [LoggerMessage(1, LogLevel.Warning, "partition {Partition}: could not be looked after now, tried again soon: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "partition {Partition}: the sweep failed and will be retried soon: {Reason}")]
     private static partial void LogNotSwept(ILogger logger, int partition, string reason);
 }

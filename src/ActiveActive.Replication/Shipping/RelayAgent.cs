@@ -182,7 +182,7 @@ internal sealed partial class RelayAgent : IDisposable
         }
     }
 
-    [LoggerMessage(4, LogLevel.Warning, "the store could not be told what is in the hub; it is told again: {Reason}")]
+    [LoggerMessage(4, LogLevel.Warning, "shipping progress could not be stored; retrying: {Reason}")]
     private static partial void LogNotRecorded(ILogger logger, string reason);
 
     [LoggerMessage(1, LogLevel.Warning, "silo {Silo} could not be told what to ship; it will find it in the store: {Reason}")]

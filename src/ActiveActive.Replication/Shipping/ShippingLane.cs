@@ -121,12 +121,12 @@ internal sealed partial class ShippingLane(
     }
 
     [LoggerMessage(3, LogLevel.Error,
-        "partition {HubPartition} of the own hub: it takes no message of {Bytes} bytes. Smaller ones go on; a grain that alone has so much "
-        + "reaches the other site only when the two are compared. Use a hub that takes more (the standard tier of Event Hubs, "
-        + "max.message.bytes of Kafka), or lower Replication:MaxStateBytes")]
+        "partition {HubPartition} of the local hub rejects messages of {Bytes} bytes. Smaller ones are still shipped; a single grain of "
+        + "that size reaches the other site only when the two are compared. Use a hub with a higher limit (the standard tier of Event "
+        + "Hubs, max.message.bytes of Kafka), or lower Replication:MaxStateBytes")]
     private static partial void LogTooLarge(ILogger logger, int hubPartition, int bytes);
 
-    [LoggerMessage(2, LogLevel.Warning, "partition {HubPartition} of the own hub: {Depth} grains wait to be shipped: {Reason}")]
+    [LoggerMessage(2, LogLevel.Warning, "partition {HubPartition} of the local hub: {Depth} grains are waiting to be shipped: {Reason}")]
     private static partial void LogNotShipped(ILogger logger, int hubPartition, int depth, string reason);
 }
 

@@ -39,7 +39,8 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     /// <exception cref="ActiveActiveException">The store did not answer; safe to retry.</exception>
     public async Task<RegisteredSite> RemoveAsync(SiteId site, string by, string reason)
     {
-        if (site == runtime.Site) throw new ConflictException($"site {site} does not remove itself: let the others do it, and stop it.");
+        if (site == runtime.Site) throw new ConflictException(
+            $"site {site} cannot remove itself: remove it from the other sites, and stop it.");
         if (!(await ListAsync()).Any(s => s.Site == site && s.IsRegistered))
             throw new ConflictException($"site {site} is not registered at site {runtime.Site}.");
         return await RecordAsync(new RegisteredSite(site, false, runtime.Time.GetUtcNow(), by, reason));

@@ -337,8 +337,8 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     private static RegisteredSite ReadSite(string record) => JsonSerializer.Deserialize(record, SiteRegistryJson.Default.RegisteredSite)!;
 
     [LoggerMessage(1, LogLevel.Error,
-        "the store came back older than it was: {Grain} is at version {Found} and was at {Expected} in incarnation {Incarnation}, which "
-        + "ends. What the other site has comes back by comparison")]
+        "the store came back with older data: {Grain} is at version {Found} but was at {Expected} in incarnation {Incarnation}, which now "
+        + "ends. The other site's data is recovered by comparison")]
     private static partial void LogOlder(ILogger logger, string grain, long found, long expected, string incarnation);
 }
 

@@ -47,7 +47,7 @@ internal sealed class IncarnationAdmission(ReplicatedKeys keys, Func<string> min
 
     public async ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken)
     {
-        if (facts.RunId.Length == 0) return "it does not tell a run_id, by which a restart could be noticed: use redis-server or Garnet.";
+        if (facts.RunId.Length == 0) return "it reports no run_id, so a restart would go unnoticed: use redis-server or Garnet.";
         // Read before the store's own: a partition whose incarnation has changed by its turn was moved by a later admission, and must not
         // go back.
         var found = await Task.WhenAll(Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => AdoptAsync(store, partition)))
@@ -65,7 +65,7 @@ internal sealed class IncarnationAdmission(ReplicatedKeys keys, Func<string> min
         var adopted = await Task.WhenAll(
             found.Index().Where(p => p.Item != incarnation).Select(p => AdoptAsync(store, p.Index, p.Item, incarnation)))
             .ConfigureAwait(false);
-        if (adopted.Any(i => i != incarnation)) throw new RedisException("it has begun another incarnation meanwhile.");
+        if (adopted.Any(i => i != incarnation)) throw new RedisException("it has since started a new incarnation.");
         _current = new StoreIncarnation(incarnation, Enum.Parse<StoreIncarnationReason>(reason, ignoreCase: true));
         return null;
     }

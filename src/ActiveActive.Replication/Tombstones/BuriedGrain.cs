@@ -35,7 +35,7 @@ internal sealed class BuryHandler(ReplicationRuntime runtime) : ISiteLinkHandler
             throw new ConflictException(
                 $"site {request.From} is not registered at site {runtime.Site}: register it again, and everything is compared.");
         if (!await runtime.Tombstones.IsWholeAsync(asked.Partition, others, cancellationToken))
-            throw new SiteUnavailableException($"site {runtime.Site} waits for the state of partition {asked.Partition} itself.");
+            throw new SiteUnavailableException($"site {runtime.Site} is itself waiting for the state of partition {asked.Partition}.");
         var burials = await runtime.Tombstones.BuryAsync(asked.Partition, incarnation, asked.Grains);
         TombstoneMessage.Answer(response, [.. burials.Select(BuriedGrain.Of)]);
     }

@@ -141,7 +141,7 @@ internal sealed class RetireHandler(ReplicationRuntime runtime) : ISiteLinkHandl
         if (!await runtime.Tombstones.RetireAsync(
             asked.Partition, runtime.Store.Incarnation.Value, Read(asked.Lives), asked.Grains.Count > 0 ? asked.Grains : null,
             cancellationToken))
-            throw new SiteUnavailableException($"the store of site {runtime.Site} has just become another incarnation.");
+            throw new SiteUnavailableException($"the store of site {runtime.Site} has just started a new incarnation.");
     }
 
     private static LifeSet Read(byte[] lives)

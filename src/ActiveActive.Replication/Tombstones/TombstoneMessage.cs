@@ -30,7 +30,7 @@ internal sealed record TombstoneMessage(int Partition, IReadOnlyList<string> Gra
             // Rejected below, like oversized input.
         }
 
-        throw new InvalidRequestException("request", "these bytes name no tombstones.");
+        throw new InvalidRequestException("request", "invalid tombstone request.");
     }
 
     /// <summary>Writes the burial results.</summary>

@@ -25,7 +25,7 @@ internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkH
 
     public static (int Partition, long Until, int Skip) ReadRequest(ReadOnlyMemory<byte> request) => RepairMessage.Read(request, reader =>
         (reader.ReadPartition(), reader.ReadInt64(),
-            reader.Read7BitEncodedInt() is >= 0 and var skip ? skip : throw new FormatException("it skips less than nothing.")));
+            reader.Read7BitEncodedInt() is >= 0 and var skip ? skip : throw new FormatException("the number to skip is negative.")));
 
     public static byte[] WriteAnswer(
         IReadOnlyCollection<ListedTombstone> tombstones) => RepairMessage.Write(writer => writer.WriteMany(tombstones, tombstone =>

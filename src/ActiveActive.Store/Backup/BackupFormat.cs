@@ -86,7 +86,7 @@ internal static class BackupFormat
     }
 
     private static int Bounded(int length, int most) =>
-        length >= 0 && length <= most ? length : throw new BackupException("a record has a length that cannot be: its writer had a bug.");
+        length >= 0 && length <= most ? length : throw new BackupException("a record has an invalid length: its writer had a bug.");
 }
 
 /// <summary>A backup is unusable: corrupt, truncated, not a backup, or from a newer version. Nothing was changed.</summary>

@@ -66,7 +66,7 @@ public sealed class BackupReader : IDisposable
             {
                 var summary = Parse(content, BackupJson.Default.BackupSummary);
                 if (summary.Records.Values.Sum(records => (decimal)records) != count)
-                    throw Damaged($"it has {count} records, and says that it has others");
+                    throw Damaged($"it has {count} records, but declares a different number");
                 if (await _stream.ReadAsync(new byte[1], cancellationToken).ConfigureAwait(false) > 0)
                     throw Damaged("something follows its end");
                 Summary = summary;
@@ -90,11 +90,11 @@ public sealed class BackupReader : IDisposable
         var head = await TakeAsync(BackupFormat.BlockHead, cancellationToken).ConfigureAwait(false);
         var (stored, length) =
             (BinaryPrimitives.ReadInt32LittleEndian(head.AsSpan(1)), BinaryPrimitives.ReadInt32LittleEndian(head.AsSpan(5)));
-        if (stored < 0 || stored > length || length > BackupFormat.MaxBlockBytes) throw Damaged("a block has a length that cannot be");
+        if (stored < 0 || stored > length || length > BackupFormat.MaxBlockBytes) throw Damaged("a block has an invalid length");
         var content = await TakeAsync(stored, cancellationToken).ConfigureAwait(false);
         var expected = _hash.GetCurrentHash();
         if (!(await TakeAsync(expected.Length, cancellationToken).ConfigureAwait(false)).AsSpan().SequenceEqual(expected))
-            throw Damaged("a checksum does not hold");
+            throw Damaged("a checksum does not match");
         if (stored == length) return (head[0], content);
         var unpacked = new byte[length];
         return BrotliDecoder.TryDecompress(content, unpacked, out var written) && written == length

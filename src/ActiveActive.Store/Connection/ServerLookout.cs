@@ -200,7 +200,7 @@ internal sealed partial class ServerLookout
     {
         if ((await StoreServerReader.ReadIdentityAsync(found.Link.Server).ConfigureAwait(false)).Continues(found.Facts)) return;
         await found.Link.Server.ExecuteAsync("SCRIPT", "FLUSH").ConfigureAwait(false);
-        throw new RedisException("it became another one meanwhile.");
+        throw new RedisException("it changed during the check.");
     }
 
     private static string Name(FoundStore found) => Name([found.Link.Server.EndPoint]);
@@ -229,19 +229,20 @@ internal sealed partial class ServerLookout
     private static partial void LogRefused(ILogger logger, string address, StoreServerKind kind, string runId, string reason);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Information,
-        Message = "store {Address} reached again: run {RunId}, with everything it had")]
+        Message = "store {Address} reconnected: run {RunId}, no data lost")]
     private static partial void LogReconnected(ILogger logger, string address, string runId);
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
-        Message = "store {Address} does not tell its settings (this user may not call CONFIG GET), so nobody checks that it "
-            + "flushes each write before it "
-        + "acknowledges it. Every restart of it counts as a loss: it gets its state from the other site anew. Allow it with 'ACL SETUSER "
-        + "name +config|get', or see to 'appendonly yes', 'appendfsync always' and 'maxmemory-policy noeviction' yourself")]
+        Message =
+            "store {Address} hides its settings (this user may not call CONFIG GET), so it cannot be verified that it flushes each write "
+            + "before acknowledging it. Every restart counts as data loss: it gets its state from the other site again. Allow it with "
+            + "'ACL SETUSER name +config|get', or ensure 'appendonly yes', 'appendfsync always' and 'maxmemory-policy noeviction' "
+            + "yourself")]
     private static partial void LogHidesSettings(ILogger logger, string address);
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Warning,
-        Message = "store {Address} does not tell who it is (this user may not call INFO), so a server that lost its place to a "
-            + "replica and got it back "
-        + "unnoticed counts as one that has everything. Allow it with 'ACL SETUSER name +info'")]
+        Message =
+            "store {Address} hides its identity (this user may not call INFO), so a server that was demoted and promoted again unnoticed "
+            + "is assumed to have all data. Allow it with 'ACL SETUSER name +info'")]
     private static partial void LogHidesIdentity(ILogger logger, string address);
 }

@@ -26,14 +26,14 @@ public static class StoreConnectionString
             ? ParseUrl(text.Trim())
             : ParseOptions(text);
         if (configuration.EndPoints.Count == 0) throw new FormatException("names no host");
-        if (!configuration.EndPoints.All(IsAddress)) throw new FormatException("names a host with characters that no host has");
+        if (!configuration.EndPoints.All(IsAddress)) throw new FormatException("names a host with invalid characters");
         // With the client's own threads, each command and reply is handed to and from the thread pool: on a busy machine that took as long
         // as the store itself.
         configuration.SocketManager = SocketManager.ThreadPool;
         files.ApplyTo(configuration);
         if (password is null) return configuration;
         if (!string.IsNullOrEmpty(configuration.Password))
-            throw new FormatException("has a password, and another one is given beside it: remove one of them");
+            throw new FormatException("has a password, and another one is given separately: remove one of them");
         configuration.Password = password;
         return configuration;
     }
@@ -46,8 +46,8 @@ public static class StoreConnectionString
             if (parts[i - 1].StartsWith("password=", StringComparison.OrdinalIgnoreCase)
                 && !parts[i].Contains('=', StringComparison.Ordinal))
                 throw new FormatException(
-                    "has something without '=' behind the password: name hosts first, and keep a password with a "
-                    + "comma in a file of its own");
+                    "has something without '=' after the password: name hosts first, and keep a password with a comma in a file of its "
+                    + "own");
         try
         {
             return ConfigurationOptions.Parse(text);
@@ -69,8 +69,8 @@ public static class StoreConnectionString
         var (authority, behind) = end < 0 ? (rest, "") : (rest[..end], rest[end..]);
         if (behind.Contains('@', StringComparison.Ordinal))
             throw new FormatException(
-                "a URL with '@' behind its host: write '/', ',', '?' and '#' of a password as %2F, %2C, %3F and %23, or "
-                + "keep it in a file of its own");
+                "a URL with '@' after its host: write '/', ',', '?' and '#' of a password as %2F, %2C, %3F and %23, or keep it in a file "
+                + "of its own");
         var comma = behind.IndexOf(',', StringComparison.Ordinal);
         var (path, options) = comma < 0 ? (behind, "") : (behind[..comma], behind[comma..]);
         var at = authority.LastIndexOf('@');
@@ -84,7 +84,7 @@ public static class StoreConnectionString
             configuration.DefaultDatabase = int.TryParse(database, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 ? number
                 : throw new FormatException(
-                    "a URL with something other than the number of a database behind its host; options follow a comma");
+                    "a URL with something other than a database number after its host; options follow a comma");
         if (at <= 0) return configuration;
         var colon = authority.IndexOf(':', StringComparison.Ordinal);
         if (colon < 0 || colon > at)

@@ -116,29 +116,29 @@ internal sealed record StoreTrouble(string What, string Remedy)
 {
     private static readonly (string Word, StoreTrouble Trouble)[] Known =
     [
-        ("OOM ", new("is full", "raise its maxmemory, or take out what nobody needs")),
-        ("MISCONF ", new("cannot write to its disk", "see why in its log, and free the disk or mend it")),
+        ("OOM ", new("is full", "raise its maxmemory, or delete unneeded data")),
+        ("MISCONF ", new("cannot write to its disk", "check its log, and free or repair the disk")),
         ("NOREPLICAS ", new("has too few replicas to take writes", "bring them back, or lower its min-replicas-to-write")),
         ("READONLY ", new("is a replica", "connect to its master, or promote it")),
         ("MASTERDOWN ", new("is a replica", "connect to its master, or promote it")),
-        ("LOADING ", new("is still reading its data", "wait")),
-        ("BUSY ", new("is busy with somebody's script", "end that one: SCRIPT KILL")),
-        ("NOAUTH ", new("does not let the silos in", "see to the password in Store:ConnectionString or Store:PasswordFile")),
-        ("WRONGPASS ", new("does not let the silos in", "see to the password in Store:ConnectionString or Store:PasswordFile")),
-        ("NOPERM ", new("does not let the silos write", "see to the rights of their user: ACL SETUSER")),
-        ("CLUSTERDOWN ", new("is a cluster that does not serve", "see what is missing: CLUSTER INFO")),
+        ("LOADING ", new("is still loading its data", "wait")),
+        ("BUSY ", new("is busy with another client's script", "stop that script: SCRIPT KILL")),
+        ("NOAUTH ", new("rejects the silos' credentials", "check the password in Store:ConnectionString or Store:PasswordFile")),
+        ("WRONGPASS ", new("rejects the silos' credentials", "check the password in Store:ConnectionString or Store:PasswordFile")),
+        ("NOPERM ", new("does not let the silos write", "check their user's permissions: ACL SETUSER")),
+        ("CLUSTERDOWN ", new("is a cluster that is down", "see what is missing: CLUSTER INFO")),
     ];
 
     /// <summary>For an unresponsive store.</summary>
     public static StoreTrouble Silence { get; } =
-        new("answers nothing", "see why it hangs: look at its process, at its disk, and at the network on the way");
+        new("answers nothing", "find out why it hangs: check its process, its disk and the network");
 
     /// <summary>For a store without a connection.</summary>
-    public static StoreTrouble Absence { get; } = new("cannot be reached", "see that it runs, and look at the network on the way");
+    public static StoreTrouble Absence { get; } = new("cannot be reached", "check that it is running, and check the network");
 
     /// <summary>For a store that takes writes again after failing more than once.</summary>
     public static StoreTrouble Return { get; } =
-        new("has failed again and again, and has only just come back", "wait up to half a minute, and see in its log why it fails");
+        new("has failed repeatedly, and has only just come back", "wait up to half a minute, and check its log for the cause");
 
     /// <summary>For a store that refuses writes.</summary>
     /// <param name="answer">Its error reply, from the first word.</param>
@@ -146,6 +146,6 @@ internal sealed record StoreTrouble(string What, string Remedy)
     {
         foreach (var (word, trouble) in Known)
             if (answer.StartsWith(word, StringComparison.Ordinal)) return trouble;
-        return new("takes no writes", "see why in the log of the silos, and in its own");
+        return new("takes no writes", "check the silos' logs and its own");
     }
 }

@@ -47,9 +47,9 @@ public static class StoreSettingsCheck
             return "it is a replica, which takes no writes and may lack the newest ones: connect to its master, or promote it "
                 + "with 'REPLICAOF NO ONE'.";
         if (facts.Masters > 1)
-            return $"it is one of {facts.Masters} masters of a Redis Cluster, and a site's store has to be one server: what one of them loses "
-                + "would not be noticed. Give all slots to one master (redis-cli --cluster reshard), which may have replicas, or use a "
-                + "redis-server that is no cluster.";
+            return $"it is one of {facts.Masters} masters of a Redis Cluster, but a site's store must be one server: data lost by one "
+                + "master would go unnoticed. Give all slots to one master (redis-cli --cluster reshard), which may have replicas, or use "
+                + "a standalone redis-server.";
         // Reported by newer versions; empty without a storage tier.
         if (facts.Kind == StoreServerKind.Garnet && facts.Settings.TryGetValue("logdir", out var tier) && tier.Length == 0)
             return $"it has no storage tier, and forgets what it acknowledged when its memory is full. {GarnetRemedy}";

@@ -114,8 +114,8 @@ internal sealed class StateObject
                 && !named.IsDefined(typeof(JsonIncludeAttribute))) return;
             if (StateTypeCheck.IsFramework(declaring))
                 throw new NotSupportedException(
-                    $"a {StateTypeCheck.NameOf(declaring)} has private parts that are not to be had. Keep what it is made from, or give "
-                    + $"the member a [JsonConverter].");
+                    $"a {StateTypeCheck.NameOf(declaring)} has private parts that cannot be accessed. Keep what it is made from, or give "
+                    + "the member a [JsonConverter].");
         }
 
         name = named.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? name;

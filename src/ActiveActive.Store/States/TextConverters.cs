@@ -58,5 +58,5 @@ internal sealed class TextConverter<T>(Func<T, string> write, Func<string, T> re
     public override void WriteAsPropertyName(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
         writer.WritePropertyName(write(value!));
 
-    private T Parse(string? text) => read(text ?? throw new JsonException($"null is no {typeof(T).Name}."));
+    private T Parse(string? text) => read(text ?? throw new JsonException($"null is not a valid {typeof(T).Name}."));
 }

@@ -13,7 +13,7 @@ public sealed class ReplicatedParametersTests
     [InlineData(typeof(Right), null)]
     [InlineData(typeof(WithoutAttribute), "add the attribute")]
     [InlineData(typeof(OfNoMergeableType), "make it an IReplicatedState<String>")]
-    [InlineData(typeof(OfNoName), "'A name' is no name")]
+    [InlineData(typeof(OfNoName), "'A name' is not a valid name")]
     [InlineData(typeof(OfOneName), "give each its own name")]
     [InlineData(typeof(OfManyActivations), "[StatelessWorker]")]
     [InlineData(typeof(OfNoSchema), "below 1")]

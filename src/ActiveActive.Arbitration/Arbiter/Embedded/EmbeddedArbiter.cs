@@ -150,7 +150,7 @@ public sealed record EmbeddedArbiterCommand(IReadOnlyList<EmbeddedArbiterWrite>?
         ArbiterWriteKind.Compare => transaction.Expect(write.Key, new(write.Expected)),
         ArbiterWriteKind.Put => transaction.Put(write.Key, new(write.Expected), write.Value),
         ArbiterWriteKind.Delete => transaction.Delete(write.Key, new(write.Expected)),
-        _ => throw new ArgumentException($"{write.Kind} is no kind of write."),
+        _ => throw new ArgumentException($"{write.Kind} is not a valid write kind."),
     };
 }
 
@@ -191,7 +191,7 @@ public static class EmbeddedArbiterProtocol
     public static EmbeddedArbiterAnswer DecodeAnswer(ReadOnlySpan<byte> body) =>
         JsonSerializer.Deserialize(body, EmbeddedArbiterJson.Default.EmbeddedArbiterAnswer) is { Entries: not null } answer
         && answer.Entries.All(entry => entry is { Key: not null, Value: not null })
-            ? answer : throw new JsonException("the answer lacks its entries, or a part of one");
+            ? answer : throw new JsonException("the response has no entries, or an incomplete one");
 }
 
 /// <summary>A member's answer.</summary>

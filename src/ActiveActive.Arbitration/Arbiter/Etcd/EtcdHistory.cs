@@ -19,7 +19,8 @@ internal sealed partial class EtcdHistory(
 
     /// <summary>Shared by all clients in the process; usually one.</summary>
     private static readonly RareEvents NotCompacted = new(
-        new Meter(StrongMetrics.MeterName), "activeactive.strong.arbiter_not_compacted", null, "Times etcd was not freed of what is old.");
+        new Meter(StrongMetrics.MeterName), "activeactive.strong.arbiter_not_compacted", null,
+            "Failed attempts to compact etcd's history.");
 
     private readonly Lock _gate = new();
     private (ArbiterRevision Revision, long At)? _mark;
@@ -85,12 +86,12 @@ internal sealed partial class EtcdHistory(
     private static partial void LogFull(ILogger logger);
 
     [LoggerMessage(2, LogLevel.Warning,
-        "etcd's history before revision {Revision} could not be compacted, tried again later: {Reason}. Should this go on, etcd fills "
-        + "up: run it with --auto-compaction-retention=1h")]
+        "compacting etcd's history before revision {Revision} failed and will be retried: {Reason}. If this persists, etcd fills up: run "
+        + "it with --auto-compaction-retention=1h")]
     private static partial void LogNotCompacted(ILogger logger, long revision, string reason);
 
     [LoggerMessage(3, LogLevel.Error,
-        "etcd's user '{User}' may not compact what is old, and etcd will be full within weeks: give it the role root, or run etcd with "
+        "etcd's user '{User}' may not compact history, and etcd will be full within weeks: give it the role root, or run etcd with "
         + "--auto-compaction-retention=1h and set Arbiter:KeepHistory=0 here ({Reason})")]
     private static partial void LogMayNotCompact(ILogger logger, string? user, string reason);
 }

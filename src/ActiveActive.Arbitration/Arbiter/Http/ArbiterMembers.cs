@@ -277,7 +277,7 @@ internal sealed class SendOnceContent : HttpContent
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
         if (Interlocked.Exchange(ref _sent, 1) != 0)
-            throw new InvalidOperationException("the body was sent before; a repetition is the caller's decision.");
+            throw new InvalidOperationException("the body was already sent; only the caller may retry.");
         _onSending();
         await stream.WriteAsync(_body, cancellationToken);
     }

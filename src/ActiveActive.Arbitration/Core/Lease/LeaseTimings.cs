@@ -96,8 +96,8 @@ public sealed class LeaseTimings
         if (HolderSpan < needed)
             throw new ArgumentException(
                 $"a renewal is good for {HolderSpan} (Duration {Duration}, less drift and margin), but RenewEvery {RenewEvery} + 2 "
-                + $"ArbiterTimeout {ArbiterTimeout} " +
-                $"+ ArbiterElection {ArbiterElection} are {needed}: raise Duration, or one lost renewal costs the ownership.");
+                + $"ArbiterTimeout {ArbiterTimeout} + ArbiterElection {ArbiterElection} add up to {needed}: raise Duration, or one lost "
+                + "renewal ends ownership.");
         if (StoreFreshness < RenewEvery)
             throw new ArgumentException(
                 $"StoreFreshness {StoreFreshness} is below RenewEvery {RenewEvery}: every other renewal would be withheld; raise it.");

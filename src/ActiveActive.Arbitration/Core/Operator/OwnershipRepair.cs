@@ -68,7 +68,7 @@ public static class OwnershipRepair
         ArgumentOutOfRangeException.ThrowIfZero(stores.Count);
         var record = OwnershipRecords.DecodeGroup(current.Value.Span);
         if (record.Epoch != closedAt || !IsClosed(record))
-            throw new InvalidOperationException($"{current.Key} is {record}, not closed at {closedAt}: somebody else is at work on it.");
+            throw new InvalidOperationException($"{current.Key} is {record}, not closed at {closedAt}: another operator is changing it.");
         return ArbiterTransaction.Empty.Put(current.Key, current.Revision, OwnershipRecords.Encode(record.With(stores)));
     }
 

@@ -59,8 +59,8 @@ internal static class CronSchedule
         if (!CronExpression.TryParse(cron, out var expression))
             throw new InvalidRequestException(
                 nameof(cron),
-                $"'{cron}' is no schedule: it has five fields, minute, hour, day of the month, month and day of the week; '0 6 1 * *' is "
-                + $"6:00 on the first of each month, '0 6 L * *' on its last day.");
+                $"'{cron}' is not a valid schedule: it needs five fields, minute, hour, day of the month, month and day of the week; '0 6 "
+                + "1 * *' is 6:00 on the first of each month, '0 6 L * *' on its last day.");
         return expression.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds(time), Find(zone)) is { } next
             ? next.ToUnixTimeMilliseconds()
             : long.MaxValue;
@@ -71,7 +71,7 @@ internal static class CronSchedule
         if (TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var found)) return found;
         throw new InvalidRequestException(
             "timeZone", TimeZoneInfo.GetSystemTimeZones().Count > 1
-            ? $"'{zone}' is no time zone: use a name as 'Europe/Berlin' or 'UTC'."
+            ? $"'{zone}' is not a known time zone: use a name such as 'Europe/Berlin' or 'UTC'."
             : $"the time zone '{zone}' cannot be looked up, because this machine has no time zones: install the package 'tzdata'.");
     }
 }

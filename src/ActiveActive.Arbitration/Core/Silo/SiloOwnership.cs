@@ -362,7 +362,7 @@ public sealed partial class SiloOwnership
         if (!record.Has(OwnStore))
             return $"the store of its site, {OwnStore}, is not in the in-sync set [{string.Join(' ', record.InSync)}]";
         if (record.Holder is { } holder && !MayTakeFrom(holder.Site))
-            return $"it is of site {holder.Site}, from which groups are taken over only when an operator or the fail-over policy says so";
-        return IsInDoubt(group) ? "a change of it has an unknown outcome" : null;
+            return $"it belongs to site {holder.Site}, whose groups are taken over only when an operator or the failover policy says so";
+        return IsInDoubt(group) ? "a change to it has an unknown outcome" : null;
     }
 }

@@ -51,11 +51,12 @@ internal sealed record TransactionLedger
         // An attempt is never repeated, so its fence applies even if it predates the round.
         if (Fences.Contains(DigestOf(attempt.ToString())))
             throw new TransactionRefusedException(
-                TransactionRefusal.Contention, "the transaction was aborted while it was being prepared. Repeat it.");
+                TransactionRefusal.Contention, "the transaction was aborted while it was being prepared. Retry it.");
         if (fences is null || fences.Contains(DigestOf(request.Id.Value)))
             throw new TransactionRefusedException(
                 TransactionRefusal.Interrupted,
-                $"transaction '{request.Id}' was ended by a question for its outcome, or by many for those of others. Repeat it.");
+                $"transaction '{request.Id}' was aborted by a query for its outcome, or by many queries for other transactions. Retry "
+                + "it.");
 
         var commit = new UnfinishedCommit(attempt, [.. request.States.Where(state => state.Writes).Select(state => state.Address)]);
         if (commit.States.IsEmpty) return this;
@@ -68,7 +69,7 @@ internal sealed record TransactionLedger
         if (bytes + Unfinished.Sum(BytesOf) > room)
             throw new TransactionRefusedException(
                 TransactionRefusal.Interrupted,
-                $"{Unfinished.Length} earlier transactions of the same coordinator wait for their states' owners. Repeat it later.");
+                $"{Unfinished.Length} earlier transactions of the same coordinator are waiting for their states' owners. Retry later.");
         return this with { Unfinished = Unfinished.Add(commit) };
     }
 

@@ -96,7 +96,7 @@ public sealed partial class GrainReplica<T>
                     MergeChange<T> merge => Merge(batch, merge),
                     BurialChange<T> burial => Bury(batch, burial),
                     ForgettingChange<T> forgetting => Forget(batch, forgetting),
-                    _ => throw new InvalidOperationException($"{change.GetType()} is no change of a replica."),
+                    _ => throw new InvalidOperationException($"{change.GetType()} is not a replica change."),
                 }));
             }
             catch (Exception error)
@@ -252,7 +252,7 @@ public sealed partial class GrainReplica<T>
         foreach (var change in refused)
         {
             change.Complete(ChangeOutcome.NotApplied, new OverloadedException(
-                "the outbox of this partition is full: the hub has not taken what was written for too long.", TimeSpan.FromSeconds(5)));
+                "the outbox of this partition is full: the hub has not accepted writes for too long.", TimeSpan.FromSeconds(5)));
         }
     }
 

@@ -93,7 +93,7 @@ public sealed class SchemaTooNewException(string grain, int found, int known) : 
 public sealed class StateTooLargeException(int actual, int limit) : ActiveActiveException(
     ErrorSlugs.InvalidRequest, CallOutcome.NotApplied,
     $"the write is {actual} bytes and at most {limit} are allowed: split the state over several grains, or raise "
-    + $"Replication:MaxStateBytes if the hub carries it.")
+    + "Replication:MaxStateBytes if the hub accepts that size.")
 {
     /// <summary>Size of the write in bytes.</summary>
     [Id(0)]

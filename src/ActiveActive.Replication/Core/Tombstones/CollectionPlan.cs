@@ -70,7 +70,7 @@ public sealed class CollectionPlan
     {
         ArgumentNullException.ThrowIfNull(burials);
         if (burials.Count != Tombstones.Count)
-            throw new ArgumentException($"{burials.Count} answers are not those of {Tombstones.Count} tombstones.", nameof(burials));
+            throw new ArgumentException($"{burials.Count} answers do not match {Tombstones.Count} tombstones.", nameof(burials));
         if (!_silent.Remove(site)) return;
         _answers[site] = burials;
         for (var i = 0; i < burials.Count; i++)
