@@ -117,7 +117,8 @@ internal sealed class StrongIncomingFilter(
         {
             // A relay that does not know yet that its group is here now. The caller's retry must reach the real grain.
             if (activation.GrainInstance is StrongRelay)
-                activation.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "this silo owns its strong state"));
+                activation.Deactivate(
+                    new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "this silo owns its strong state"));
             return;
         }
 

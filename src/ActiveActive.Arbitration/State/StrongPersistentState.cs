@@ -8,7 +8,8 @@ namespace ActiveActive.Arbitration;
 /// Strong state behind Orleans' own interface, so grains migrate unchanged: a mutable object that <see cref="WriteStateAsync()"/> commits.
 /// </summary>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
-internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongStateCodec codec, Func<bool> isNew, Action end) : IPersistentState<T> where T : class, new()
+internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongStateCodec codec, Func<bool> isNew, Action end)
+    : IPersistentState<T> where T : class, new()
 {
     /// <summary>What the grain works on. Nobody else writes the state while the grain is active.</summary>
     private T? _copy;

@@ -204,7 +204,8 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         {
             if (await former.ReadAsync<T>(site, _state, _context.GrainId) is not { } state) continue;
             await cell.RunAsync(
-                new StrongOperation<T, bool>(default, now => (cell.IsNew ? state : now, true), changesInPlace: false), CancellationToken.None);
+                new StrongOperation<T, bool>(default, now => (cell.IsNew ? state : now, true), changesInPlace: false),
+                CancellationToken.None);
             return;
         }
     }

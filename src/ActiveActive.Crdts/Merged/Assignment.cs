@@ -75,7 +75,8 @@ internal readonly struct DecimalCodec : IValueCodec<decimal>
         var first = reader.ReadByte();
         var (low, high) = (reader.ReadVarint(), reader.ReadVarint());
         var (isNegative, scale) = ((first & Negative) != 0, first & ~Negative);
-        if (scale > 28 || high > uint.MaxValue || (isNegative && low == 0 && high == 0)) throw new CrdtFormatException("not a decimal number.");
+        if (scale > 28 || high > uint.MaxValue || (isNegative && low == 0 && high == 0))
+            throw new CrdtFormatException("not a decimal number.");
         return new decimal((int)(uint)low, (int)(uint)(low >> 32), (int)(uint)high, isNegative, (byte)scale);
     }
 }

@@ -67,7 +67,8 @@ internal sealed class MergedValue : IDotStore<MergedValue>
         var parts = Named(other).ToDictionary(StringComparer.Ordinal);
         foreach (var (name, part) in Named(this)) parts[name] = parts.TryGetValue(name, out var twin) ? part.And(twin) : part;
         return new(
-            _assigned.IsEmpty ? other._assigned : _assigned, _added.IsEmpty ? other._added : _added, parts.Count == 0 ? Parts : Parts.Of(parts));
+            _assigned.IsEmpty ? other._assigned : _assigned, _added.IsEmpty ? other._added : _added,
+            parts.Count == 0 ? Parts : Parts.Of(parts));
     }
 
     /// <summary>The delta of an assignment. It replaces the whole current value.</summary>
@@ -110,7 +111,8 @@ internal sealed class MergedValue : IDotStore<MergedValue>
         var older = own[..(MostApart / 2)];
         foreach (var (dot, _) in older) mutation.Replace(dot);
         var sum = older.Aggregate(0m, (sum, addition) => CounterSums.Sum(sum, addition.Value));
-        return Of(DotValues<decimal, DecimalCodec>.Of([KeyValuePair.Create(mutation.Mint(), sum), KeyValuePair.Create(mutation.Mint(), by)]));
+        return Of(
+            DotValues<decimal, DecimalCodec>.Of([KeyValuePair.Create(mutation.Mint(), sum), KeyValuePair.Create(mutation.Mint(), by)]));
     }
 
     /// <summary>

@@ -60,7 +60,8 @@ public sealed class LastWriterWinsRecord<TField, TFieldCodec, TValue, TCodec>
 
     /// <inheritdoc/>
     public void Compare(
-        LastWriterWinsRecord<TField, TFieldCodec, TValue, TCodec> before, LastWriterWinsRecord<TField, TFieldCodec, TValue, TCodec> arrived, MergeFindings findings) =>
+        LastWriterWinsRecord<TField, TFieldCodec, TValue, TCodec> before,
+        LastWriterWinsRecord<TField, TFieldCodec, TValue, TCodec> arrived, MergeFindings findings) =>
         _fields.Compare(before._fields, arrived._fields, findings);
 
     /// <inheritdoc/>

@@ -169,7 +169,8 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var answer = new ArrayBufferWriter<byte>();
         try
         {
-            await runtime.Link.GetPeer(peer).CallAsync(ShippedHandler.Name, PartitionRequest.Write(partition), answer, TellTimeout, cancellationToken);
+            await runtime.Link.GetPeer(peer)
+                .CallAsync(ShippedHandler.Name, PartitionRequest.Write(partition), answer, TellTimeout, cancellationToken);
             return ShippedHandler.Read(answer.WrittenSpan);
         }
         catch (Exception error) when (error is SiteLinkException or FormatException)

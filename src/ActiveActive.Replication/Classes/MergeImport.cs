@@ -40,7 +40,8 @@ internal static class MergeImport
         if (former.ValueKind == JsonValueKind.Undefined) return MergedValue.Empty;
         // Later additions count on top of it.
         if (shape.Kind is MergeKind.Value or MergeKind.Sum || former.ValueKind == JsonValueKind.Null)
-            return now.Assigned is null && (shape.Kind == MergeKind.Sum || now.IsEmpty) ? MergedValue.Begin(mutation, former.GetRawText()) : MergedValue.Empty;
+            return now.Assigned is null && (shape.Kind == MergeKind.Sum || now.IsEmpty)
+                ? MergedValue.Begin(mutation, former.GetRawText()) : MergedValue.Empty;
         var parts = WriteState(shape, now, former, mutation);
         return parts.IsEmpty && now.IsEmpty ? MergedValue.Begin(mutation, "", isMark: true) : parts;
     }

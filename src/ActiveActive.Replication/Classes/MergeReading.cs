@@ -52,7 +52,8 @@ internal static class MergeReading
                 break;
             case MergeKind.List:
                 json.WriteStartArray();
-                foreach (var (_, entry) in Entries(shape, value).OrderBy(entry => PlaceOf(entry.Value) ?? decimal.MaxValue)) // stable: then by key
+                // The sort is stable, so ties stay in key order.
+                foreach (var (_, entry) in Entries(shape, value).OrderBy(entry => PlaceOf(entry.Value) ?? decimal.MaxValue))
                     Write(json, shape.Entry, entry);
                 json.WriteEndArray();
                 break;
@@ -74,7 +75,8 @@ internal static class MergeReading
     private static bool Says(MergeShape shape, MergedValue value) => shape.Kind switch
     {
         MergeKind.Value => value.Assigned is { IsMark: false } || value.Added is not null,
-        MergeKind.Sum => value.Added is not null || value.Assigned is { IsMark: true } || (value.Assigned is { } a && TryNumber(a.Text, out _)),
+        MergeKind.Sum =>
+            value.Added is not null || value.Assigned is { IsMark: true } || (value.Assigned is { } a && TryNumber(a.Text, out _)),
         MergeKind.Refused => false,
         _ => !value.Parts.IsEmpty || value.Assigned is { IsMark: true } or { Text: Null },
     };
@@ -82,7 +84,8 @@ internal static class MergeReading
     private static IEnumerable<KeyValuePair<string, MergedValue>> Entries(MergeShape shape, MergedValue value)
     {
         foreach (var key in value.Parts.Keys)
-            if (!MergedClass.IsNote(key) && value.Parts.TryGet(key, out var entry) && Says(shape.Entry, entry)) yield return new(key, entry);
+            if (!MergedClass.IsNote(key) && value.Parts.TryGet(key, out var entry) && Says(shape.Entry, entry))
+                yield return new(key, entry);
     }
 
     private static bool TryNumber(string text, out decimal number) =>

@@ -29,7 +29,8 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
                 $"{name} cannot be constructed without '{parameter}', but a grain starts with an empty state: give the parameter a "
                 + "default value, or the class a constructor without parameters.");
         Look(shape, name, [], problems);
-        if (problems.Count == 0) LookAtBeginning(shape, JsonSerializer.SerializeToElement(Initial(json.GetTypeInfo(type)), type, json), name, problems);
+        if (problems.Count == 0)
+            LookAtBeginning(shape, JsonSerializer.SerializeToElement(Initial(json.GetTypeInfo(type)), type, json), name, problems);
         return problems;
     }
 
@@ -51,7 +52,9 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         if (shape.Kind == MergeKind.Refused) problems.Add($"{at}: {shape.Reason}");
         if (!seen.Add(shape)) return;
         if (shape.Kind == MergeKind.List && shape.Entry.Kind != MergeKind.Members)
-            problems.Add($"{at}: its entries are one value each, and those of a list with [Key] merge member by member. Put [OneValue] on the list.");
+            problems.Add(
+                $"{at}: its entries are one value each, and those of a list with [Key] merge member by member. "
+                + "Put [OneValue] on the list.");
         foreach (var (name, member) in shape.Members) Look(member, $"{at}.{name}", seen, problems);
         if (shape.Kind is MergeKind.Entries or MergeKind.List) Look(shape.Entry, $"{at}[]", seen, problems);
     }
@@ -59,14 +62,16 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
     /// <summary>A parameter required to construct the object.</summary>
     private string? ConstructedOf(Type type) =>
         json.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } info
-            ? info.Properties.Select(p => p.AssociatedParameter).FirstOrDefault(p => p is { HasDefaultValue: false, IsNullable: false })?.Name
+            ? info.Properties.Select(p => p.AssociatedParameter)
+                .FirstOrDefault(p => p is { HasDefaultValue: false, IsNullable: false })?.Name
             : null;
 
     private MergeShape Find(Type type)
     {
         if (StateTypeCheck.IsLeaf(type) || type.IsDefined(typeof(OneValueAttribute), inherit: true)) return MergeShape.Value;
         var info = json.GetTypeInfo(type);
-        if (info.Kind == JsonTypeInfoKind.None) return info.Converter is IRebuilt rebuilt ? Collection(type, json.GetTypeInfo(rebuilt.Stored)) : MergeShape.Value;
+        if (info.Kind == JsonTypeInfoKind.None)
+            return info.Converter is IRebuilt rebuilt ? Collection(type, json.GetTypeInfo(rebuilt.Stored)) : MergeShape.Value;
         // A polymorphic member or a struct merges as one value, like a number.
         if (info.PolymorphismOptions is not null || (info.Kind == JsonTypeInfoKind.Object && type.IsValueType)) return MergeShape.Value;
         return info.Kind == JsonTypeInfoKind.Object
@@ -86,8 +91,9 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         return key is not null && !element.IsValueType
             ? new MergeShape(MergeKind.List, new Lazy<MergeShape>(() => Of(element))) { Key = key.Name }
             : Refused(
-                $"nothing tells which entries of a {StateTypeCheck.NameOf(type)} are the same in two sites. Make it a set or a dictionary, put [Key] "
-                + $"on the member of {StateTypeCheck.NameOf(element)} that identifies it, or put [OneValue] on the member that holds it to keep the later one as a whole.");
+                $"nothing tells which entries of a {StateTypeCheck.NameOf(type)} are the same in two sites. Make it a set or a "
+                + $"dictionary, put [Key] on the member of {StateTypeCheck.NameOf(element)} that identifies it, or put [OneValue] on "
+                + "the member that holds it to keep the later one as a whole.");
     }
 
     private List<KeyValuePair<string, MergeShape>> MembersOf(JsonTypeInfo info)
@@ -155,7 +161,8 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         };
         return range is not { } bounds ? null : new MergeShape(MergeKind.Sum)
         {
-            Least = bounds.Least, Most = bounds.Most, Initial = initial is null ? 0 : Convert.ToDecimal(initial, System.Globalization.CultureInfo.InvariantCulture),
+            Least = bounds.Least, Most = bounds.Most,
+            Initial = initial is null ? 0 : Convert.ToDecimal(initial, System.Globalization.CultureInfo.InvariantCulture),
         };
     }
 

@@ -79,7 +79,8 @@ internal sealed class MergeWriting(MutationContext mutation)
             var delta = Of(member, of, again);
             if (isBegun && (delta.IsEmpty || member.Kind == MergeKind.Sum))
                 // A sum uses its current value: the other site may have cleared it.
-                delta = delta.And(MergeImport.Write(member, MergedValue.Empty, member.Kind == MergeKind.Sum ? of.Shown : of.Before, mutation));
+                delta = delta.And(
+                    MergeImport.Write(member, MergedValue.Empty, member.Kind == MergeKind.Sum ? of.Shown : of.Before, mutation));
             deltas.Add(new(name, delta));
         }
 
@@ -110,7 +111,8 @@ internal sealed class MergeWriting(MutationContext mutation)
         return Collection(
             shape, part, deltas, Names(part.Before).Select(name => KeyValuePair.Create(name, part.Member(name))), Names(part.Shown), again);
 
-        static IEnumerable<string> Names(JsonElement json) => MergePart.IsThere(json) ? json.EnumerateObject().Select(entry => entry.Name) : [];
+        static IEnumerable<string> Names(JsonElement json) =>
+            MergePart.IsThere(json) ? json.EnumerateObject().Select(entry => entry.Name) : [];
     }
 
     private MergedValue Items(MergeShape shape, MergePart part, Again again)
@@ -122,11 +124,13 @@ internal sealed class MergeWriting(MutationContext mutation)
             var item = part.Part(text);
             // The other site has removed it, and this change did not add it.
             if (item.IsEmpty && were.Contains(text) && !shown.Contains(text)) continue;
-            deltas[text] = item.IsEmpty || !were.Contains(text) ? item.Mark(mutation) : again == Again.Everything ? item.Carry(mutation) : MergedValue.Empty;
+            deltas[text] = item.IsEmpty || !were.Contains(text) ? item.Mark(mutation)
+                : again == Again.Everything ? item.Carry(mutation) : MergedValue.Empty;
         }
 
         return Collection(
-            shape, part, deltas, were.Select(text => KeyValuePair.Create(text, new MergePart(part.Part(text), default, default, default))), shown, again);
+            shape, part, deltas, were.Select(text => KeyValuePair.Create(text, new MergePart(part.Part(text), default, default, default))),
+            shown, again);
 
         static IEnumerable<string> Texts(JsonElement json) =>
             MergePart.IsThere(json) ? json.EnumerateArray().Select(item => item.GetRawText()).Distinct(StringComparer.Ordinal) : [];
@@ -136,7 +140,8 @@ internal sealed class MergeWriting(MutationContext mutation)
     {
         var (shown, were) = (Keyed(shape, part.Shown), Keyed(shape, part.Before));
         var entries = Keyed(shape, part.After).Select(entry => KeyValuePair.Create(
-            entry.Key, new MergePart(part.Part(entry.Key), shown.GetValueOrDefault(entry.Key), were.GetValueOrDefault(entry.Key), entry.Value)))
+            entry.Key,
+            new MergePart(part.Part(entry.Key), shown.GetValueOrDefault(entry.Key), were.GetValueOrDefault(entry.Key), entry.Value)))
             .Where(entry => !entry.Value.IsRemoved).ToArray();
         var places = MergePlaces.Of([.. entries.Select(entry => entry.Value.IsNew ? null : MergeReading.PlaceOf(entry.Value.Now))]);
         var deltas = new List<KeyValuePair<string, MergedValue>>();
@@ -245,13 +250,16 @@ internal sealed class MergeWriting(MutationContext mutation)
         var parts = shape.Kind switch
         {
             MergeKind.Members => shape.Members.Where(member => value.TryGetProperty(member.Key, out _))
-                .Select(member => KeyValuePair.Create(member.Key, New(member.Value, value.GetProperty(member.Key), MergePart.Find(before, member.Key)))),
+                .Select(member =>
+                    KeyValuePair.Create(member.Key, New(member.Value, value.GetProperty(member.Key), MergePart.Find(before, member.Key)))),
             MergeKind.Entries => value.EnumerateObject().Select(
-                entry => KeyValuePair.Create(entry.Name, NewEntry(shape.Entry, new MergePart(none, default, MergePart.Find(before, entry.Name), entry.Value)))),
+                entry => KeyValuePair.Create(
+                    entry.Name, NewEntry(shape.Entry, new MergePart(none, default, MergePart.Find(before, entry.Name), entry.Value)))),
             MergeKind.Items => value.EnumerateArray().Select(item => item.GetRawText()).Distinct(StringComparer.Ordinal)
                 .Select(item => KeyValuePair.Create(item, none.Mark(mutation))),
             _ => Keyed(shape, value).Select((entry, at) => KeyValuePair.Create(
-                entry.Key, none.Mark(mutation, (at + 1).ToString(CultureInfo.InvariantCulture)).And(New(shape.Entry, entry.Value, was.GetValueOrDefault(entry.Key))))),
+                entry.Key, none.Mark(mutation, (at + 1).ToString(CultureInfo.InvariantCulture))
+                    .And(New(shape.Entry, entry.Value, was.GetValueOrDefault(entry.Key))))),
         };
         return none.Mark(mutation).And(MergedValue.OfParts([.. parts]));
     }
@@ -271,7 +279,8 @@ internal readonly record struct MergePart(MergedValue Now, JsonElement Shown, Js
     public bool IsNew => Now.IsEmpty || Before.ValueKind == JsonValueKind.Undefined;
 
     /// <summary>Whether the other site has removed an entry that the change left as it was.</summary>
-    public bool IsRemoved => Now.IsEmpty && Shown.ValueKind == JsonValueKind.Undefined && Before.ValueKind != JsonValueKind.Undefined && IsSame;
+    public bool IsRemoved =>
+        Now.IsEmpty && Shown.ValueKind == JsonValueKind.Undefined && Before.ValueKind != JsonValueKind.Undefined && IsSame;
 
     /// <summary>Whether the other site has written to an entry since the change was begun.</summary>
     public bool IsWrittenSince => IsThere(Shown) && IsThere(Before) && !IsEqual(Shown, Before);
@@ -307,7 +316,8 @@ internal static class MergePlaces
         for (var at = 0; at < places.Length; at++)
         {
             if (known[at] is { } place && place > last) last = place;
-            else last = next[at + 1] is { } limit && (last + limit) / 2 is var middle && middle > last && middle < limit ? middle : decimal.Floor(last) + 1;
+            else last = next[at + 1] is { } limit && (last + limit) / 2 is var middle && middle > last && middle < limit
+                ? middle : decimal.Floor(last) + 1;
             places[at] = last;
         }
 

@@ -61,7 +61,8 @@ internal sealed class MergedClass(StateCodec states)
         var value = Read<T>(now);
         var before = Encode(value);
         var after = Encode(
-            change(value) ?? throw new StateNotKeptException($"a change of {StateTypeCheck.NameOf(typeof(T))} returned null. Nothing was changed."));
+            change(value)
+                ?? throw new StateNotKeptException($"a change of {StateTypeCheck.NameOf(typeof(T))} returned null. Nothing was changed."));
         return before.AsSpan().SequenceEqual(after) ? MergedValue.Empty : Difference<T>(now, before, before, after, mutation);
     }
 
@@ -90,7 +91,8 @@ internal sealed class MergedClass(StateCodec states)
 
     /// <summary>The objects that an object has as members.</summary>
     public IEnumerable<object> MembersOf<T>(T value) where T : class =>
-        states.Json.GetTypeInfo(typeof(T)).Properties.Where(member => member is { IsExtensionData: false, Get: not null, PropertyType.IsValueType: false })
+        states.Json.GetTypeInfo(typeof(T)).Properties
+            .Where(member => member is { IsExtensionData: false, Get: not null, PropertyType.IsValueType: false })
             .Select(member => member.Get!(value)).Where(member => member is not null and not string)!;
 
     /// <summary>An object's stored form.</summary>
@@ -101,7 +103,8 @@ internal sealed class MergedClass(StateCodec states)
     public T Decode<T>(byte[] bytes) where T : class => states.Read<T>(bytes)!;
 
     /// <summary>Whether a state includes a site's data from before the migration.</summary>
-    public static bool IsImported(MergedValue now, SiteId from) => now.Parts.TryGet(Former, out var sites) && sites.Parts.ContainsKey(from.Value);
+    public static bool IsImported(MergedValue now, SiteId from) =>
+        now.Parts.TryGet(Former, out var sites) && sites.Parts.ContainsKey(from.Value);
 
     /// <summary>The delta that imports a site's former state: everything not written since.</summary>
     /// <param name="now">The state.</param>
@@ -123,7 +126,8 @@ internal sealed class MergedClass(StateCodec states)
         using var current = Parse(shown);
         using var was = ReferenceEquals(before, shown) ? current : Parse(before);
         using var next = Parse(after);
-        return new MergeWriting(mutation).Write(_shapes.Of(typeof(T)), new MergePart(now, current.RootElement, was.RootElement, next.RootElement));
+        return new MergeWriting(mutation)
+            .Write(_shapes.Of(typeof(T)), new MergePart(now, current.RootElement, was.RootElement, next.RootElement));
     }
 
     private static MergedValue Note(string name, MutationContext mutation) =>

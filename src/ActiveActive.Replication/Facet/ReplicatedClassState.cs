@@ -81,7 +81,8 @@ internal sealed class ReplicatedClassState<T>(
     public Task ClearAsync() => ApplyAsync(MergedClass.Clear);
 
     /// <summary>Deactivates once the current calls finish, so that later calls start from the stored state.</summary>
-    public void End() => context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "a write of its state has failed"));
+    public void End() =>
+        context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "a write of its state has failed"));
 
     /// <inheritdoc/>
     public async Task ImportAsync(IFormerStates former, IImportedState from)

@@ -1,8 +1,8 @@
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Marks a constructor parameter of type <see cref="IReplicatedState{T}"/>, or Orleans' <see cref="IPersistentState{TState}"/>: state that both
-/// sites write and that merges.
+/// Marks a constructor parameter of type <see cref="IReplicatedState{T}"/>, or Orleans' <see cref="IPersistentState{TState}"/>: state
+/// that both sites write and that merges.
 /// </summary>
 /// <param name="name">Name of the state within the grain: 1 to 64 ASCII letters, digits, <c>-</c> and <c>_</c>. Part of the stored key:
 /// never change it.</param>

@@ -39,8 +39,9 @@ internal static class ReplicatedParameters
                 var isState = IsState(parameter.ParameterType);
                 if (attribute is null)
                 {
-                    if (isState && !IsPersistent(parameter)) yield return $"{grainClass}: parameter '{parameter.Name}' is an IReplicatedState without "
-                        + $"[ReplicatedState(\"name\")]: add the attribute.";
+                    if (isState && !IsPersistent(parameter))
+                        yield return $"{grainClass}: parameter '{parameter.Name}' is an IReplicatedState without "
+                            + $"[ReplicatedState(\"name\")]: add the attribute.";
                     continue;
                 }
 
@@ -52,14 +53,16 @@ internal static class ReplicatedParameters
                 else if (StateOf(parameter) is var type && MergedClass.MergesItself(type))
                 {
                     if (IsPersistent(parameter))
-                        yield return $"{grainClass}: '{attribute.Name}' is a {type.Name}, which merges by itself: make it an IReplicatedState<{type.Name}>.";
+                        yield return $"{grainClass}: '{attribute.Name}' is a {type.Name}, which merges by itself: "
+                            + $"make it an IReplicatedState<{type.Name}>.";
                     if (attribute.ImportFrom is not null)
                         yield return $"{grainClass}: '{attribute.Name}' cannot be imported from '{attribute.ImportFrom}' as a "
                             + $"{type.Name}, which no Orleans storage holds. Use the class it was stored as.";
                 }
                 else
                 {
-                    foreach (var problem in Classes.Problems(type)) yield return $"{grainClass}, [ReplicatedState(\"{attribute.Name}\")]: {problem}";
+                    foreach (var problem in Classes.Problems(type))
+                        yield return $"{grainClass}, [ReplicatedState(\"{attribute.Name}\")]: {problem}";
                 }
 
                 if (!IsLegalName(attribute.Name))
@@ -167,7 +170,8 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
             ReplicatedParameters.StateOf(parameter) is var type && MergedClass.MergesItself(type) ? type : typeof(MergedValue)),
         [typeof(IGrainContext), typeof(string), typeof(int), typeof(ConflictRules)]);
 
-    private IReplica Make(ObjectFactory make, IServiceProvider services, IGrainContext context, ReplicatedStateAttribute metadata, int schema) =>
+    private IReplica Make(
+        ObjectFactory make, IServiceProvider services, IGrainContext context, ReplicatedStateAttribute metadata, int schema) =>
         (IReplica)make(
             services, [context, metadata.Name, schema, options.Value.Conflicts with { FieldNames = metadata.FieldNames }]);
 }

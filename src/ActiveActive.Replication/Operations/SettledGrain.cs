@@ -56,14 +56,16 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     {
         var recording = silo.Equals(Runtime.Silo) ? Runtime.Relay.RecordAllAsync()
             : services.GetRequiredService<RelayServiceClient>().At(silo).Record();
-        await recording.WaitAsync(Patience, Runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await recording.WaitAsync(Patience, Runtime.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     private async Task<long[]> AppliedAsync(SiteId peer)
     {
         var answer = new ArrayBufferWriter<byte>(sizeof(long) * Partitions.Length);
         await Runtime.Link.GetPeer(peer).CallAsync(
-            SettledHandler.Name, ProgressHandler.WriteRequest(Runtime.Store.Incarnation.Value, Partitions), answer, Patience, CancellationToken.None);
+            SettledHandler.Name, ProgressHandler.WriteRequest(Runtime.Store.Incarnation.Value, Partitions), answer, Patience,
+            CancellationToken.None);
         return [.. Partitions.Select(p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]))];
     }
 }
@@ -95,7 +97,8 @@ internal sealed class SettledHistory
     /// <param name="applied">The last number each other site has applied, per partition.</param>
     public DateTimeOffset? Until(IReadOnlyCollection<long[]> applied)
     {
-        var reached = _seen.Where(look => applied.All(site => site.Zip(look.Shipped, (has, shipped) => has >= shipped).All(has => has))).ToArray();
+        var reached = _seen.Where(look => applied.All(site => site.Zip(look.Shipped, (has, shipped) => has >= shipped).All(has => has)))
+            .ToArray();
         return reached.Length == 0 ? null : reached.Max(look => look.Until);
     }
 }

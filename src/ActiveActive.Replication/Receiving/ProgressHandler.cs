@@ -60,5 +60,6 @@ internal sealed class SettledHandler(ReplicationRuntime runtime) : ProgressHandl
     private readonly ReplicationRuntime _runtime = runtime;
 
     protected override async Task<IReadOnlySet<int>> HiddenAsync(int[] partitions, CancellationToken cancellationToken) =>
-        (await _runtime.Store.Counts.ReadAsync(partitions, cancellationToken)).Where(c => c.Parked > 0).Select(c => c.Partition).ToHashSet();
+        (await _runtime.Store.Counts.ReadAsync(partitions, cancellationToken)).Where(c => c.Parked > 0).Select(c => c.Partition)
+            .ToHashSet();
 }

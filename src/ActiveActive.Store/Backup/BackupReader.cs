@@ -106,7 +106,8 @@ public sealed class BackupReader : IDisposable
         // Checked first, so that no memory is allocated for bytes that are not there.
         if (_stream.CanSeek && _stream.Length - _stream.Position < length) throw CutOff();
         var bytes = new byte[length];
-        if (await _stream.ReadAtLeastAsync(bytes, length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false) < length) throw CutOff();
+        if (await _stream.ReadAtLeastAsync(bytes, length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false) < length)
+            throw CutOff();
         _hash.AppendData(bytes);
         return bytes;
     }

@@ -29,7 +29,9 @@ internal static class RedisProtocol
         return true;
     }
 
-    /// <summary>Writes an answer: null, a text, a number, a <see cref="RedisStatus"/>, a <see cref="RedisFailure"/>, or a list of these.</summary>
+    /// <summary>
+    /// Writes an answer: null, a text, a number, a <see cref="RedisStatus"/>, a <see cref="RedisFailure"/>, or a list of these.
+    /// </summary>
     public static void Write(IBufferWriter<byte> to, object? answer)
     {
         switch (answer)
@@ -72,7 +74,8 @@ internal static class RedisProtocol
         number = 0;
         if (!reader.TryReadTo(out ReadOnlySequence<byte> line, "\r\n"u8)) return false;
         var text = Bytes.GetString(line);
-        if (text.Length == 0 || text[0] != mark || !int.TryParse(text.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out number))
+        if (text.Length == 0 || text[0] != mark
+            || !int.TryParse(text.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out number))
             throw new FormatException($"'{mark}' and a number were expected.");
         return true;
     }

@@ -95,7 +95,8 @@ internal sealed class VolatileKeys
 
     private long SetFields(string key, ReadOnlySpan<string> fields)
     {
-        if (fields.Length == 0 || fields.Length % 2 != 0) throw new RedisFailureException("ERR wrong number of arguments for 'hset' command");
+        if (fields.Length == 0 || fields.Length % 2 != 0)
+            throw new RedisFailureException("ERR wrong number of arguments for 'hset' command");
         if (Hash(key) is not { } hash) _values[key] = hash = new Dictionary<string, string>(StringComparer.Ordinal);
         var added = hash.Count;
         for (var i = 0; i < fields.Length; i += 2) hash[fields[i]] = fields[i + 1];
@@ -177,7 +178,8 @@ internal sealed class VolatileKeys
         return [.. (Set(key)?.Between(arguments[0], arguments[1]) ?? []).Skip(skip).Take(most)];
     }
 
-    private static object?[] Scores(IEnumerable<(double Score, string Member)> entries, string least, string most, ReadOnlySpan<string> arguments)
+    private static object?[] Scores(
+        IEnumerable<(double Score, string Member)> entries, string least, string most, ReadOnlySpan<string> arguments)
     {
         var (from, to, limit) = (Bound(least), Bound(most), Limit(arguments));
         return Listed(
@@ -210,7 +212,8 @@ internal sealed class SortedMembers
 {
     private readonly Dictionary<string, double> _scores = new(StringComparer.Ordinal);
     private readonly SortedSet<(double Score, string Member)> _order = new(Comparer<(double Score, string Member)>.Create(
-        static (one, other) => one.Score.CompareTo(other.Score) is not 0 and var byScore ? byScore : string.CompareOrdinal(one.Member, other.Member)));
+        static (one, other) =>
+            one.Score.CompareTo(other.Score) is not 0 and var byScore ? byScore : string.CompareOrdinal(one.Member, other.Member)));
 
     public int Count => _scores.Count;
 

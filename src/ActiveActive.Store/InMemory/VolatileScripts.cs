@@ -26,7 +26,8 @@ internal sealed class VolatileScripts
         {
             ["call"] = new LuaFunction("call", (context, _) => new(context.Return(Call(context.Arguments)))),
             ["pcall"] = new LuaFunction("pcall", (context, _) => new(context.Return(CallSafely(context.Arguments)))),
-            ["error_reply"] = new LuaFunction("error_reply", (context, _) => new(context.Return(new LuaTable { ["err"] = context.GetArgument(0) }))),
+            ["error_reply"] = new LuaFunction(
+                "error_reply", (context, _) => new(context.Return(new LuaTable { ["err"] = context.GetArgument(0) }))),
             ["REDIS_VERSION"] = "7.4.0",
         };
         _lua.Environment["redis"] = redis;
@@ -81,7 +82,8 @@ internal sealed class VolatileScripts
         }
         catch (Exception error) when (error is not RedisFailureException)
         {
-            throw new RedisFailureException(error.InnerException is RedisFailureException inner ? inner.Message : $"ERR {OneLine(error.Message)}");
+            throw new RedisFailureException(
+                error.InnerException is RedisFailureException inner ? inner.Message : $"ERR {OneLine(error.Message)}");
         }
         finally
         {

@@ -24,7 +24,8 @@ internal static partial class ScriptRights
     public static async Task<string?> RefusalAsync(IStoreEvaluator store, IEnumerable<StoreScript> scripts)
     {
         RedisValue[] commands =
-            [.. scripts.SelectMany(script => Call().Matches(script.Text)).Select(call => call.Groups[1].Value).Distinct().Order(StringComparer.Ordinal)];
+            [.. scripts.SelectMany(script => Call().Matches(script.Text)).Select(call => call.Groups[1].Value).Distinct()
+                .Order(StringComparer.Ordinal)];
         var missing = (string[])(await store.EvaluateAsync(Ask, [], commands).ConfigureAwait(false))!;
         return missing.Length == 0 ? null
             : $"its user may not call {string.Join(", ", missing)}. Allow it with 'ACL SETUSER name "

@@ -88,7 +88,8 @@ internal static class StateCollections
             if (method.Name is "WithComparer" or "WithComparers" && method.GetParameters() is [{ ParameterType: var wanted }]
                 && wanted.IsInstanceOfType(comparer))
             {
-                if (collection is not IDictionary pairs || type.GetMethod("SetItem") is not { } set) return method.Invoke(collection, [comparer])!;
+                if (collection is not IDictionary pairs || type.GetMethod("SetItem") is not { } set)
+                    return method.Invoke(collection, [comparer])!;
                 var made = method.Invoke(type.GetMethod("Clear", Type.EmptyTypes)!.Invoke(collection, null), [comparer])!;
                 foreach (DictionaryEntry pair in pairs) made = set.Invoke(made, [pair.Key, pair.Value])!;
                 return made;

@@ -76,7 +76,8 @@ internal sealed class StateTypeCheck(JsonSerializerOptions json)
         catch (Exception error) when (error is NotSupportedException or InvalidOperationException or ArgumentException)
         {
             _problems.Add(
-                $"{at} cannot be stored: {error.Message}{(error.Message.Contains("collides", StringComparison.Ordinal) ? " Upper and lower case count as one: put [JsonPropertyName(\"…\")] on one of them." : "")}");
+                $"{at} cannot be stored: {error.Message}" + (error.Message.Contains("collides", StringComparison.Ordinal)
+                    ? " Upper and lower case count as one: put [JsonPropertyName(\"…\")] on one of them." : ""));
         }
     }
 
