@@ -40,7 +40,7 @@ internal sealed class DirectCalls(
         if ((options & InvokeMethodOptions.OneWay) != 0 || !IsStrong(grain.GrainId.Type)) return null;
         var group = runtime.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
-            || runtime.Engine.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
+            || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
             || owner.Site == runtime.Engine.Site) return null;
 
         NotedCalls.Note(options);
@@ -49,11 +49,11 @@ internal sealed class DirectCalls(
         try
         {
             await call.Invoke().ConfigureAwait(false);
-            return call.Response ?? throw new InvalidOperationException($"an outgoing call filter has not let {call.MethodName} go on.");
+            return call.Response ?? throw new InvalidOperationException($"an outgoing call filter did not invoke {call.MethodName}.");
         }
         catch (NotOwnerException redirect) when (redirect.Group == group)
         {
-            runtime.Engine.Learn(redirect);
+            runtime.Engine.Locator.Learn(redirect);
             return null;
         }
 

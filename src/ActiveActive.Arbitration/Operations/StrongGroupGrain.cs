@@ -16,7 +16,7 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
     public Task<GroupOwnership> GetAsync()
     {
         RequireHeld();
-        return Task.FromResult(runtime.Find(Group) ?? throw runtime.Engine.Refusal(Group));
+        return Task.FromResult(runtime.Find(Group) ?? throw runtime.Engine.Locator.Refusal(Group));
     }
 
     /// <inheritdoc/>
@@ -32,7 +32,7 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
             var changed = held.Changed;
             if (held.IsClosed) break;
             if (runtime.Engine.Serves(held))
-                throw new ConflictException($"group {Group} was kept: the silo it was meant for, or its store, went away meanwhile.");
+                throw new ConflictException($"group {Group} was kept: the target silo or its store became unavailable.");
             try
             {
                 await changed.WaitAsync(runtime.Engine.Options.HandOverTimeout, runtime.Engine.Clock);
@@ -40,29 +40,29 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
             catch (TimeoutException)
             {
                 throw new OutcomeUnknownException(
-                    $"group {Group} stopped serving and is not with site {to} after {runtime.Engine.Options.HandOverTimeout} yet: what "
-                    + $"it had under way is not finished, or the arbiter does not answer.");
+                    $"group {Group} stopped serving but has not reached site {to} after {runtime.Engine.Options.HandOverTimeout}: its "
+                    + "writes in flight have not finished, or the arbiter does not answer.");
             }
         }
 
         DeactivateOnIdle();
         return held.Reason == Protocol.Ownership.CloseReason.HandedOver
             ? runtime.Find(Group)!
-            : throw new OutcomeUnknownException($"the hold of group {Group} ended while it was handed over: {held.Reason}.");
+            : throw new OutcomeUnknownException($"the hold of group {Group} ended during the handover: {held.Reason}.");
     }
 
     /// <summary>Checks the arbiter for a silo that has just joined before reporting that there is none.</summary>
     private async Task<bool> TryHandOverAsync(SiteId to)
     {
         if (runtime.Engine.HandOver(Group, to)) return true;
-        await runtime.Engine.RefreshAsync();
+        await runtime.Engine.Locator.RefreshAsync();
         return runtime.Engine.HandOver(Group, to);
     }
 
     private HeldGroup RequireHeld()
     {
         if (runtime.Engine.FindHeld(Group) is { } held) return held;
-        var refusal = runtime.Engine.Refusal(Group);
+        var refusal = runtime.Engine.Locator.Refusal(Group);
         // Deactivating is not enough: cached addresses would reactivate it here.
         if (refusal is NotOwnerException owner && owner.OwnerSite == runtime.Engine.Site && owner.OwnerSilo != runtime.Engine.Silo)
             MigrateOnIdle();

@@ -61,10 +61,10 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public int Groups => Engine.Options.Groups;
 
     /// <inheritdoc/>
-    public OwnershipSnapshot Snapshot() => Engine.Snapshot();
+    public OwnershipSnapshot Snapshot() => Engine.Reports.Snapshot();
 
     /// <inheritdoc/>
-    public GroupOwnership? Find(GroupId group) => Engine.Find(group);
+    public GroupOwnership? Find(GroupId group) => Engine.Reports.Find(group);
 
     /// <inheritdoc/>
     public GroupId GroupOf(GrainId grain) =>
@@ -109,7 +109,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        _loops = Task.WhenAll(SuperviseAsync("the clock", TickAsync), SuperviseAsync("the observation of the arbiter", ObserveAsync));
+        _loops = Task.WhenAll(SuperviseAsync("the clock", TickAsync), SuperviseAsync("the arbiter watch", ObserveAsync));
         return Task.CompletedTask;
     }
 
@@ -181,13 +181,34 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         }
     }
 
-    [LoggerMessage(EventId = 1, Level = LogLevel.Warning, Message = "the store of strong state could not be looked at yet: {Reason}")]
+    [LoggerMessage(EventId = 1, Level = LogLevel.Warning, Message = "the store of strong state could not be checked yet: {Reason}")]
     private static partial void LogStoreAway(ILogger logger, string reason);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
         Message = "not every group was handed over within {Limit}; others take the rest over after the lease")]
     private static partial void LogNotHandedOver(ILogger logger, TimeSpan limit);
 
-    [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "{What} failed and begins anew")]
+    [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "{What} failed and is restarting")]
     private static partial void LogLoopFailed(ILogger logger, Exception error, string what);
+}
+
+/// <summary>
+/// Who owns what, as this silo knows it. A service of every silo with strong state; safe for concurrent use, never waits.
+/// </summary>
+public interface IGroupOwnership
+{
+    /// <summary>This site.</summary>
+    SiteId Site { get; }
+
+    /// <summary>Number of groups of the installation.</summary>
+    int Groups { get; }
+
+    /// <summary>The group of a grain.</summary>
+    GroupId GroupOf(GrainId grain);
+
+    /// <summary>Everything recorded.</summary>
+    OwnershipSnapshot Snapshot();
+
+    /// <summary>One group; null when the arbiter has no such group, or was never heard.</summary>
+    GroupOwnership? Find(GroupId group);
 }

@@ -42,7 +42,7 @@ internal readonly struct AssignmentCodec : IValueCodec<Assignment>
         {
             0 => false,
             1 => true,
-            var other => throw new CrdtFormatException($"{other} is no kind of assignment."),
+            var other => throw new CrdtFormatException($"{other} is not a valid assignment kind."),
         };
         var (stamp, over) = (HlcTimestamp.Read(reader), HlcTimestamp.Read(reader));
         return SiteId.TryParse(reader.ReadString(), out var by)
@@ -75,7 +75,8 @@ internal readonly struct DecimalCodec : IValueCodec<decimal>
         var first = reader.ReadByte();
         var (low, high) = (reader.ReadVarint(), reader.ReadVarint());
         var (isNegative, scale) = ((first & Negative) != 0, first & ~Negative);
-        if (scale > 28 || high > uint.MaxValue || (isNegative && low == 0 && high == 0)) throw new CrdtFormatException("not a decimal number.");
+        if (scale > 28 || high > uint.MaxValue || (isNegative && low == 0 && high == 0))
+            throw new CrdtFormatException("not a decimal number.");
         return new decimal((int)(uint)low, (int)(uint)(low >> 32), (int)(uint)high, isNegative, (byte)scale);
     }
 }

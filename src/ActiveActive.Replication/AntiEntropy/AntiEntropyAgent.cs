@@ -122,7 +122,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var isKnown = false;
         try
         {
-            var inbox = await runtime.Store.ReadInboxAsync(partition, peer, cancellationToken);
+            var inbox = await runtime.Store.Inbox.ReadAsync(partition, peer, cancellationToken);
             isKnown = true;
             care.Expect(inbox.NeedsState);
             if (inbox.IsInDebt) await TellAsync(partition, peer, inbox.Owed, cancellationToken);
@@ -169,7 +169,8 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var answer = new ArrayBufferWriter<byte>();
         try
         {
-            await runtime.Link.GetPeer(peer).CallAsync(ShippedHandler.Name, PartitionRequest.Write(partition), answer, TellTimeout, cancellationToken);
+            await runtime.Link.GetPeer(peer)
+                .CallAsync(ShippedHandler.Name, PartitionRequest.Write(partition), answer, TellTimeout, cancellationToken);
             return ShippedHandler.Read(answer.WrittenSpan);
         }
         catch (Exception error) when (error is SiteLinkException or FormatException)
@@ -208,7 +209,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     {
         await runtime.Link.GetPeer(peer).CallAsync(
             AskAgainHandler.Name, PartitionRequest.Write(partition), new ArrayBufferWriter<byte>(), TellTimeout, cancellationToken);
-        await runtime.Store.NoteToldAsync(partition, peer, debt, cancellationToken);
+        await runtime.Store.Inbox.NoteToldAsync(partition, peer, debt, cancellationToken);
         LogTold(logger, partition, peer);
     }
 
@@ -218,16 +219,16 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     private static partial void LogRepaired(
         ILogger logger, int partition, SiteId peer, int differences, int pushed, int pulled, int refused, long bytes, long milliseconds);
 
-    [LoggerMessage(2, LogLevel.Debug, "partition {Partition}: not compared with {Peer} now, tried again: {Reason}")]
+    [LoggerMessage(2, LogLevel.Debug, "partition {Partition}: comparison with {Peer} failed and will be retried: {Reason}")]
     private static partial void LogNotCompared(ILogger logger, int partition, SiteId peer, string reason);
 
     [LoggerMessage(3, LogLevel.Information,
-        "partition {Partition}: {Peer} was told to ask for state again: events it may have lost were applied here late")]
+        "partition {Partition}: {Peer} was told to request state again: events it may have lost were applied here late")]
     private static partial void LogTold(ILogger logger, int partition, SiteId peer);
 
     [LoggerMessage(4, LogLevel.Warning,
-        "partition {Partition}: {Differences} grains differed from {Peer} for longer than writes take to cross, and "
-        + "nothing had said so; repaired")]
+        "partition {Partition}: {Differences} grains differed from {Peer} for longer than replication takes, with no known cause; "
+        + "repaired")]
     private static partial void LogLasting(ILogger logger, int partition, SiteId peer, int differences);
 
     /// <summary>What is known of one partition and one other site.</summary>
@@ -296,7 +297,7 @@ internal static class DamageMetrics
     private static long _unreadable;
 
     static DamageMetrics() => Meter.CreateObservableCounter("activeactive.replication.damaged", Read, "{state}",
-        "Times that a grain's state was found to be damaged in the store, by outcome: mended, unreadable (no other copy could be had).");
+        "Damaged grain states found in the store, by outcome: mended, unreadable (no other copy was available).");
 
     /// <summary>Starts publishing the values.</summary>
     public static void Begin()

@@ -26,7 +26,7 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
             throw new InvalidRequestException("most", $"{query.Most} is out of range: 1 to {ConflictPage.MaxConflicts}.");
         ConflictMark? after = query.After.Length == 0 ? null
             : ConflictMark.TryParse(query.After, out var place)
-            ? place : throw new InvalidRequestException("after", "this is no place that a page ended at.");
+            ? place : throw new InvalidRequestException("after", "this is not a valid page cursor.");
         IEnumerable<int> partitions = query.Grain.Length > 0
             ? [ReplicatedKeys.PartitionOf(query.Grain)] : Enumerable.Range(0, ReplicatedKeys.Partitions);
         var portion = query.Grain.Length + query.Type.Length > 0 ? FilteredPortion : Portion;
@@ -51,8 +51,8 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
         var record = await runtime.Store.Conflicts.FindAsync(runtime.Keys.Grain(grain, state).ToString(), id);
         if (record is null) return ConflictReplayFate.NotFound;
         if (record.Replay is not { } replay) return ConflictReplayFate.NotReplayable;
-        if (!await runtime.Merging.RestoreAsync(grain, state, new EncodedDelta(record.Schema, replay)))
-            return ConflictReplayFate.AlreadyShown;
+        var reached = runtime.Merging.Reach(grain) ?? throw new NotFoundException($"there is no grain {grain}.");
+        if (!await reached.Restore(state, new EncodedDelta(record.Schema, replay))) return ConflictReplayFate.AlreadyShown;
         // The write stands even if the note fails.
         await runtime.Store.Conflicts.NoteReplayAsync(NameOf(grain, state, id), runtime.Time.GetUtcNow())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

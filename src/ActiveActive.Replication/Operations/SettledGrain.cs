@@ -40,7 +40,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
             // Shipped writes count as waiting until the store is told, which happens only now and then.
             await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
             var at = Runtime.Time.GetUtcNow();
-            var counts = await Runtime.Store.CountAsync(Partitions);
+            var counts = await Runtime.Store.Counts.ReadAsync(Partitions);
             if (counts.All(c => c.Incarnation == Runtime.Store.Incarnation.Value || c.Incarnation.Length == 0))
                 _history.Saw(at, counts.Select(c => c.OldestDirty), [.. counts.Select(c => c.Confirmed)]);
             return _history.Until(await Task.WhenAll(Runtime.Peers.Select(AppliedAsync)));
@@ -56,14 +56,16 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     {
         var recording = silo.Equals(Runtime.Silo) ? Runtime.Relay.RecordAllAsync()
             : services.GetRequiredService<RelayServiceClient>().At(silo).Record();
-        await recording.WaitAsync(Patience, Runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await recording.WaitAsync(Patience, Runtime.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     private async Task<long[]> AppliedAsync(SiteId peer)
     {
         var answer = new ArrayBufferWriter<byte>(sizeof(long) * Partitions.Length);
         await Runtime.Link.GetPeer(peer).CallAsync(
-            SettledHandler.Name, ProgressHandler.WriteRequest(Runtime.Store.Incarnation.Value, Partitions), answer, Patience, CancellationToken.None);
+            SettledHandler.Name, ProgressHandler.WriteRequest(Runtime.Store.Incarnation.Value, Partitions), answer, Patience,
+            CancellationToken.None);
         return [.. Partitions.Select(p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]))];
     }
 }
@@ -95,7 +97,8 @@ internal sealed class SettledHistory
     /// <param name="applied">The last number each other site has applied, per partition.</param>
     public DateTimeOffset? Until(IReadOnlyCollection<long[]> applied)
     {
-        var reached = _seen.Where(look => applied.All(site => site.Zip(look.Shipped, (has, shipped) => has >= shipped).All(has => has))).ToArray();
+        var reached = _seen.Where(look => applied.All(site => site.Zip(look.Shipped, (has, shipped) => has >= shipped).All(has => has)))
+            .ToArray();
         return reached.Length == 0 ? null : reached.Max(look => look.Until);
     }
 }
