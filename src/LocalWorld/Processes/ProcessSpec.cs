@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ActiveActive.Planning;
 
 namespace ActiveActive.LocalWorld.Processes;
@@ -81,4 +82,19 @@ internal interface IReadinessProbe
 
     /// <summary>Null if it does, otherwise what is missing. A missing response is returned as a reason, not thrown.</summary>
     Task<string?> CheckAsync(CancellationToken cancellationToken);
+}
+
+/// <summary>The <c>dotnet</c> executable that runs us, used to run other assemblies: it need not be on the path.</summary>
+internal static class DotnetHost
+{
+    /// <summary>Full path of <c>dotnet</c>.</summary>
+    public static string Path { get; } = Find();
+
+    private static string Find()
+    {
+        // {root}/shared/Microsoft.NETCore.App/{version}/
+        var root = System.IO.Path.GetFullPath(System.IO.Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
+        var beside = System.IO.Path.Combine(root, "dotnet");
+        return File.Exists(beside) ? beside : "dotnet";
+    }
 }

@@ -166,3 +166,10 @@ internal sealed class SqliteRole : IWorldRole
         return Task.FromResult<IReadOnlyList<ProcessSpec>>([]);
     }
 }
+
+/// <summary>Addresses as configuration and people write them.</summary>
+internal static class Urls
+{
+    /// <summary>Scheme, host and port, without the slash that <see cref="Uri"/> adds.</summary>
+    public static string Origin(this Uri url) => url.GetLeftPart(UriPartial.Authority);
+}

@@ -9,11 +9,7 @@ internal static class ReplicatedCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int>("--seed")
-        { Description = "Seed of the first schedule; the others follow.", DefaultValueFactory = _ => 1 };
-        var schedules = new Option<int>("--schedules") { Description = "Most schedules to run.", DefaultValueFactory = _ => int.MaxValue };
-        var seconds = new Option<double>("--seconds")
-        { Description = "Longest time to run, in seconds.", DefaultValueFactory = _ => double.MaxValue };
+        var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: double.MaxValue);
         var mutant = new Option<ReplicatedMutant>("--mutant") { Description = "A mistake to plant." };
         var silos = new Option<int>("--silos") { Description = "Silos per site.", DefaultValueFactory = _ => 2 };
         var workers = new Option<int>("--workers") { Description = "Schedules at the same time.", DefaultValueFactory = _ => 1 };

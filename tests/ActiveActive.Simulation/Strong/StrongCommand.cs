@@ -8,11 +8,7 @@ internal static class StrongCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int>("--seed")
-        { Description = "Seed of the first schedule; the others follow.", DefaultValueFactory = _ => 1 };
-        var schedules = new Option<int>("--schedules") { Description = "Most schedules to run.", DefaultValueFactory = _ => int.MaxValue };
-        var seconds = new Option<double>("--seconds")
-        { Description = "Longest time to run, in seconds.", DefaultValueFactory = _ => double.MaxValue };
+        var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: double.MaxValue);
         var mutant = new Option<Mutant>("--mutant") { Description = "A mistake to plant." };
         var forgets = new Option<bool>("--arbiter-forgets") { Description = "The arbiter may lose its last transactions." };
         var silos = new Option<int>("--silos") { Description = "Silos per site.", DefaultValueFactory = _ => 2 };

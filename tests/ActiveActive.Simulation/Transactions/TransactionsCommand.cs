@@ -8,10 +8,7 @@ internal static class TransactionsCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int>("--seed")
-        { Description = "Seed of the first schedule; the others follow.", DefaultValueFactory = _ => 1 };
-        var schedules = new Option<int>("--schedules") { Description = "Most schedules to run.", DefaultValueFactory = _ => int.MaxValue };
-        var seconds = new Option<double>("--seconds") { Description = "Longest time to run, in seconds.", DefaultValueFactory = _ => 60 };
+        var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: 60);
         var mutant = new Option<TransactionMutant>("--mutant") { Description = "A mistake to plant." };
         var calm = new Option<bool>("--calm") { Description = "Nothing breaks, and every transaction has to commit soon." };
         var trace = new Option<bool>("--trace") { Description = "Print the events of the first schedule." };

@@ -1,0 +1,12 @@
+using System.CommandLine;
+
+namespace ActiveActive.Simulation;
+
+/// <summary>The options that all simulations share. Each command needs its own instances.</summary>
+internal static class ScheduleOptions
+{
+    public static (Option<int> Seed, Option<int> Schedules, Option<double> Seconds) Create(double defaultSeconds) => (
+        new("--seed") { Description = "Seed of the first schedule; later ones count up from it.", DefaultValueFactory = _ => 1 },
+        new("--schedules") { Description = "Maximum number of schedules.", DefaultValueFactory = _ => int.MaxValue },
+        new("--seconds") { Description = "Start no new schedule after this many seconds.", DefaultValueFactory = _ => defaultSeconds });
+}
