@@ -18,7 +18,7 @@ public sealed class MergeAnalyzer : DiagnosticAnalyzer
 
     private static readonly DiagnosticDescriptor Rule = new(
         Id, "State that cannot merge", "{0}", "ActiveActive", DiagnosticSeverity.Error, isEnabledByDefault: true,
-        description: "Replicated state is written in two sites at once, so each part of it has to say how two changes become one.");
+        description: "Replicated state is written in two sites at once, so each part of it must define how concurrent changes merge.");
 
     /// <inheritdoc/>
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rule];

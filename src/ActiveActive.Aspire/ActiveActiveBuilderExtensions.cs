@@ -62,7 +62,7 @@ public static class ActiveActiveBuilderExtensions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(silosPerSite, MaxSilos);
         var sites = builder.Resource;
         if (sites.SilosPerSite > 0)
-            throw new InvalidOperationException($"'{sites.Name}' has its silos already: call WithSilo once, with their number.");
+            throw new InvalidOperationException($"'{sites.Name}' already has silos: call WithSilo once, with the number of silos.");
         sites.SilosPerSite = silosPerSite;
         // A silo may be given another's address.
         var silos = (from site in ActiveActiveResource.Sites
@@ -86,7 +86,7 @@ public static class ActiveActiveBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var sites = builder.Resource;
-        if (sites.HasGateways) throw new InvalidOperationException($"'{sites.Name}' has its gateways already: call WithGateway once.");
+        if (sites.HasGateways) throw new InvalidOperationException($"'{sites.Name}' already has gateways: call WithGateway once.");
         sites.HasGateways = true;
         var gateways = ActiveActiveResource.Sites.Select(site => WorldParts.AddGateway<TProject>(builder, site)).ToArray();
         foreach (var gateway in gateways) configure?.Invoke(gateway);

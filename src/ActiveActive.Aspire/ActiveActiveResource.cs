@@ -45,5 +45,5 @@ public sealed class ActiveActiveResource : Resource
     /// <exception cref="DistributedApplicationException">It is not in the plan.</exception>
     internal PlannedProcess Planned(string part) =>
         Plan?.Processes.FirstOrDefault(process => process.Name == part) ?? throw new DistributedApplicationException(
-            $"The launcher of '{Name}' does not know '{part}': it is of another version than ActiveActive.Aspire.");
+            $"The launcher of '{Name}' does not know '{part}': its version differs from that of ActiveActive.Aspire.");
 }

@@ -42,7 +42,8 @@ public sealed class TestSite
     /// <summary>The services of its first running silo.</summary>
     /// <exception cref="InvalidOperationException">No silo is running.</exception>
     public IServiceProvider Services =>
-        Array.Find(_silos, silo => silo is not null)?.Services ?? throw new InvalidOperationException($"no silo of site {Id} runs: start it.");
+        Array.Find(_silos, silo => silo is not null)?.Services ?? throw new InvalidOperationException(
+            $"no silo of site {Id} is running: start the site.");
 
     /// <summary>Starts any silos that are not running.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -154,6 +155,6 @@ internal sealed partial class FatalErrors(Action end, ILogger<FatalErrors> logge
         end();
     }
 
-    [LoggerMessage(1, LogLevel.Error, "The silo ends as its process would: {Context}")]
+    [LoggerMessage(1, LogLevel.Error, "Stopping the silo, since its process would exit: {Context}")]
     private static partial void LogEnded(ILogger logger, Exception? error, string? context);
 }

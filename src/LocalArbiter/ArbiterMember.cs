@@ -102,7 +102,7 @@ internal sealed partial class ArbiterMember(
         catch (Exception error) when (!_stopping.IsCancellationRequested)
         {
             LogFailed(log, options.Name, error);
-            Environment.FailFast($"Member {options.Name}: its log has failed; it has to be started again.", error);
+            Environment.FailFast($"Member {options.Name}: its log has failed; it must be restarted.", error);
         }
         catch (Exception) when (_stopping.IsCancellationRequested)
         {
@@ -136,10 +136,10 @@ internal sealed partial class ArbiterMember(
     [LoggerMessage(Level = LogLevel.Information, Message = "Member {Member} follows leader {Leader} (remote: {IsRemote}).")]
     private static partial void LogLeader(ILogger logger, string member, string leader, bool isRemote);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "Member {Member}: its log has failed; it ends, to be started again.")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "Member {Member}: its log has failed; exiting so that it can be restarted.")]
     private static partial void LogFailed(ILogger logger, string member, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Member {Member} knows of no leader; it can answer nothing until there is one.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Member {Member} has no leader, and cannot serve requests until one is elected.")]
     private static partial void LogNoLeader(ILogger logger, string member);
 }
 

@@ -127,6 +127,6 @@ internal sealed class LoggedCommand : TaskCompletionSource<EmbeddedArbiterAnswer
     public void Settle(EmbeddedArbiterCommand applied, EmbeddedArbiterAnswer answer)
     {
         if (applied.Name == _name) TrySetResult(answer);
-        else TrySetException(new IOException("another leader's entry has taken the place of this command in the log"));
+        else TrySetException(new IOException("another leader's entry has replaced this command in the log"));
     }
 }

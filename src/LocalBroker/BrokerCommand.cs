@@ -18,29 +18,30 @@ internal static partial class BrokerCommand
     private const int BlockingThreads = 64;
 
     private static readonly Option<int> Port = new("--port")
-    { Description = "Port on 127.0.0.1; 0 takes a free one.", DefaultValueFactory = _ => 9092 };
+    { Description = "Port on 127.0.0.1; 0 picks a free one.", DefaultValueFactory = _ => 9092 };
     private static readonly Option<string?> Listener = new("--listener")
     {
-        Description = "Instead of --port: [address:]port[=host:port], where the part behind = is what clients are told (a relay in front).",
+        Description = "Instead of --port: [address:]port[=host:port]. The part after = is advertised to clients, e.g. a relay's address.",
     };
     private static readonly Option<int?> AmqpPort = new("--amqp-port")
-    { Description = "Port on 127.0.0.1 for clients of Azure Event Hubs; none when not given." };
+    { Description = "Port on 127.0.0.1 for Azure Event Hubs clients; off by default." };
     private static readonly Option<string[]> ConsumerGroups = new("--consumer-groups")
-    { Description = "With --amqp-port: consumer groups beside $Default. Repeatable." };
-    private static readonly Option<string> Data = new("--data") { Description = "Folder with the log.", Required = true };
+    { Description = "With --amqp-port: consumer groups in addition to $Default. Repeatable." };
+    private static readonly Option<string> Data = new("--data") { Description = "Data folder.", Required = true };
     private static readonly Option<string[]> Topics = new("--topics")
     {
-        Description = "name:partitions[:key=value...], made when missing. Keys: retention.ms, retention.bytes, segment.bytes. Repeatable.",
+        Description = "name:partitions[:key=value...], created if missing. Keys: retention.ms, retention.bytes, "
+            + "segment.bytes. Repeatable.",
     };
     private static readonly Option<long> RetentionMilliseconds = new("--retention-ms")
-    { Description = "Age at which segments go; -1 is never.", DefaultValueFactory = _ => -1 };
+    { Description = "Age at which segments are deleted; -1 for never.", DefaultValueFactory = _ => -1 };
     private static readonly Option<long> RetentionBytes = new("--retention-bytes")
-    { Description = "Bytes a partition keeps; -1 is all.", DefaultValueFactory = _ => 1L << 30 };
+    { Description = "Bytes retained per partition; -1 for unlimited.", DefaultValueFactory = _ => 1L << 30 };
     private static readonly Option<long> SegmentBytes = new("--segment-bytes")
-    { Description = "Bytes of a segment, the unit of retention.", DefaultValueFactory = _ => 64L << 20 };
+    { Description = "Segment size in bytes; retention deletes whole segments.", DefaultValueFactory = _ => 64L << 20 };
     private static readonly Option<FsyncPolicy> Fsync = new("--fsync")
     {
-        Description = "always: before every acknowledgement; interval: every second; never. A killed process loses nothing in any of them.",
+        Description = "always: before each acknowledgement; interval: every second; never. Killing the process loses no data in any mode.",
         DefaultValueFactory = _ => FsyncPolicy.Interval,
     };
     private static readonly Option<string[]> Sasl = new("--sasl")
@@ -53,8 +54,8 @@ internal static partial class BrokerCommand
     public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errors)
     {
         var command = new RootCommand(
-            "A log broker for one developer's machine. It speaks the Kafka protocol, and that of Azure Event Hubs: one node, no consumer "
-            + "groups, no transactions.")
+            "A log broker for local development that speaks the Kafka and Azure Event Hubs protocols: one node, no "
+            + "consumer groups, no transactions.")
         {
             Port, Listener, AmqpPort, ConsumerGroups, Data, Topics, RetentionMilliseconds, RetentionBytes, SegmentBytes, Fsync, Sasl,
         };

@@ -4,11 +4,11 @@ using ActiveActive.LocalWorld.Commands;
 if (!OperatingSystem.IsLinux())
 {
     await Console.Error.WriteLineAsync(
-        "localworld: the local world runs on Linux only (also under WSL): it stops, kills and watches processes by Linux means.");
+        "localworld: the local world runs on Linux only (also under WSL): it relies on Linux process control.");
     return 1;
 }
 
-var root = new RootCommand("Both sites on this machine: stores, silos and gateways, each a process, until Ctrl-C.");
+var root = new RootCommand("Run both sites on this machine until Ctrl-C. Each store, silo and gateway is a separate process.");
 UpCommand.Configure(root);
 root.Subcommands.Add(DemoCommand.Create());
 root.Subcommands.Add(ChaosCommand.Create());

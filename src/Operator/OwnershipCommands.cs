@@ -27,7 +27,7 @@ internal sealed class OwnershipCommands
     private readonly Option<string?> _arbiter = new(
         "--arbiter")
     {
-        Description = "all members of the arbiter (default: the local world's)", HelpName = "URL,URL,URL",
+        Description = "all arbiter members (default: the local world's)", HelpName = "URL,URL,URL",
         Recursive = true
     };
     private readonly Option<string?> _kind = new(
@@ -39,27 +39,27 @@ internal sealed class OwnershipCommands
     private readonly Option<string?> _prefix = new(
         "--arbiter-prefix")
     {
-        Description = "what all keys at etcd begin with", HelpName = "TEXT", Recursive = true,
+        Description = "etcd key prefix", HelpName = "TEXT", Recursive = true,
         DefaultValueFactory = _ => new EtcdArbiterOptions().KeyPrefix
     };
     private readonly Option<string?> _authority = new(
         "--arbiter-authority")
     {
-        Description = "PEM file of the authority of the members' certificates", HelpName = "FILE",
+        Description = "PEM file of the CA that issued the members' certificates", HelpName = "FILE",
         Recursive = true
     };
     private readonly Option<string?> _certificate = new("--arbiter-certificate")
     { Description = "PEM file of the client certificate", HelpName = "FILE", Recursive = true };
     private readonly Option<string?> _privateKey = new("--arbiter-private-key")
-    { Description = "PEM file of its key", HelpName = "FILE", Recursive = true };
+    { Description = "PEM file of its private key", HelpName = "FILE", Recursive = true };
     private readonly Option<string?> _user = new("--arbiter-user")
-    { Description = "user of etcd's own authentication", HelpName = "NAME", Recursive = true };
+    { Description = "etcd user name", HelpName = "NAME", Recursive = true };
     private readonly Option<string?> _password = new("--arbiter-password-file")
     { Description = "file with the user's password", HelpName = "FILE", Recursive = true };
     private readonly Option<string[]> _stores = new(
         "--store")
     {
-        Description = "a site's store, SITE=CONNECTION, SITE=@FILE or SITE=$VARIABLE; once for each site (default: the local world's)",
+        Description = "a site's store, SITE=CONNECTION, SITE=@FILE or SITE=$VARIABLE; one per site (default: the local world's)",
         HelpName = "SITE=CONNECTION", Recursive = true, DefaultValueFactory = _ => []
     };
     private readonly Option<string> _service = new(
@@ -125,10 +125,10 @@ internal sealed class OwnershipCommands
         var count = new Option<int>("--groups")
         { Description = "number of groups; fixed for the life of the data", HelpName = "N", DefaultValueFactory = _ => 64 };
         count.Between(1, StrongGroups.Max);
-        var wait = Durations.Option("--wait", "how long to wait for an arbiter that has no leader yet", ("0s", "10m"), "30s");
+        var wait = Durations.Option("--wait", "how long to wait for the arbiter to elect a leader", ("0s", "10m"), "30s");
         var command = new Command(
-            "create", "Create the groups of a new installation, once: every store must be up and empty of them. Does "
-                + "nothing when they are there.") { count, wait };
+            "create", "Create the groups of a new installation. Every store must be up and have no groups yet. Does "
+                + "nothing if they already exist.") { count, wait };
         command.SetAction(async (parsed, stop) =>
         {
             var number = parsed.GetValue(count);
@@ -167,24 +167,24 @@ internal sealed class OwnershipCommands
 
     private Command TakeOver()
     {
-        var group = new Argument<int>("GROUP") { Description = "number of the group" };
-        var site = new Option<string>("--site") { Description = "site whose store is to have it", HelpName = "SITE", Required = true };
+        var group = new Argument<int>("GROUP") { Description = "group number" };
+        var site = new Option<string>("--site") { Description = "site whose store takes the group", HelpName = "SITE", Required = true };
         var epoch = new Option<long?>(
             "--expected-epoch")
         {
-            Description = "epoch the group is at; without it the command only says what may be lost",
+            Description = "the group's current epoch; without it, the command only shows what may be lost",
             HelpName = "N"
         };
-        var reason = new Option<string?>("--reason") { Description = "why; kept at the arbiter", HelpName = "TEXT" };
+        var reason = new Option<string?>("--reason") { Description = "reason, recorded at the arbiter", HelpName = "TEXT" };
         var by = By();
         var command = new Command(
-            "take-over", "Give a group to a store that is not in its in-sync set, because those that are will not come back. "
+            "take-over", "Give a group to a store outside its in-sync set, when the in-sync stores will not come back. "
                 + "ACKNOWLEDGED WRITES MAY BE LOST.") { group, site, epoch, reason, by };
         command.SetAction(async (parsed, stop) =>
         {
             using var arbiter = Arbiter(parsed);
             if (!SiteId.TryParse(parsed.GetValue(site), out var id))
-                throw new UsageException($"'{parsed.GetValue(site)}' is not the id of a site.");
+                throw new UsageException($"'{parsed.GetValue(site)}' is not a site id.");
             await using var store = await ConnectAsync(parsed, id, stop).ConfigureAwait(false);
             var force = new ForcedTakeOver(arbiter.Register, LeaseSpan(parsed), TimeProvider.System);
             var cost = await force.LookAsync(new GroupId(parsed.GetValue(group)), store, stop).ConfigureAwait(false);
@@ -198,7 +198,7 @@ internal sealed class OwnershipCommands
             }
 
             if (string.IsNullOrWhiteSpace(parsed.GetValue(reason)))
-                throw new UsageException("--reason TEXT is needed: it is kept at the arbiter beside what may be lost.");
+                throw new UsageException("--reason TEXT is required: it is recorded at the arbiter, along with what may be lost.");
             _common.Screen(parsed).Line(cost.Text);
             var now = await force.DoAsync(cost, new Epoch(expected), parsed.GetValue(by)!, parsed.GetValue(reason)!, stop)
                 .ConfigureAwait(false);
@@ -213,21 +213,19 @@ internal sealed class OwnershipCommands
     private Command Repair()
     {
         var reason = new Option<string>("--reason")
-        { Description = "what happened; kept at the arbiter", HelpName = "TEXT", Required = true };
+        { Description = "what happened; recorded at the arbiter", HelpName = "TEXT", Required = true };
         var by = By();
         var command = new Command(
             "repair",
-            "Make ownership safe after members of the embedded arbiter lost power, or the arbiter was restored from a backup: closes "
-            + "every group, fences both stores, "
-            + "compares their logs, and opens each group for the store that has everything. Strong state does not serve meanwhile. "
-            + "Both stores must be up. "
-            + "Exit code 1 when a group stays closed because neither store has everything; "
-            + "'take-over' decides about those.") { reason, by };
+            "Make ownership safe after the embedded arbiter's members lost power, or the arbiter was restored from a backup. Closes every "
+            + "group, fences both stores, compares their logs, and reopens each group on the store that has every write. Strong state is "
+            + "unavailable meanwhile. Both stores must be up. Exits 1 if a group stays closed because neither store has every write; "
+            + "use 'take-over' for those.") { reason, by };
         command.SetAction(async (parsed, stop) =>
         {
             using var arbiter = Arbiter(parsed);
             var sites = Access(parsed).AllStores();
-            if (sites.Count != 2) throw new UsageException($"{sites.Count} stores are named; repair compares the stores of two sites.");
+            if (sites.Count != 2) throw new UsageException($"{sites.Count} stores were given; repair compares the stores of two sites.");
             await using var first = await ConnectAsync(parsed, sites[0].Site, stop).ConfigureAwait(false);
             await using var second = await ConnectAsync(parsed, sites[1].Site, stop).ConfigureAwait(false);
             var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
@@ -263,7 +261,7 @@ internal sealed class OwnershipCommands
     private static Option<string> By() =>
         new("--by")
         {
-            Description = "who does it; kept at the arbiter", HelpName = "NAME",
+            Description = "who is doing this; recorded at the arbiter", HelpName = "NAME",
             DefaultValueFactory = _ => Environment.UserName
         };
 
@@ -273,7 +271,7 @@ internal sealed class OwnershipCommands
     private async Task<RedisGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, CancellationToken stop)
     {
         var store = Access(parsed).AllStores().Where(s => s.Site == site).Select(s => s.Connection).FirstOrDefault()
-            ?? throw new UsageException($"the store of site {site} is not known: name it with --store {site}=CONNECTION.");
+            ?? throw new UsageException($"the store of site {site} is unknown: specify it with --store {site}=CONNECTION.");
         return await RedisGroupLogs.ConnectAsync(site, store, parsed.GetValue(_service)!, stop).ConfigureAwait(false);
     }
 

@@ -41,7 +41,7 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
         // The launcher's message names its own folder option.
         const string Ours = nameof(ActiveActiveBuilderExtensions.WithDataFolder);
         var reason = (await trouble).Trim().Replace("--data", Ours, StringComparison.Ordinal);
-        throw new DistributedApplicationException($"Both sites cannot be started: {reason}");
+        throw new DistributedApplicationException($"The sites cannot be started: {reason}");
     }
 
     /// <summary>Signals that the app host is exiting. The launcher stays until the processes exit; no need to wait for it.</summary>
@@ -82,7 +82,7 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
         var file = Path.Combine(AppContext.BaseDirectory, Place);
         if (program is null && File.Exists(file)) program = File.ReadAllText(file).Trim();
         return File.Exists(program) ? program : throw new DistributedApplicationException(
-            $"The launcher of local worlds is missing{(program is null ? "" : $" at '{program}'")}: restore the package "
-            + "ActiveActive.Aspire, or build the checkout that the app host refers to.");
+            $"The local world launcher is missing{(program is null ? "" : $" at '{program}'")}: restore the package ActiveActive.Aspire, "
+            + "or build the checkout that the app host refers to.");
     }
 }

@@ -58,7 +58,7 @@ public static partial class OperationsKeyFile
         }
         catch (FormatException error)
         {
-            throw new FormatException($"{path} holds no key: {error.Message} Delete the file to have a new key made.");
+            throw new FormatException($"{path} holds no key: {error.Message} Delete the file to generate a new key.");
         }
     }
 
@@ -91,7 +91,7 @@ public static partial class OperationsKeyFile
         {
             // File.Move without overwriting is a check followed by a rename on Unix; link(2) is both in one step.
             if (Link(draft, path) != 0 && !File.Exists(path))
-                throw new IOException($"{path} cannot be made: {Marshal.GetLastPInvokeErrorMessage()}");
+                throw new IOException($"{path} cannot be created: {Marshal.GetLastPInvokeErrorMessage()}");
             return;
         }
 

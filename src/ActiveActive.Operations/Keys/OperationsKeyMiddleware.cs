@@ -26,14 +26,14 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     public Task InvokeAsync(HttpContext context)
     {
         if (context.GetEndpoint()?.Metadata.GetMetadata<OpenEndpointMetadata>() is not null) return next(context);
-        if (access.Keys.Count == 0) return Refuse(context, "this process was given no key: set its key file and restart it.");
+        if (access.Keys.Count == 0) return Refuse(context, "this process has no key: set its key file and restart it.");
 
         var request = context.Request;
         if (BearerOf(request) is { } bearer) return ByBearerAsync(context, bearer);
         if (!IsRead(request) || request.Query[KeyParameter] is not [{ } parameter]) return WithoutBearerAsync(context);
         // The cookie of the key presented: a key being retired must not obtain its successor's cookie.
         return access.Keys.Any(known => known.Key.Matches(parameter))
-            ? GiveCookie(context, OperationsKey.Parse(parameter).CookieValue) : RefuseWrong(context, "the key in the address is wrong.");
+            ? GiveCookie(context, OperationsKey.Parse(parameter).CookieValue) : RefuseWrong(context, "the key in the URL is wrong.");
     }
 
     private async Task ByBearerAsync(HttpContext context, string bearer)
@@ -56,7 +56,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
 
         // Keys can be guessed through cookies, too. A console that was left open repeats one stale cookie, which counts once.
         if (cookie is not null && refusals.IsNew(cookie))
-            refusals.Note(context, Refusals.WrongCredential, "the cookie is of no key in force.");
+            refusals.Note(context, Refusals.WrongCredential, "the cookie does not match any current key.");
         if (!await access.TrySignInAsync(context))
             await Refuse(context, "present the key as 'Authorization: Bearer KEY', or open the address once with '?key=KEY'.");
     }
@@ -64,7 +64,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     private Task Admit(HttpContext context, OperatorIdentity who)
     {
         if (who.ByCookie && !IsRead(context.Request) && !IsSameOrigin(context.Request))
-            return Refuse(context, "a change made with the cookie has to come from a page of this address.");
+            return Refuse(context, "a change authenticated by cookie must come from a page of the same origin.");
         if (access.Needed(context) is var needed && who.Role < needed)
         {
             var detail = $"this needs the role '{Word(needed)}', and {who.Name} has '{Word(who.Role)}'.";

@@ -68,8 +68,8 @@ internal static class ProblemMap
         ActiveActiveException { Outcome: CallOutcome.NotApplied } other => Of(ErrorSlugs.SiteUnavailable, other.Message),
         ActiveActiveException other => Unknown(other.Message, isRead),
         BadHttpRequestException bad => FromBadRequest(bad),
-        TimeoutException => Unknown("the call was sent and not answered in time.", isRead),
-        OperationCanceledException => Unknown("the call was given up before it was answered.", isRead),
+        TimeoutException => Unknown("the call was sent but timed out.", isRead),
+        OperationCanceledException => Unknown("the call was cancelled before it was answered.", isRead),
         Orleans.Runtime.OrleansException => Unknown("the cluster did not complete the call.", isRead),
         _ => Of(ErrorSlugs.Internal, Remedy(error)),
     };
@@ -80,16 +80,15 @@ internal static class ProblemMap
     private static string Remedy(Exception error) => error switch
     {
         _ when IsUnreadable(error) =>
-            "Something stored cannot be read: it is damaged, or newer code wrote it. The logs of the silos name it; 'client verify' "
-            + "shows whether the other site has it whole.",
+            "Stored data cannot be read: it is damaged, or was written by a newer version. See the silos' logs; 'client verify' shows "
+            + "whether the other site has an intact copy.",
         // A silo responds with the last one if it does not know the method or an argument's type.
         SerializerException or UnavailableExceptionFallbackException or TypeLoadException =>
-            "Gateway and silos do not understand each other: they run different versions. The log of the gateway says what is not known; "
-            + "bring them to the same version.",
+            "The gateway and the silos run different versions that are incompatible. See the gateway's log for details, and update "
+            + "them to the same version.",
         IOException or UnauthorizedAccessException =>
-            "The gateway cannot read or write one of its files: its log names the file. Make room on the disk, or give the "
-            + "gateway the right to use it.",
-        _ => "Nobody foresaw this failure. The log of the gateway has it, with the time of this answer.",
+            "The gateway cannot read or write one of its files; its log says which. Free up disk space, or fix the file's permissions.",
+        _ => "An unexpected error occurred. See the gateway's log at the time of this response.",
     };
 
     /// <summary>The type of a silo's exception may not be known here; its name is.</summary>
@@ -106,8 +105,8 @@ internal static class ProblemMap
             401 => Of(ErrorSlugs.Unauthorized, "Present a valid token as 'Authorization: Bearer TOKEN'."),
             403 => Of(ErrorSlugs.Forbidden, null),
             404 => Of(ErrorSlugs.NotFound, "This address is not part of the contract; see /openapi/v1.json."),
-            405 => Of(ErrorSlugs.MethodNotAllowed, "The header Allow lists the methods this address takes."),
-            415 => Of(ErrorSlugs.InvalidRequest, "The body has to be sent as application/json in UTF-8.", "Content-Type"),
+            405 => Of(ErrorSlugs.MethodNotAllowed, "The Allow header lists the supported methods."),
+            415 => Of(ErrorSlugs.InvalidRequest, "The body must be sent as application/json in UTF-8.", "Content-Type"),
             StatusClientClosedRequest => null,
             >= 400 and < 500 => Of(ErrorSlugs.InvalidRequest, $"The request was refused with status {status}.", "request"),
             >= 500 => Of(ErrorSlugs.Internal, null),
@@ -138,7 +137,7 @@ internal static class ProblemMap
 
     private static Problem FromBadRequest(BadHttpRequestException bad) => bad.StatusCode switch
     {
-        StatusCodes.Status413PayloadTooLarge => Of(ErrorSlugs.InvalidRequest, "The body is larger than the gateway takes.", "body"),
+        StatusCodes.Status413PayloadTooLarge => Of(ErrorSlugs.InvalidRequest, "The body exceeds the gateway's size limit.", "body"),
         StatusCodes.Status408RequestTimeout => Of(ErrorSlugs.InvalidRequest, "The body arrived too slowly.", "body"),
         _ => Of(ErrorSlugs.InvalidRequest, bad.Message, "request"),
     };

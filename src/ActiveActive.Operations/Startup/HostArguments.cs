@@ -28,7 +28,7 @@ internal static class HostArguments
             if (name == argument && key == name || key.StartsWith('-') || key.Length == 0)
             {
                 // A bare word may be a value without its key, and a secret.
-                problems.AddWrongKey($"argument {i + 1} of the command line", "is no option; write --Section:Key=value.");
+                problems.AddWrongKey($"argument {i + 1} of the command line", "is not an option; write --Section:Key=value.");
                 continue;
             }
 
@@ -62,7 +62,7 @@ internal static class HostArguments
             if (key.Select(v => v.Value).Distinct(StringComparer.Ordinal).Count() > 1)
                 problems.AddWrongKey(
                     string.Join(" and ", key.Select(v => v.Key).Order(StringComparer.Ordinal)),
-                    "these environment variables are one key with different values; keep one.");
+                    "these environment variables set the same key to different values; keep one.");
         }
     }
 }

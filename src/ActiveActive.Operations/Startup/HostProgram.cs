@@ -60,8 +60,8 @@ public static class HostProgram
         catch (Exception error) when (process.Stopping.IsCancellationRequested && (!process.HasStarted || IsCancellation(error)))
         {
             // Work in progress fails too, with meaningless errors; this line is for anyone who finds them in the log.
-            process.Tell(process.HasStarted ? "told to end; not all of it ended in good order within its time."
-                : "told to end before it had started, which it did.");
+            process.Tell(process.HasStarted ? "asked to stop, but did not shut down cleanly in time."
+                : "stopped on request before it had finished starting.");
             return 0;
         }
         catch (ConfigurationException error)
@@ -170,10 +170,11 @@ public sealed record HostHelp(string Program, string Purpose, IReadOnlyList<Opti
         ArgumentNullException.ThrowIfNull(writer);
         await writer.WriteLineAsync($"{Program}: {Purpose}\n");
         await writer.WriteLineAsync(
-            "Configuration: appsettings.json beside the program, then the environment (Section__Key=value), then the command");
+            "Configuration: appsettings.json next to the program, then the environment (Section__Key=value), then the command");
         await writer.WriteLineAsync(
             "line (--Section:Key=value); later ones win. Durations: 500ms, 5s, 10m, 24h, 7d, or hours:minutes:seconds.");
-        await writer.WriteLineAsync("Exit codes: 0 ended as told, 1 cannot start, 2 the configuration cannot work; stderr says why.\n");
+        await writer.WriteLineAsync(
+            "Exit codes: 0 stopped on request, 1 cannot start, 2 invalid configuration; see stderr for the reason.\n");
         var width = Keys.Max(k => k.Key.Length);
         foreach (var key in Keys)
             await writer.WriteLineAsync($"  {key.Key.PadRight(width)}  {key.Meaning}{(key.Default.Length > 0 ? $" [{key.Default}]" : "")}");
@@ -216,7 +217,7 @@ internal static class ConfigurationFiles
         // The message names the file; only the inner one describes the content.
         InvalidDataException { InnerException: { } cause } => Problem(FileOf(error.Message), Describe(cause)),
         UnauthorizedAccessException or IOException =>
-            Problem("a configuration file", $"cannot be read: {error.Message} Let this process read it."),
+            Problem("a configuration file", $"cannot be read: {error.Message} Give this process read access."),
         _ => null,
     };
 
@@ -228,13 +229,13 @@ internal static class ConfigurationFiles
         FormatException { InnerException: JsonException json } => Describe(json),
         JsonException json => Describe(json),
         // A duplicate key, or a file that begins with a list: the message names keys, no values.
-        FormatException => $"{cause.Message} Correct it; 'Section': {{ 'Key': 'value' }} is the form, with each key once.",
-        _ => "is no JSON; correct it or remove it.",
+        FormatException => $"{cause.Message} Use the form 'Section': {{ 'Key': 'value' }}, with each key once.",
+        _ => "is not valid JSON; correct it or remove it.",
     };
 
     private static string Describe(JsonException json) => string.Create(CultureInfo.InvariantCulture,
-        $"is no JSON at line {json.LineNumber + 1}, byte {json.BytePositionInLine + 1}. Look there for a comma, a quotation mark or a "
-        + $"brace that is missing or too many.");
+        $"is not valid JSON at line {json.LineNumber + 1}, byte {json.BytePositionInLine + 1}. Look for a missing or extra "
+        + $"comma, quotation mark or brace.");
 
     private static string FileOf(string message) =>
         message.Split('\'') is { Length: >= 3 } parts ? string.Join('\'', parts[1..^1]) : "appsettings.json";

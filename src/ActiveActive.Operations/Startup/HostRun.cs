@@ -50,7 +50,7 @@ internal sealed class HostRun : IDisposable
         foreach (var section in configuration.GetChildren().Where(
             s => !_sections.Contains(s.Key, StringComparer.OrdinalIgnoreCase) && !HostArguments.IsForeign(s.Key) && s.GetChildren().Any()))
             if (NearestName.Find(section.Key, _sections) is { } near)
-                problems.Warn(section.Key, null, $"nobody reads this section; did you mean {near}?");
+                problems.Warn(section.Key, null, $"this section is not used; did you mean {near}?");
         Warn(problems.Warnings.Select(w => w with { IsKeyWrong = true }));
     }
 

@@ -41,7 +41,7 @@ internal static class ScalarValue
     public static string Expected(Type type) => (Nullable.GetUnderlyingType(type) ?? type) switch
     {
         var t when t == typeof(bool) => "'true' or 'false'",
-        var t when t == typeof(int) || t == typeof(long) => "a whole number of digits alone",
+        var t when t == typeof(int) || t == typeof(long) => "a whole number, digits only",
         var t when t == typeof(double) => "a number, such as 0.5",
         var t when t == typeof(TimeSpan) => Duration.Forms,
         var t when t == typeof(Uri) => "an address, such as http://127.0.0.1:8080",

@@ -27,7 +27,7 @@ internal static class SectionBinder
         var prefix = child.Path[..^child.Key.Length];
         return NearestName.Find(child.Key, known) is { } near
             ? $"there is no such key; did you mean {prefix}{near}?"
-            : $"there is no such key; known here: {string.Join(", ", known)}.";
+            : $"there is no such key; valid keys: {string.Join(", ", known)}.";
     }
 
     /// <returns>The value; null to leave the one that is there.</returns>
@@ -37,8 +37,8 @@ internal static class SectionBinder
         if (ElementOf(type, typeof(IDictionary<,>), 1) is { } entry) return ReadDictionary(section, entry, (IDictionary?)current, problems);
         if (ElementOf(type, typeof(IEnumerable<>), 0) is { } item) return ReadList(section, item, (IList?)current, problems);
         RefuseText(section,
-            $"has keys of its own and no value; write {section.Path}:KEY with one of "
-            + $"{string.Join(", ", OptionsSection.Properties(type).Keys)}.", problems);
+            $"is a section, not a value; write {section.Path}:KEY with one of {string.Join(", ", OptionsSection.Properties(type).Keys)}.",
+            problems);
         current ??= Activator.CreateInstance(type)!;
         Fill(section, current, problems);
         return current;
@@ -51,13 +51,13 @@ internal static class SectionBinder
         if (string.IsNullOrWhiteSpace(section.Value)) return null;
         if (ScalarValue.Read(section.Value, type) is not { } value)
         {
-            problems.Add(section.Path, section.Value, $"not a legal value; expected is {ScalarValue.Expected(type)}.");
+            problems.Add(section.Path, section.Value, $"invalid value; expected {ScalarValue.Expected(type)}.");
             return null;
         }
 
         if (value is TimeSpan span && DurationText.IsEasilyMistaken(section.Value))
             problems.Warn(section.Path, section.Value,
-                $"read as hours and minutes, {span.TotalMinutes:0} minutes; write {span.TotalMinutes:0}m to leave no doubt.");
+                $"read as hours and minutes, {span.TotalMinutes:0} minutes; write {span.TotalMinutes:0}m to avoid ambiguity.");
         return value;
     }
 

@@ -23,7 +23,7 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
     {
         if (!isLoopback && key.Accepted.Any(secret => secret.Text.StartsWith(Placeholder, StringComparison.OrdinalIgnoreCase)))
             throw new ConfigurationException(
-                setting, file, $"holds the example's key ({Placeholder}…), which everybody knows: draw one with 'openssl rand -hex 32'.");
+                setting, file, $"holds the example's key ({Placeholder}…), which is public: generate one with 'openssl rand -hex 32'.");
     }
 
     /// <summary>Checks a setting against the rule.</summary>
@@ -36,10 +36,10 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
     {
         if (hosts.All(IsLoopback)) return;
         if (value.Contains($"password={Placeholder}", StringComparison.OrdinalIgnoreCase))
-            problems.AddSecret(key, value, $"has the example's password ({Placeholder}…), which everybody knows: change it.");
+            problems.AddSecret(key, value, $"has the example's password ({Placeholder}…), which is public: change it.");
         if (isTls) return;
         var (shown, what) = (value.Length == 0 ? null : Secrets.Show(key, value), "plain text beyond loopback");
-        if (IsAllowed(key)) problems.Warn(key, shown, $"{what}, as Tls:AllowPlainText permits. To end that, {remedy}.");
+        if (IsAllowed(key)) problems.Warn(key, shown, $"{what}, as Tls:AllowPlainText permits. To fix it, {remedy}.");
         else if (isEnforced) problems.Add(key, shown, $"{what}: {remedy}, or add {key} to Tls:AllowPlainText.");
         else problems.Warn(key, shown, $"{what}, which anybody on the network can read and change: {remedy} (docs/security.md).");
     }

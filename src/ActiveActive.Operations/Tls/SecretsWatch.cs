@@ -34,7 +34,8 @@ internal sealed partial class SecretsWatch(
         new(certificate.Files.Current.NotAfter!.Value.ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", certificate.Use));
 
     [LoggerMessage(1, LogLevel.Warning,
-        "The file of a key or certificate cannot be used any more. A named key is revoked by that; any other stays as it was. {Reason}")]
+        "A key or certificate file is no longer usable. If it held a named key, that key is revoked; anything "
+        + "else stays in use. {Reason}")]
     private partial void LogRefused(string reason);
 }
 

@@ -33,8 +33,8 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
         var hasFiles = section is not { CertificateFile: "", PrivateKeyFile: "", AuthorityFile: "" };
         var rule = new PlainTextRule(isEnforced: hasFiles || section.AllowPlainText.Length > 0, section.AllowPlainText, problems);
         var isWhole = hasFiles
-            && problems.Require(section.CertificateFile.Length > 0, "Tls:CertificateFile", null, "name this process' PEM certificate.")
-            && problems.Require(section.AuthorityFile.Length > 0, "Tls:AuthorityFile", null, "name the PEM file of its authority.");
+            && problems.Require(section.CertificateFile.Length > 0, "Tls:CertificateFile", null, "specify this process's PEM certificate.")
+            && problems.Require(section.AuthorityFile.Length > 0, "Tls:AuthorityFile", null, "specify the PEM file of its CA.");
         return new TlsSettings(
             isWhole ? Open("Tls:CertificateFile", section.CertificateFile, problems, () => TlsCredentials.Follow(
                 section.CertificateFile, section.PrivateKeyFile, section.AuthorityFile, read => Check(read, role))) : null,
@@ -52,7 +52,7 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
         {
             // The message for a missing file repeats its name, which may be a secret in the wrong place.
             problems.Add(key, file, error is IOException or UnauthorizedAccessException
-                ? "this file, or one that is set with it, is missing or may not be read by this process."
+                ? "this file, or a related one, is missing or not readable by this process."
                 : $"cannot be used: {error.Message}");
             return null;
         }
@@ -87,22 +87,22 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
         if (!isClient) chain.ChainPolicy.ApplicationPolicy.Add(new Oid(ServerAuthentication));
         if (!chain.Build(own))
             throw new FormatException(
-                $"{string.Join(", ", chain.ChainStatus.Select(status => status.Status).Distinct())}. It must be valid now, "
-                + "be good for servers and clients, and lead to Tls:AuthorityFile.");
+                $"{string.Join(", ", chain.ChainStatus.Select(status => status.Status).Distinct())}. It must be valid now, allow server "
+                + "and client authentication, and chain to Tls:AuthorityFile.");
     }
 
     private sealed class TlsSection
     {
-        [Description("PEM file of this process' certificate; switches mutual TLS on for Orleans' ports, and serves https listeners")]
+        [Description("PEM file of this process's certificate; enables mutual TLS on Orleans' ports, and is used by https listeners")]
         public string CertificateFile { get; set; } = "";
 
         [Description("PEM file of its private key, unless that is in the same file")]
         public string PrivateKeyFile { get; set; } = "";
 
-        [Description("PEM file of the authorities that silos and gateways trust")]
+        [Description("PEM file of the CAs that silos and gateways trust")]
         public string AuthorityFile { get; set; } = "";
 
-        [Description("settings that may use plain text beyond loopback, separated by commas, e.g. Dns:Url; true for all")]
+        [Description("comma-separated settings that may use plain text beyond loopback, e.g. Dns:Url; true for all")]
         public string AllowPlainText { get; set; } = "";
     }
 }

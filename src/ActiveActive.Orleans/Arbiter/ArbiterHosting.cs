@@ -51,7 +51,7 @@ internal static class ArbiterHosting
         }
         catch (Exception error) when (error is FormatException or IOException or UnauthorizedAccessException)
         {
-            throw new ConfigurationException(key, file, $"{error.Message} Name a file this process may read.");
+            throw new ConfigurationException(key, file, $"{error.Message} Specify a file that this process can read.");
         }
     }
 }

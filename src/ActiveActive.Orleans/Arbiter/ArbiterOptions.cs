@@ -23,19 +23,19 @@ public sealed class ArbiterOptions
     /// <summary>
     /// Client addresses of all members, including remote ones: if a member is cut off from the leader, another may still reach it.
     /// </summary>
-    [Description("client addresses of all members, those of other places too")]
+    [Description("client addresses of all members, including those in other locations")]
     public IList<string> Endpoints { get; init; } = [];
 
     /// <summary>For <see cref="Embedded"/>: the file with the members' key.</summary>
-    [Description("embedded: file with the key that the members ask for")]
+    [Description("embedded: file with the key that the members require")]
     public string KeyFile { get; set; } = "";
 
     /// <summary>For <see cref="Etcd"/>: the prefix of all keys, so that one cluster can serve several installations.</summary>
-    [Description("etcd: what all keys begin with; the same in both sites")]
+    [Description("etcd: key prefix; the same in both sites")]
     public string KeyPrefix { get; set; } = "active-active/";
 
     /// <summary>For <see cref="Etcd"/>: the user for etcd authentication; set with <see cref="PasswordFile"/>.</summary>
-    [Description("etcd: user of its own authentication; together with Arbiter:PasswordFile")]
+    [Description("etcd: user name; requires Arbiter:PasswordFile")]
     public string UserName { get; set; } = "";
 
     /// <summary>File with the user's password; it may be replaced while the silo runs.</summary>
@@ -43,15 +43,15 @@ public sealed class ArbiterOptions
     public string PasswordFile { get; set; } = "";
 
     /// <summary>For <see cref="Etcd"/>: how long old revisions are kept; zero leaves it to etcd.</summary>
-    [Description("etcd: how long it keeps what was overwritten, so that it does not fill up; zero: it compacts by itself")]
+    [Description("etcd: how long to keep old revisions before compacting; zero leaves compaction to etcd")]
     public TimeSpan KeepHistory { get; set; } = TimeSpan.FromMinutes(10);
 
     /// <summary>PEM file with the CA of the members' certificates. Empty: the machine's trust store.</summary>
-    [Description("PEM file of the authority of the members' certificates; empty: the machine's own")]
+    [Description("PEM file of the CA that issued the members' certificates; empty: the system's CAs")]
     public string AuthorityFile { get; set; } = "";
 
     /// <summary>Client certificate, a PEM file, together with <see cref="PrivateKeyFile"/>.</summary>
-    [Description("PEM file of the client certificate; together with Arbiter:PrivateKeyFile")]
+    [Description("PEM file of the client certificate; requires Arbiter:PrivateKeyFile")]
     public string CertificateFile { get; set; } = "";
 
     /// <summary>Key of the client certificate, a PEM file.</summary>
@@ -62,11 +62,11 @@ public sealed class ArbiterOptions
     /// Timeout of one call across all members: 100 ms to 10 s. A lease renewal may take this long, so a higher value needs longer leases; a
     /// lower one mistakes a busy arbiter for a dead one.
     /// </summary>
-    [Description("how long one call may take over all members")]
+    [Description("total timeout for one call, across all members")]
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Timeout per member before the next one is tried; less than <see cref="RequestTimeout"/>.</summary>
-    [Description("how long one member may take before the next one is asked")]
+    [Description("timeout for one member before the next is tried")]
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromMilliseconds(400);
 }
 
@@ -80,12 +80,12 @@ internal static class ArbiterOptionsValidator
         if (options.Kind.Length == 0)
         {
             problems.Require(options.Endpoints.Count == 0, "Arbiter:Endpoints", string.Join(", ", options.Endpoints),
-                $"is set, and Arbiter:Kind is not: say which arbiter it is, {ArbiterOptions.Etcd} or {ArbiterOptions.Embedded}.");
+                $"is set, but Arbiter:Kind is not: set it to {ArbiterOptions.Etcd} or {ArbiterOptions.Embedded}.");
             return;
         }
 
         if (!problems.Require(options.Kind is ArbiterOptions.Etcd or ArbiterOptions.Embedded, "Arbiter:Kind", options.Kind,
-                $"one of {ArbiterOptions.Etcd}, {ArbiterOptions.Embedded}; or not set for a silo without arbiter."))
+                $"one of {ArbiterOptions.Etcd}, {ArbiterOptions.Embedded}; or unset for a silo without an arbiter."))
             return;
         ValidateEndpoints(options, problems);
         SiloSettings.ValidateDuration(
@@ -116,24 +116,24 @@ internal static class ArbiterOptionsValidator
     {
         RequireFile("Arbiter:KeyFile", options.KeyFile, "the file with the key of the arbiter's members", problems);
         foreach (var (key, value) in new[] { ("Arbiter:UserName", options.UserName), ("Arbiter:PasswordFile", options.PasswordFile) })
-            problems.Require(value.Length == 0, key, value, $"belongs to Arbiter:Kind {ArbiterOptions.Etcd}; remove it.");
+            problems.Require(value.Length == 0, key, value, $"applies only to Arbiter:Kind {ArbiterOptions.Etcd}; remove it.");
     }
 
     private static void ValidateEtcd(ArbiterOptions options, ConfigurationProblems problems)
     {
         problems.Require(
             options.KeyFile.Length == 0, "Arbiter:KeyFile", options.KeyFile,
-            $"belongs to Arbiter:Kind {ArbiterOptions.Embedded}; remove it.");
+            $"applies only to Arbiter:Kind {ArbiterOptions.Embedded}; remove it.");
         problems.Require(
             options.KeyPrefix.Length <= ArbiterLimits.MaxKeyLength && options.KeyPrefix.All(c => c is > ' ' and <= '~'),
             "Arbiter:KeyPrefix", options.KeyPrefix,
-            $"1 to {ArbiterLimits.MaxKeyLength} characters of printable ASCII without blanks.");
+            $"1 to {ArbiterLimits.MaxKeyLength} printable ASCII characters without spaces.");
         if (options.KeepHistory != TimeSpan.Zero)
             SiloSettings.ValidateDuration(
                 "Arbiter:KeepHistory", options.KeepHistory, TimeSpan.FromSeconds(10), TimeSpan.FromDays(30), problems);
         if (problems.Require(
             options.UserName.Length == 0 == (options.PasswordFile.Length == 0), "Arbiter:UserName", options.UserName,
-            "belongs together with Arbiter:PasswordFile: set both or neither.")
+            "requires Arbiter:PasswordFile: set both or neither.")
             && options.PasswordFile.Length > 0)
             RequireFile("Arbiter:PasswordFile", options.PasswordFile, "the file with the user's password", problems);
     }
@@ -142,7 +142,7 @@ internal static class ArbiterOptionsValidator
     {
         problems.Require(
             options.CertificateFile.Length == 0 == (options.PrivateKeyFile.Length == 0), "Arbiter:CertificateFile", options.CertificateFile,
-            "belongs together with Arbiter:PrivateKeyFile: set both or neither.");
+            "requires Arbiter:PrivateKeyFile: set both or neither.");
         foreach (var (key, value) in new[]
         {
             ("Arbiter:AuthorityFile", options.AuthorityFile), ("Arbiter:CertificateFile", options.CertificateFile),

@@ -58,7 +58,7 @@ internal sealed partial class DashboardCollector(
         }
     }
 
-    [LoggerMessage(EventId = 20, Level = LogLevel.Warning, Message = "the dashboard's figures of this silo cannot be collected")]
+    [LoggerMessage(EventId = 20, Level = LogLevel.Warning, Message = "this silo's dashboard statistics cannot be collected")]
     private static partial void LogFailed(ILogger logger, Exception error);
 }
 

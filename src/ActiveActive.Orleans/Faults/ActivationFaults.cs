@@ -34,7 +34,8 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
         LogChanged(fault, keys, next.Duration.TotalSeconds);
         if (fault == ActivationFault.Allow) return;
         foreach (var (grain, context) in _active)
-            if (Concerns(next, grain)) context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ended by a fault on command."));
+            if (Concerns(next, grain)) context.Deactivate(new(DeactivationReasonCode.ApplicationRequested,
+                "failed by an injected fault."));
     }
 
     /// <inheritdoc/>
@@ -60,7 +61,7 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
         var standing = _standing;
         if (!IsOver(standing) && Concerns(standing, context.GrainId))
         {
-            if (standing.Fault == ActivationFault.Abort) throw new HttpRequestException("no service answers: a fault on command.");
+            if (standing.Fault == ActivationFault.Abort) throw new HttpRequestException("no service answers: an injected fault.");
             // Like an application that ignores its cancellation token.
             await Task.WhenAny(standing.Ended.Task, Task.Delay(standing.Duration - time.GetElapsedTime(standing.BeganAt), time));
         }

@@ -103,7 +103,7 @@ public sealed partial class ConnectionGate : IDisposable
         }
     }
 
-    private static ConnectionAbortedException Refused() => new("refused by a fault on command.");
+    private static ConnectionAbortedException Refused() => new("refused by an injected fault.");
 
     private void Expire(int change)
     {

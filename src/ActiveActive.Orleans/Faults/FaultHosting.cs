@@ -58,7 +58,7 @@ internal static class FaultHosting
 public sealed class FaultOptions
 {
     /// <summary>Whether faults may be injected on command. Enable it only for drills.</summary>
-    [Description("whether faults may be injected on command")]
+    [Description("enables fault injection")]
     public bool Enabled { get; set; }
 }
 
@@ -130,7 +130,8 @@ internal sealed record ActivationFaultRequest
     /// <summary>The validation error, or null.</summary>
     public IResult? Validate() => Fault is null
         ? FaultDuration.Invalid("mode", "is 'allow', 'abort' or 'hold'.")
-        : Keys.Length == 0 ? FaultDuration.Invalid("keys", "is what the keys of the grains end with.") : FaultDuration.Validate(DurationSeconds);
+        : Keys.Length == 0 ? FaultDuration.Invalid("keys",
+            "must be the suffix of the grains' keys.") : FaultDuration.Validate(DurationSeconds);
 }
 
 /// <summary>One fault of the site link, as <c>/faults/site-link</c> lists it.</summary>
@@ -159,10 +160,10 @@ internal sealed record SiteLinkFaultRequest
     public IResult? Validate(out SiteLinkFault? fault)
     {
         fault = null;
-        if (!SiteId.TryParse(Peer, out var peer)) return FaultDuration.Invalid("peer", "is the id of another site.");
+        if (!SiteId.TryParse(Peer, out var peer)) return FaultDuration.Invalid("peer", "must be the id of another site.");
         if (!(DelayMilliseconds >= 0 && DelayMilliseconds <= SiteLinkFault.MaxDelay.TotalMilliseconds))
             return FaultDuration.Invalid(
-                "delayMilliseconds", $"is {DelayMilliseconds}; 0 to {SiteLinkFault.MaxDelay.TotalMilliseconds} is legal.");
+                "delayMilliseconds", $"is {DelayMilliseconds}; use 0 to {SiteLinkFault.MaxDelay.TotalMilliseconds}.");
         if (FaultDuration.Validate(DurationSeconds) is { } problem) return problem;
         fault = new SiteLinkFault(
             peer, SiteLinkDirection.Outgoing, Cut, TimeSpan.FromMilliseconds(DelayMilliseconds), TimeSpan.FromSeconds(DurationSeconds));
@@ -188,7 +189,7 @@ internal static class FaultBody
         catch (JsonException error)
         {
             return FaultDuration.Invalid(
-                error.Path?.TrimStart('$', '.') is { Length: > 0 } field ? field : "body", "is not legal JSON of this request.");
+                error.Path?.TrimStart('$', '.') is { Length: > 0 } field ? field : "body", "is not valid JSON for this request.");
         }
     }
 }
@@ -202,7 +203,7 @@ internal static class FaultDuration
 
     public static IResult? Validate(double seconds) =>
         seconds is >= MinSeconds and <= MaxSeconds
-        ? null : Invalid("durationSeconds", $"is {seconds}; {MinSeconds} to {MaxSeconds} is legal.");
+        ? null : Invalid("durationSeconds", $"is {seconds}; use {MinSeconds} to {MaxSeconds}.");
 
     public static IResult Invalid(string field, string detail) => Results.Problem(
         $"{field} {detail}", type: ErrorSlugs.InvalidRequest, title: "The request is not legal",

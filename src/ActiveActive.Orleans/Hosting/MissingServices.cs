@@ -34,7 +34,7 @@ internal sealed partial class MissingServices(
     }
 
     [LoggerMessage(1, LogLevel.Error,
-        "{Grain} needs a {Service}, which is not registered: no call of it can succeed. Register it where the silo is built: "
-        + "builder.Services.Add…")]
+        "{Grain} needs a {Service}, which is not registered: every call to it will fail. Register it where the silo is "
+        + "built: builder.Services.Add…")]
     private static partial void LogMissing(ILogger logger, string? grain, string service);
 }

@@ -6,64 +6,63 @@ namespace ActiveActive.Silo;
 public sealed class SiloOptions
 {
     /// <summary>Id of the site. Required.</summary>
-    [Description("id of the site, e.g. a")]
+    [Description("site id, e.g. a")]
     public string Site { get; set; } = "";
 
     /// <summary>Unique in the installation; by default from machine and port. At most 150 characters, its column's width.</summary>
-    [Description("name of this silo, unique in the installation, e.g. a-1; else made of the machine's and Silo:SiloPort")]
+    [Description("silo name, unique in the installation, e.g. a-1; default: derived from the machine name and Silo:SiloPort")]
     public string Name { get; set; } = "";
 
     /// <summary>Constant for the life of the data: part of every store key.</summary>
-    [Description("constant for the life of the data: part of every store key; the same in both sites")]
+    [Description("part of every store key, so fixed for the life of the data; the same in both sites")]
     public string ServiceId { get; set; } = "shop";
 
     /// <summary>This site's Orleans cluster; by default derived from <see cref="ServiceId"/> and <see cref="Site"/>.</summary>
-    [Description("Orleans cluster of this site; else made of Silo:ServiceId and Silo:Site")]
+    [Description("this site's Orleans cluster id; default: derived from Silo:ServiceId and Silo:Site")]
     public string ClusterId { get; set; } = "";
 
     /// <summary>IP address at which other silos and gateways reach the silo, and on which it listens.</summary>
-    [Description("IP address under which other silos and gateways reach this one; it listens there, too")]
+    [Description("IP address that this silo listens on and advertises to other silos and gateways")]
     public string Address { get; set; } = "127.0.0.1";
 
     /// <summary>
     /// IP address to listen on if it differs from the advertised one, as behind a container's published ports: <c>0.0.0.0</c> means all
     /// addresses. Empty: <see cref="Address"/>.
     /// </summary>
-    [Description("IP address to listen on instead, where Silo:Address is that of a host in front: 0.0.0.0 is every address")]
+    [Description("IP address to listen on instead, if Silo:Address belongs to a host in front; 0.0.0.0 for all")]
     public string ListenAddress { get; set; } = "";
 
     /// <summary>Port for the other silos; 11111 when it is not set.</summary>
-    [Description("Orleans port for the other silos; else 11111")]
+    [Description("Orleans silo-to-silo port; default: 11111")]
     public int? SiloPort { get; set; }
 
     /// <summary>Port for Orleans clients; 30000 when it is not set.</summary>
-    [Description("Orleans port for clients; else 30000")]
+    [Description("Orleans client port; default: 30000")]
     public int? GatewayPort { get; set; }
 
     /// <summary>Where health, metrics, dashboard and faults are served.</summary>
-    [Description("listener of /healthz, /readyz, /metrics, /dashboard/, /faults/*")]
+    [Description("listener for /healthz, /readyz, /metrics, /dashboard/, /faults/*")]
     public string OperationsUrl { get; set; } = "http://127.0.0.1:8081";
 
     /// <summary>File with the key for dashboard and faults; created if missing. Empty: both respond 401.</summary>
-    [Description("file with the key that the dashboard and the fault endpoints ask for; made, readable by its owner "
-        + "only, when it does not exist")]
+    [Description("file with the key for the dashboard and the fault endpoints; created with owner-only access if missing")]
     public string OperationsKeyFile { get; set; } = "";
 
     /// <summary>
     /// Timeout of a grain call: 500 ms to 5 min. Keep it longer than detecting and recovering from a lost silo takes, or recoverable calls
     /// fail; and short enough to expose a stuck store.
     /// </summary>
-    [Description("how long a grain call may take before its caller gives up")]
+    [Description("timeout for a grain call")]
     public TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Number of grain locations a silo caches to save lookups: 100 to 10 million. Orleans reserves memory for all of them at start.
     /// </summary>
-    [Description("grains whose place in the cluster a silo remembers; memory is reserved at start")]
+    [Description("number of grain locations a silo caches; memory is reserved at start")]
     public int RememberedPlaces { get; set; } = 1_000_000;
 
     /// <summary>How long a graceful shutdown may take before the process ends anyway: 1 s to 5 min.</summary>
-    [Description("how long a graceful shutdown may take")]
+    [Description("timeout for a graceful shutdown")]
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Fills in the defaults that can be derived.</summary>

@@ -64,31 +64,33 @@ public sealed record SiloSettings(
         new OptionHelp("Replication:Hubs:{site}:BootstrapServers", "", "host:port of the site's Kafka, for each site; or"),
         new OptionHelp("Replication:Hubs:{site}:ConnectionString", "", "connection string of the site's Event Hubs namespace; or"),
         new OptionHelp("Replication:Hubs:{site}:Namespace", "",
-            "its host name, x.servicebus.windows.net, where the silo logs in by itself"),
-        new OptionHelp("Replication:Hubs:{site}:Identity", "ManagedIdentity", "as whom: ManagedIdentity, WorkloadIdentity or Environment"),
-        new OptionHelp("Replication:Hubs:{site}:ClientId", "", "client id of an identity that was assigned by a user"),
+            "its host name, x.servicebus.windows.net, if the silo authenticates without a connection string"),
+        new OptionHelp("Replication:Hubs:{site}:Identity", "ManagedIdentity",
+            "identity to use: ManagedIdentity, WorkloadIdentity or Environment"),
+        new OptionHelp("Replication:Hubs:{site}:ClientId", "", "client id of a user-assigned identity"),
         new OptionHelp("Replication:Hubs:{site}:Hub", "replication",
-            "name of the hub or topic; by default that of the connection string, if it names one"),
-        new OptionHelp("Replication:Hubs:{site}:Partitions", "8", "partitions it has: 64, 32, 16, 8, 4, 2 or 1"),
+            "hub or topic name; default: the one in the connection string, if any"),
+        new OptionHelp("Replication:Hubs:{site}:Partitions", "8", "partition count: 64, 32, 16, 8, 4, 2 or 1"),
         new OptionHelp("Replication:Hubs:{site}:Protocol", "",
-            "Amqp (the default with a Namespace) speaks to Azure Event Hubs as Microsoft's own client does; Kafka"),
+            "Amqp (Azure Event Hubs' native protocol; the default with a Namespace) or Kafka"),
         new OptionHelp("Replication:Hubs:{site}:UseWebSockets", "false", "with Amqp: connects through port 443"),
-        new OptionHelp("Replication:Hubs:{site}:Proxy", "", "with web sockets: http://host:port of the proxy; by default the machine's"),
-        new OptionHelp("Replication:Hubs:{site}:ConsumerGroup", "$Default", "with Amqp: the consumer group this site reads in"),
-        new OptionHelp("Replication:Hubs:{site}:UserName", "", "user name for SASL, or of a shared access policy with a Namespace"),
+        new OptionHelp("Replication:Hubs:{site}:Proxy", "", "with WebSockets: http://host:port of the proxy; default: the system proxy"),
+        new OptionHelp("Replication:Hubs:{site}:ConsumerGroup", "$Default", "with Amqp: this site's consumer group"),
+        new OptionHelp("Replication:Hubs:{site}:UserName", "", "SASL user name or, with a Namespace, the name of a shared access policy"),
         new OptionHelp("Replication:Hubs:{site}:PasswordFile", "", "file with its password, or with the policy's key"),
         new OptionHelp("Replication:Hubs:{site}:SaslMechanism", "Plain", "Plain, ScramSha256 or ScramSha512"),
-        new OptionHelp("Replication:Hubs:{site}:AuthorityFile", "", "PEM file with the authorities to trust with TLS; switches TLS on"),
-        new OptionHelp("Replication:Hubs:{site}:CertificateFile", "", "PEM file with the certificate the silo shows to Kafka"),
+        new OptionHelp("Replication:Hubs:{site}:AuthorityFile", "", "PEM file with the CAs to trust; enables TLS"),
+        new OptionHelp("Replication:Hubs:{site}:CertificateFile", "", "PEM file with the silo's client certificate for Kafka"),
         new OptionHelp("Replication:Hubs:{site}:PrivateKeyFile", "", "PEM file with its private key"),
         new OptionHelp("Replication:Hubs:{site}:SecurityProtocol", "",
-            "SaslSsl, Ssl, SaslPlaintext or Plaintext, where the other keys do not say it"),
+            "SaslSsl, Ssl, SaslPlaintext or Plaintext; default: inferred from the other keys"),
         .. OptionsSection.Describe<StreamsSection>("Streams"),
-        new OptionHelp("SiteLink:ListenUrl", "", "https://host:port of this silo's end of the site link; empty switches the link off"),
+        new OptionHelp("SiteLink:ListenUrl", "", "https://host:port of this silo's end of the site link; empty disables the link"),
         new OptionHelp("SiteLink:CertificateFile", "", "PEM file of this site's certificate"),
         new OptionHelp("SiteLink:PrivateKeyFile", "", "PEM file of its private key"),
-        new OptionHelp("SiteLink:AuthorityFile", "", "PEM file of the authority both sites trust"),
-        new OptionHelp("SiteLink:Peers:{site}:{n}", "", "https://host:port of the other site's silos, or of a load balancer before them"),
+        new OptionHelp("SiteLink:AuthorityFile", "", "PEM file of the CA that both sites trust"),
+        new OptionHelp("SiteLink:Peers:{site}:{n}", "",
+            "https://host:port of the other site's silos, or of a load balancer in front of them"),
         .. TlsSettings.Help,
         .. OptionsSection.Describe<FaultOptions>("Faults"),
     ]);
@@ -133,10 +135,9 @@ public sealed record SiloSettings(
         foreach (var peer in link.Peers.Keys)
             problems.Require(
                 SiteId.TryParse(peer, out _), $"SiteLink:Peers:{peer}", peer,
-                $"the part behind 'SiteLink:Peers:' is a site id: {SiteRule}");
+                $"the part after 'SiteLink:Peers:' is a site id: {SiteRule}");
         problems.Require(!faults.Enabled || silo.OperationsKeyFile.Length > 0, "Silo:OperationsKeyFile", silo.OperationsKeyFile,
-            "Faults:Enabled is true, and faults are only injected for a caller with a key: name a file, it is "
-            + "made when it does not exist.");
+            "Faults:Enabled is true, and injecting faults requires a key: specify a file; it is created if missing.");
         problems.ThrowIfAny();
         var settings = new SiloSettings(silo, membership, store, arbiter, strong, replication, faults, site, address!, url!)
         {
@@ -158,7 +159,7 @@ public sealed record SiloSettings(
                 $"1 to {MaxNameLength} characters without control characters.");
         var isAddress = IPAddress.TryParse(silo.Address, out var address);
         problems.Require(isAddress && !address!.Equals(IPAddress.Any) && !address.Equals(IPAddress.IPv6Any), "Silo:Address", silo.Address,
-            "an IP address of this machine that the other silos and the gateways reach.");
+            "an IP address of this machine that the other silos and the gateways can reach.");
         problems.Require(silo.ListenAddress.Length == 0 || IPAddress.TryParse(silo.ListenAddress, out _), "Silo:ListenAddress",
             silo.ListenAddress, "an IP address of this machine, or 0.0.0.0; leave it out to listen on Silo:Address.");
         ValidatePort("Silo:SiloPort", silo.SiloPort, problems);

@@ -62,7 +62,7 @@ internal static class SiloSetup
         catch (Exception error) when (error is FormatException or IOException or UnauthorizedAccessException)
         {
             throw new ConfigurationException(
-                "Silo:OperationsKeyFile", options.OperationsKeyFile, $"{error.Message} Name a file this process may read.");
+                "Silo:OperationsKeyFile", options.OperationsKeyFile, $"{error.Message} Specify a file that this process can read.");
         }
     }
 

@@ -91,7 +91,7 @@ internal static class ListenPort
                     new ConfigurationException(key, $"{port}", $"another process listens on {address}:{port}; choose another port."),
                 SocketError.AccessDenied =>
                     new ConfigurationException(key, $"{port}", "this process may not listen there; ports below 1024 are usually reserved."),
-                _ => new ConfigurationException(key, $"{port}", $"{address}:{port} cannot be listened on: {error.Message}"),
+                _ => new ConfigurationException(key, $"{port}", $"cannot listen on {address}:{port}: {error.Message}"),
             };
         }
     }

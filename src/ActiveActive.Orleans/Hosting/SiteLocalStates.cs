@@ -44,7 +44,7 @@ internal sealed partial class SiteLocalStates(IOptions<GrainTypeOptions> grains,
     public static bool IsOrleans(Assembly assembly) => assembly.GetName().Name!.StartsWith("Orleans.", StringComparison.Ordinal);
 
     [LoggerMessage(1, LogLevel.Warning,
-        "{Grain}: each site has a state '{State}' of its own, and callers of one do not see what was written in the other. Keep it in "
-        + "[ReplicatedState] or [StrongState], or say [SiteLocal] on the class or the constructor parameter if it is meant so")]
+        "{Grain}: each site has its own state '{State}', and does not see the other site's writes. Use [ReplicatedState] or "
+        + "[StrongState], or put [SiteLocal] on the class or the constructor parameter if this is intended")]
     private static partial void LogSplit(ILogger logger, string grain, string state);
 }

@@ -41,7 +41,7 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
         catch (Exception error) when (error is ActiveActiveException or FormatException)
         {
             throw new SiteUnavailableException(
-                $"site {site} does not say what it had of {grain} before: {error.Message} Nothing was changed. Try again.");
+                $"site {site} did not return the former state of {grain}: {error.Message} Nothing was changed. Try again.");
         }
     }
 
@@ -93,10 +93,11 @@ internal sealed class FormerStateHandler(FormerStates former, StateCodec states,
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         if (JsonSerializer.Deserialize<string[]>(request.Payload.Span) is not [{ } id, { } name] || !GrainId.TryParse(id, null, out var grain))
-            throw new InvalidRequestException("request", "these bytes name no state.");
+            throw new InvalidRequestException("request", "the request does not identify a state.");
         var found = classes.TryGetGrainClass(grain.Type, out var type)
             ? ImportedParameters.Of(type).FirstOrDefault(state => state.From.Name == name) : default;
-        if (found.From is null) throw new InvalidRequestException("state", $"this version has no state '{name}' of {grain} that was elsewhere before.");
+        if (found.From is null) throw new InvalidRequestException("state",
+            $"this version has no state '{name}' of {grain} with ImportFrom.");
         response.Write(await (Task<byte[]>)Read.MakeGenericMethod(found.Type).Invoke(this, [found.From, grain])!);
     }
 

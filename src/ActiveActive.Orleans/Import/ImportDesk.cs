@@ -57,7 +57,7 @@ internal sealed class ImportDesk(
     /// <exception cref="InvalidRequestException">There are no such grains; none was touched.</exception>
     public async Task<ImportResult> ImportAsync(string name, IReadOnlyCollection<string> keys, CancellationToken cancellationToken)
     {
-        if (keys.Count > Most) throw new InvalidRequestException("keys", $"these are {keys.Count} keys: send at most {Most} at once.");
+        if (keys.Count > Most) throw new InvalidRequestException("keys", $"got {keys.Count} keys: send at most {Most} at once.");
         var (type, readable, began) = (types.GetGrainType(Find(name)), new GrainKeys(Find(name)), time.GetTimestamp());
         var (taken, empty, failed) = (0, 0, new ConcurrentBag<FailedImport>());
         RequestContext.Set(ImportedStates.Mark, true);
@@ -102,7 +102,8 @@ internal sealed class ImportDesk(
                 ? "no state of this application has ImportFrom: name the storage there that has the old data."
                 : $"there is no grain '{name}' with ImportFrom; there are {string.Join(", ", classes.Select(grain => types.GetGrainType(grain)))}.");
         return found.ContainsGenericParameters
-            ? throw new InvalidRequestException("grain", $"{found.Name} is generic: call each of its grains once, which does the same.") : found;
+            ? throw new InvalidRequestException("grain",
+                $"{found.Name} is generic: call each of its grains once, which also imports it.") : found;
     }
 
     private IGrainStorage? StorageOf(string? name) => services.GetKeyedService<IGrainStorage>(name);
@@ -115,7 +116,8 @@ internal sealed class ImportDesk(
             its => its.State == state && StorageOf(its.Storage) is AdoNetGrainStorage && _stored.PlaceOf(its.Storage).Equals(place)));
         if (other is not null)
             throw new InvalidRequestException("grain",
-                $"the database of '{storage}' does not tell the '{state}' of {grain.Name} from that of {other.Name}: name the keys with --keys FILE, one on each line.");
+                $"the database of '{storage}' cannot distinguish the '{state}' of {grain.Name} from that of {other.Name}: list the keys "
+                + "with --keys FILE, one per line.");
     }
 
     private static IEnumerable<(string Storage, string State)> StatesOf(Type grain)

@@ -59,8 +59,8 @@ internal sealed partial class MissingStorages(IOptions<GrainTypeOptions> grains,
     }
 
     [LoggerMessage(1, LogLevel.Warning,
-        "{Grain}: '{State}' is imported from the storage '{Storage}', which this silo does not have: of this site nothing is imported. If the "
-        + "application had it here, add it as before: AddActiveActiveSilo(silo => silo.Add...GrainStorage(\"{Storage}\", ...))")]
+        "{Grain}: '{State}' is imported from the storage '{Storage}', which this silo does not have: nothing is imported from this site. "
+        + "If the application had it here, add it as before: AddActiveActiveSilo(silo => silo.Add...GrainStorage(\"{Storage}\", ...))")]
     private static partial void LogMissing(ILogger logger, string grain, string state, string storage);
 }
 

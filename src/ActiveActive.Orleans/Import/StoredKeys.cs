@@ -51,11 +51,11 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     private T Options<T>(string name) => services.GetRequiredService<IOptionsMonitor<T>>().Get(name);
 
     private static InvalidRequestException Silent(string storage) =>
-        new("storage", $"{storage} does not tell which grains it has: name them with --keys FILE, one key on each line.");
+        new("storage", $"{storage} cannot list its grains: list them with --keys FILE, one key per line.");
 
     private static async IAsyncEnumerable<StoredKey> ListRedisAsync(RedisStorageOptions options, string before, string after)
     {
-        if (options.GetStorageKey is not null) throw Silent("a Redis whose keys the application makes itself");
+        if (options.GetStorageKey is not null) throw Silent("a Redis with application-defined keys");
         var (redis, isShared) = await options.CreateMultiplexer(options);
         try
         {
@@ -129,7 +129,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     {
         const string After = ".json";
         if (options.BuildContainerFactory != new AzureBlobStorageOptions().BuildContainerFactory)
-            throw Silent("a blob storage whose containers the application chooses itself");
+            throw Silent("a blob storage with application-defined containers");
         var blobs = (options.BlobServiceClient ?? throw Silent("a blob storage without BlobServiceClient"))
             .GetBlobContainerClient(options.ContainerName);
         await foreach (var blob in blobs.GetBlobsAsync(BlobTraits.None, BlobStates.None, before, cancellationToken))

@@ -46,7 +46,7 @@ internal sealed partial class LoneSite(
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     [LoggerMessage(1, LogLevel.Warning,
-        "No setting says what site this is: it runs as site {Site} on its own, and keeps everything in memory until it ends. Set Silo:Site and what the site keeps its state in "
-        + "(docs/configuration.md)")]
+        "No site is configured: running as the single site {Site}, with all state in memory until the process exits. Set Silo:Site and "
+        + "configure storage (docs/configuration.md)")]
     private partial void LogInMemory(SiteId site);
 }

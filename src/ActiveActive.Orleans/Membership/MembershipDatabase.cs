@@ -41,13 +41,13 @@ internal sealed record MembershipDatabase(string Invariant, string ConnectionStr
         rule.Check(
             key, connectionString, read.Host!.Split(',', StringSplitOptions.TrimEntries),
             read.SslMode is SslMode.VerifyCA or SslMode.VerifyFull,
-            "add SSL Mode=VerifyFull, and Root Certificate=FILE for an authority of your own");
+            "add SSL Mode=VerifyFull, and Root Certificate=FILE for a private CA");
     }
 
     private static string ReadPostgreSql(string connectionString, string program, int maxPoolSize, int timeoutSeconds)
     {
         var builder = new NpgsqlConnectionStringBuilder(connectionString);
-        if (string.IsNullOrEmpty(builder.Host)) throw new ArgumentException("it names no Host.");
+        if (string.IsNullOrEmpty(builder.Host)) throw new ArgumentException("it has no Host.");
         var given = new DbConnectionStringBuilder { ConnectionString = connectionString };
         if (!Names(given, "Maximum Pool Size", "MaxPoolSize")) builder.MaxPoolSize = maxPoolSize;
         if (!Names(given, "Timeout")) builder.Timeout = timeoutSeconds;
@@ -59,9 +59,9 @@ internal sealed record MembershipDatabase(string Invariant, string ConnectionStr
     private static string ReadSqlite(string connectionString, int timeoutSeconds)
     {
         var builder = new SqliteConnectionStringBuilder(connectionString);
-        if (builder.DataSource.Length == 0) throw new ArgumentException("it names no Data Source.");
+        if (builder.DataSource.Length == 0) throw new ArgumentException("it has no Data Source.");
         if (builder.DataSource == ":memory:" || builder.Mode == SqliteOpenMode.Memory)
-            throw new ArgumentException("a database in memory is not shared with other processes; name a file as Data Source.");
+            throw new ArgumentException("an in-memory database is not shared with other processes; name a file as Data Source.");
         var given = new DbConnectionStringBuilder { ConnectionString = connectionString };
         if (!Names(given, "Default Timeout", "Command Timeout")) builder.DefaultTimeout = timeoutSeconds;
         return builder.ConnectionString;

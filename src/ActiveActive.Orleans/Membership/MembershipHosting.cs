@@ -41,8 +41,8 @@ internal static class MembershipHosting
     {
         if (!services.Any(service => service.ServiceType == typeof(IMembershipTable)))
             throw new Operations.ConfigurationException("Membership:ConnectionString", "",
-                "names no database in which the silos of the site are listed. Name one, or add what your application has: "
-                + "AddActiveActiveSilo(silo => silo.Use...Clustering(...)).");
+                "no membership database is configured. Set one, or add your own clustering provider: AddActiveActiveSilo(silo => "
+                + "silo.Use...Clustering(...)).");
     }
 
     private static void UseDatabase(this ISiloBuilder silo, MembershipDialect dialect)

@@ -22,15 +22,15 @@ public sealed class MembershipOptions
     public string ConnectionString { get; set; } = "";
 
     /// <summary>Probe timeout; 100 ms to 1 min. Also the limit to which a probe can be extended.</summary>
-    [Description("how long a probed silo has to answer")]
+    [Description("timeout for a liveness probe")]
     public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Missed probes in a row after which a silo is suspected; 1 to 10.</summary>
-    [Description("missed probes in a row after which a silo is suspected")]
+    [Description("consecutive missed probes before a silo is suspected")]
     public int MissedProbes { get; set; } = 2;
 
     /// <summary>Votes needed to declare a silo dead; 1 to 10. Fewer suffice if the cluster has too few other silos.</summary>
-    [Description("suspecting silos it takes to declare one dead")]
+    [Description("votes needed to declare a silo dead")]
     public int Votes { get; set; } = 2;
 
     /// <summary>
@@ -49,11 +49,11 @@ public sealed class MembershipOptions
     /// Age at which rows of departed silos are deleted; at least 10 heartbeats. Values below 10 min count as 10 min: a silo that is slow to
     /// join needs its row to learn that it was declared dead.
     /// </summary>
-    [Description("age after which rows of silos that are gone are deleted")]
+    [Description("age at which the rows of dead silos are deleted")]
     public TimeSpan DefunctAfter { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>How long the start waits for the database to answer; 0 to 10 min.</summary>
-    [Description("how long the start waits for the database to answer")]
+    [Description("how long to wait for the database at start-up")]
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(30);
 }
 
@@ -76,13 +76,12 @@ internal static class MembershipOptionsValidator
         SiloSettings.ValidateDuration("Membership:StartTimeout", options.StartTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(10), problems);
         problems.Require(
             options.DefunctAfter >= HeartbeatsBeforeDefunct * options.Heartbeat, "Membership:DefunctAfter", options.DefunctAfter,
-            $"less than {HeartbeatsBeforeDefunct} × Membership:Heartbeat ({options.Heartbeat:c}); rows of living silos "
+            $"less than {HeartbeatsBeforeDefunct} × Membership:Heartbeat ({options.Heartbeat:c}); rows of live silos "
             + $"could be deleted. Raise it.");
         var detection = options.ProbeTimeout * options.MissedProbes;
         problems.Require(detection < responseTimeout, "Membership:ProbeTimeout", options.ProbeTimeout,
             $"× Membership:MissedProbes ({options.MissedProbes}) is {detection:c}, not less than Silo:ResponseTimeout "
-            + $"({responseTimeout:c}): every call to a silo "
-            + "that died would time out before it is noticed. Lower the one or raise the other.");
+            + $"({responseTimeout:c}): every call to a silo that died would time out before it is noticed. Lower one or raise the other.");
     }
 
     private static void ValidateDatabase(MembershipOptions options, ConfigurationProblems problems)

@@ -45,7 +45,7 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
                         $"the database of Membership:ConnectionString ({dialect.Invariant}) cannot be used after "
                         + $"{seconds} s: {error.Message} "
                         + (error is PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege }
-                            ? "Let this user create tables, or begin with a silo whose user may, and grant the use of them."
+                            ? "Allow this user to create tables, or first start a silo whose user can, and grant access to them."
                             : "Start it, or correct the key."), error);
                 LogNotYet(error.Message);
             }
@@ -133,7 +133,8 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
     [LoggerMessage(1, LogLevel.Information, "Applied membership schema {Version} ({Invariant})")]
     private partial void LogApplied(int version, string invariant);
 
-    [LoggerMessage(3, LogLevel.Information, "The membership database has the tables of Orleans' own scripts, and keeps them ({Invariant})")]
+    [LoggerMessage(3, LogLevel.Information,
+        "The membership database already has the tables from Orleans' own scripts; keeping them ({Invariant})")]
     private partial void LogKept(string invariant);
 
     [LoggerMessage(2, LogLevel.Information, "The membership database does not answer yet: {Reason}")]

@@ -129,13 +129,13 @@ internal static class HubSectionValidator
             "is for Azure Event Hubs over AMQP; over Kafka silos read without a group. Leave it out.");
         foreach (var (name, file, remedy) in new[]
         {
-            ("AuthorityFile", hub.AuthorityFile, "name the PEM file with the authorities to trust."),
-            ("CertificateFile", hub.CertificateFile, "name the PEM file with the certificate that the silo shows."),
+            ("AuthorityFile", hub.AuthorityFile, "name the PEM file with the CAs to trust."),
+            ("CertificateFile", hub.CertificateFile, "name the PEM file with the silo's client certificate."),
             ("PrivateKeyFile", hub.PrivateKeyFile, "name the PEM file with the certificate's private key."),
         })
             problems.Require(file.Length == 0 || File.Exists(file), $"{key}:{name}", file, $"there is no such file; {remedy}");
         problems.Require((hub.CertificateFile.Length == 0) == (hub.PrivateKeyFile.Length == 0), $"{key}:PrivateKeyFile", hub.PrivateKeyFile,
-            $"belongs to {key}:CertificateFile: set both, or neither.");
+            $"requires {key}:CertificateFile: set both, or neither.");
     }
 
     private static void ValidateNamespace(string key, HubSection hub, ConfigurationProblems problems)
@@ -153,7 +153,7 @@ internal static class HubSectionValidator
         {
             if (EventHubStreamOptions.HubOf(hub.ConnectionString) is { } entity)
                 problems.Require(entity == hub.Hub, $"{key}:Hub", hub.Hub,
-                    $"{key}:ConnectionString is for the hub '{entity}' (EntityPath): leave :Hub out, or take the connection string of "
+                    $"{key}:ConnectionString is for the hub '{entity}' (EntityPath): leave :Hub out, or use the connection string of "
                     + $"this hub or of the namespace.");
         }
         catch (FormatException error)
@@ -179,19 +179,18 @@ internal static class HubSectionValidator
         {
             problems.Require(
                 logsIn == (protocol is SecurityProtocol.SaslSsl or SecurityProtocol.SaslPlaintext), $"{key}:SecurityProtocol", protocol,
-                logsIn ? "does not log in, and there is a UserName: write SaslSsl, or SaslPlaintext without TLS."
-                : "logs in: set UserName and PasswordFile too, or write Ssl or Plaintext.");
+                logsIn ? "does not authenticate, but UserName is set: use SaslSsl, or SaslPlaintext without TLS."
+                : "requires authentication: set UserName and PasswordFile too, or use Ssl or Plaintext.");
             problems.Require(
                 hub.AuthorityFile.Length == 0 || protocol is SecurityProtocol.SaslSsl or SecurityProtocol.Ssl, $"{key}:SecurityProtocol",
                 protocol,
-                "is without TLS, and there is an AuthorityFile: remove the one, or write SaslSsl or Ssl.");
+                "does not use TLS, but AuthorityFile is set: remove that, or use SaslSsl or Ssl.");
         }
         else if (logsIn && hub.AuthorityFile.Length == 0 && !servers.All(PlainTextRule.IsLoopback))
         {
             problems.Warn($"{key}:UserName", hub.UserName,
                 $"its password crosses the network in clear text. Set {key}:SecurityProtocol=SaslSsl, or {key}:AuthorityFile if the "
-                + $"machine does not know the brokers' authority; "
-                + "SaslPlaintext says that it is meant so.");
+                + "system does not trust the brokers' CA. Set SaslPlaintext if this is intended.");
         }
     }
 

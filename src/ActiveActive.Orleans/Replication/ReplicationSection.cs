@@ -13,83 +13,83 @@ public sealed class ReplicationSection
     public bool Enabled { get; set; } = true;
 
     /// <summary>File with the key that signs events; base64 text of at least 32 bytes. The same in all sites. Required.</summary>
-    [Description("file with the key that signs replication events, as 'openssl rand -base64 32' makes it; the same in both sites")]
+    [Description("file with the key that signs replication events ('openssl rand -base64 32'); the same in both sites")]
     public string KeyFile { get; set; } = "";
 
     /// <summary>File with a second key, also accepted for verification during key rotation.</summary>
-    [Description("file with a second key that verifies too, while keys are being changed")]
+    [Description("file with a second key, also accepted during key rotation")]
     public string SecondKeyFile { get; set; } = "";
 
     /// <summary>Largest encoded replicated state of one grain in bytes; 1 KiB to 900,000.</summary>
-    [Description("largest replicated state of one grain in bytes")]
+    [Description("maximum replicated state per grain, in bytes")]
     public int MaxStateBytes { get; set; } = 512 << 10;
 
     /// <summary>How far the other site's timestamp may be ahead of the local clock before its event is quarantined; 1 s to 1 h.</summary>
-    [Description("how far ahead of this clock the other site's stamps may be before an event is quarantined")]
+    [Description("how far the other site's timestamps may be ahead of this clock before an event is quarantined")]
     public TimeSpan MaxClockAhead { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Shortest time between two shipments to one partition of the hub; 0 to 10 s.</summary>
-    [Description("shortest time between two shipments to a partition of the hub; longer ships more together, and other sites see writes later")]
+    [Description("minimum time between shipments to a hub partition; longer means larger batches and more lag")]
     public TimeSpan ShipInterval { get; set; }
 
     /// <summary>Maximum grains waiting for the hub in each of the 64 partitions; beyond it, another grain's first write is shed.</summary>
-    [Description("most grains of one of the 64 partitions that may wait for the hub")]
+    [Description("maximum grains waiting for the hub, in each of the 64 partitions")]
     public int MaxDirtyGrains { get; set; } = 10_000;
 
     /// <summary>Maximum parked events per partition; beyond it the partition waits.</summary>
-    [Description("most events of one of the 64 partitions that may be parked")]
+    [Description("maximum parked events, in each of the 64 partitions")]
     public int MaxParked { get; set; } = 1_000;
 
     /// <summary>Maximum conflicts listed per partition; a new one evicts the oldest.</summary>
-    [Description("most conflicts of one of the 64 partitions that are listed")]
+    [Description("maximum conflicts listed, in each of the 64 partitions")]
     public int MaxConflicts { get; set; } = 4_096;
 
     /// <summary>Maximum conflicts kept per grain; 1 to 64.</summary>
-    [Description("most conflicts of one grain that are kept")]
+    [Description("maximum conflicts kept per grain")]
     public int ConflictsPerGrain { get; set; } = 16;
 
     /// <summary>Whether to also record writes that merged without loss, such as both sites' counts. They are counted either way.</summary>
-    [Description("true records also what merges combined without losing anything")]
+    [Description("true also records lossless merges")]
     public bool RecordCombined { get; set; }
 
     /// <summary>Minimum time an emptied grain's tombstone is kept before all sites delete it; 100 ms to 365 days.</summary>
-    [Description("how long an emptied grain is remembered at least; less than a day also shortens how long its operations are")]
+    [Description("minimum time a tombstone is kept; below a day, the emptied grain's operation ids also expire sooner")]
     public TimeSpan TombstoneAge { get; set; } = TimeSpan.FromDays(1);
 
     /// <summary>Maximum age of a grain's cached copy of the store when a call begins; 100 ms to 1 min.</summary>
-    [Description("how old what a grain remembers of its store may be when a call begins; older, it is compared first")]
+    [Description("maximum age of a grain's cached state when a call begins; older state is first checked against the store")]
     public TimeSpan MaxMemoryAge { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Maximum grains in use whose cached state a silo checks against the store ahead of their calls; 0 to 1,000,000.</summary>
-    [Description("most grains in use whose memory a silo compares ahead of their calls, many at once")]
+    [Description("maximum grains in use whose cached state a silo checks in batches, ahead of their calls")]
     public int MaxGrainsKeptRecent { get; set; } = 10_000;
 
     /// <summary>How long a joining silo takes to ramp up to its share of the grains; 0 to 10 min.</summary>
-    [Description("how long a silo that joins others takes to get its part of the grains")]
+    [Description("how long a joining silo takes to ramp up to its share of the grains")]
     public TimeSpan SlowStart { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>Timeout for a write that waits for the other site; 10 ms to 1 min.</summary>
-    [Description("how long a write that waits for the other site does so")]
+    [Description("timeout for a write that waits for the other site")]
     public TimeSpan RemoteAckTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>How long the silo waits for its store when it starts; 1 s to 10 min.</summary>
-    [Description("how long the silo waits for its store when it starts")]
+    [Description("how long to wait for the store at start-up")]
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Interval of each partition's routine comparison with the other site; 1 s to 1 day.</summary>
-    [Description("how often each partition is compared with the other site without any cause")]
+    [Description("interval of each partition's routine comparison with the other site")]
     public TimeSpan ComparePeriod { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>A difference that stays unchanged this long is not a write in flight; 100 ms to 10 min.</summary>
-    [Description("what differs between the sites in the same way for this long is no write that is under way")]
+    [Description("how long a difference between the sites must persist before it no longer counts as a write in flight")]
     public TimeSpan CompareSettleTime { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Maximum grains a silo exchanges per second while repairing or filling an empty site; 1 to 1,000,000.</summary>
-    [Description("most grains one silo exchanges in a second while it repairs what differs, or fills an empty site")]
+    [Description("maximum grains per second that a silo exchanges to repair differences or fill an empty site")]
     public int RepairGrainsPerSecond { get; set; } = 5_000;
 
     /// <summary>Maximum bytes it exchanges per second; 64 KiB to 1 GiB.</summary>
-    [Description("most bytes it exchanges in a second")]
+    [Description("maximum bytes per second for the same")]
     public long RepairBytesPerSecond { get; set; } = 16 << 20;
 
     /// <summary>How to reach each site's hub, including the local one, by site id.</summary>
@@ -128,17 +128,17 @@ internal static class ReplicationSectionValidator
         foreach (var (name, _) in section.Hubs.Where(
             h => section.Hubs.Count > 2 && h.Key != site.Value && h.Value is { IsAmqp: true, ConsumerGroup: "$Default" }))
             problems.Warn($"Replication:Hubs:{name}:ConsumerGroup", "$Default",
-                "with more than two sites each reads in a consumer group of its own: readers in one group cut each other off.");
+                "with more than two sites, each needs a consumer group of its own: readers in the same group disconnect each other.");
         foreach (var needed in peers.Prepend(site.Value).Where(s => s.Length > 0 && !section.Hubs.ContainsKey(s)))
         {
             problems.Add($"Replication:Hubs:{needed}", null,
                 $"the hub of site '{needed}': set Replication:Hubs:{needed}:ConnectionString (Azure Event Hubs) or :BootstrapServers "
-                + $"(Kafka); Replication:Enabled=false starts without.");
+                + "(Kafka); Replication:Enabled=false starts without replication.");
         }
 
         problems.Require(section.KeyFile.Length > 0, "Replication:KeyFile", section.KeyFile,
-            "events have to be signed; make a key with 'openssl rand -base64 32' and give all sites the same one. "
-            + "Replication:Enabled=false starts without.");
+            "events must be signed; generate a key with 'openssl rand -base64 32' and give all sites the same one. "
+            + "Replication:Enabled=false starts without replication.");
 
         void Within<T>(string key, T value, (T Least, T Most) bounds) where T : IComparable<T> => problems.Require(
             value.CompareTo(bounds.Least) >= 0 && value.CompareTo(bounds.Most) <= 0, $"Replication:{key}", value,
@@ -157,7 +157,7 @@ internal static class ReplicationSectionValidator
         problems.Require(
             hub.Partitions is >= 1 and <= ReplicatedKeys.Partitions && ReplicatedKeys.Partitions % hub.Partitions == 0, $"{key}:Partitions",
             hub.Partitions,
-            $"a divisor of {ReplicatedKeys.Partitions}: 64, 32, 16, 8, 4, 2 or 1; and what the hub really has.");
+            $"a divisor of {ReplicatedKeys.Partitions}: 64, 32, 16, 8, 4, 2 or 1; it must match the hub.");
         problems.Require(
             hub.PasswordFile.Length == 0 || hub.UserName.Length > 0, $"{key}:UserName", hub.UserName,
             "there is a PasswordFile; name the user too.");

@@ -32,7 +32,7 @@ internal sealed record SiloSecurity(
         rule.Check(
             "Store:ConnectionString", settings.Store.ConnectionString,
             store.EndPoints.Select(endpoint => endpoint is DnsEndPoint named ? named.Host : $"{endpoint}"), store.Ssl,
-            "add ssl=true, or authorityFile=FILE for an authority of your own");
+            "add ssl=true, or authorityFile=FILE for a private CA");
         foreach (var (index, endpoint) in arbiter.Endpoints.Index()) rule.Check($"Arbiter:Endpoints:{index}", endpoint);
         if (settings.Replication.Enabled)
             foreach (var (site, hub) in settings.Replication.Hubs) Check(rule, $"Replication:Hubs:{site}", hub);

@@ -47,7 +47,7 @@ internal sealed partial class GuardedGrainStorage(
             when (ServerAnswer(error.Message) is { } answer && StoreFailures.OutcomeOf(answer) == CallOutcome.NotApplied)
         {
             if (answer.StartsWith("READONLY ", StringComparison.Ordinal)) connections.Renew();
-            throw new SiteUnavailableException($"the site's store takes no changes at the moment and has made none ({answer}).");
+            throw new SiteUnavailableException($"the site's store is rejecting writes; nothing was changed ({answer}).");
         }
     }
 

@@ -84,7 +84,7 @@ public sealed class StateSerializer : IGrainStorageSerializer
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            throw new FormatException($"it is no {typeof(T).Name} as Orleans writes one: {error.Message}", error);
+            throw new FormatException($"it is not a {typeof(T).Name} in Orleans' format: {error.Message}", error);
         }
     }
 

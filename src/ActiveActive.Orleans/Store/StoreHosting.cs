@@ -70,28 +70,28 @@ internal static class StoreHosting
 public sealed class StoreOptions
 {
     /// <summary>Connection string as <see cref="StoreConnectionString"/> reads it. Required.</summary>
-    [Description("of the site's Redis: host:port,option=value,… as StackExchange.Redis has it, or redis://user:password@host:port")]
+    [Description("the site's Redis: host:port,option=value,… in StackExchange.Redis syntax, or redis://user:password@host:port")]
     public string ConnectionString { get; set; } = "";
 
     /// <summary>
     /// File with the password, if the connection string has none. Only the final line break is ignored. It may be replaced while the silo
     /// runs.
     /// </summary>
-    [Description("file with the password, of any characters; instead of one in the connection string")]
+    [Description("file with the password, which may contain any character; instead of one in the connection string")]
     public string PasswordFile { get; set; } = "";
 
     /// <summary>
     /// How long one command may take before its outcome counts as unknown; 100 ms to 1 min, and less than <c>Silo:ResponseTimeout</c>, so
     /// that a grain can still report that to its caller.
     /// </summary>
-    [Description("how long one command may take before its outcome counts as unknown")]
+    [Description("command timeout, after which the outcome is unknown")]
     public TimeSpan CommandTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Largest state of one grain in bytes, read or written; 1 KiB to 64 MiB. A state is rewritten as a whole with each change. The default
     /// is above what the shop's own limits allow: a lower one turns writes near those limits into errors.
     /// </summary>
-    [Description("largest state of one grain in bytes")]
+    [Description("maximum state per grain, in bytes")]
     public int MaxStateBytes { get; set; } = 16 * 1024 * 1024;
 }
 
@@ -165,8 +165,8 @@ internal static class StoreOptionsValidator
         SiloSettings.ValidateDuration(
             "Store:CommandTimeout", options.CommandTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1), problems);
         problems.Require(options.CommandTimeout < responseTimeout, "Store:CommandTimeout", options.CommandTimeout,
-            $"not less than Silo:ResponseTimeout ({responseTimeout:c}): callers would give up before the grain knows. Lower "
-            + $"the one or raise the other.");
+            $"not less than Silo:ResponseTimeout ({responseTimeout:c}): callers would give up before the grain knows. "
+            + "Lower one or raise the other.");
         problems.Require(
             options.MaxStateBytes is >= 1024 and <= 64 * 1024 * 1024, "Store:MaxStateBytes", options.MaxStateBytes, "1024 to 67108864.");
     }

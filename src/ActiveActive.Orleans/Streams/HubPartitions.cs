@@ -58,7 +58,7 @@ internal sealed partial class HubPartitions(
 
     private ConfigurationProblem Problem(int found) => new(
         "Streams:Partitions", $"{section.Partitions}",
-        $"the hub '{section.Hub}' of site {site} has {found} partitions, and only as many as are set here are read. Set {found}; the hubs "
+        $"the hub '{section.Hub}' of site {site} has {found} partitions, but only the configured number are read. Set {found}; the hubs "
         + "of all sites need the same number.");
 
     [LoggerMessage(1, LogLevel.Error, "The next start of this silo will be refused: {Problem}")]

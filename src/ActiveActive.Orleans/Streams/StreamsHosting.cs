@@ -119,15 +119,15 @@ internal sealed class ApplicationHub(
 public sealed class StreamsSection
 {
     /// <summary>Name of a hub in each site's Event Hubs namespace; empty for none.</summary>
-    [Description("hub for events of the application, in the same Event Hubs namespaces as those of replication; empty for none")]
+    [Description("hub for application events, in the same Event Hubs namespaces as replication; empty for none")]
     public string Hub { get; set; } = "";
 
     /// <summary>Its partition count; 1 to 2000.</summary>
-    [Description("partitions it has")]
+    [Description("its partition count")]
     public int Partitions { get; set; } = 4;
 
     /// <summary>The consumer group this site reads in.</summary>
-    [Description("consumer group this site reads in; give each site its own where more than two read")]
+    [Description("this site's consumer group; with more than two sites, give each its own")]
     public string ConsumerGroup { get; set; } = "$Default";
 }
 
@@ -137,7 +137,7 @@ internal static class StreamsSectionValidator
     public static void Validate(StreamsSection section, ReplicationSection replication, ConfigurationProblems problems)
     {
         if (section.Hub.Length == 0) return;
-        problems.Require(section.Partitions is >= 1 and <= 2000, "Streams:Partitions", section.Partitions, "1 to 2000, what the hub has.");
+        problems.Require(section.Partitions is >= 1 and <= 2000, "Streams:Partitions", section.Partitions, "1 to 2000, matching the hub.");
         problems.Require(section.ConsumerGroup.Length > 0, "Streams:ConsumerGroup", section.ConsumerGroup, "the name of a consumer group.");
         problems.Require(replication.Enabled, "Streams:Hub", section.Hub,
             "the hubs are found under Replication:Hubs, and Replication:Enabled is false: leave one of them out.");
@@ -147,7 +147,7 @@ internal static class StreamsSectionValidator
                 $"Orleans' provider needs Azure Event Hubs: set Replication:Hubs:{site}:Namespace or :ConnectionString, "
                 + $"or leave Streams:Hub out.");
             problems.Require(hub.Namespace.Length > 0 || !IsForOneHub(hub.ConnectionString), "Streams:Hub", section.Hub,
-                $"Replication:Hubs:{site}:ConnectionString is for another hub (EntityPath): take the namespace's connection string.");
+                $"Replication:Hubs:{site}:ConnectionString is for another hub (EntityPath): use the namespace's connection string.");
         }
     }
 

@@ -52,49 +52,49 @@ internal static class StrongHosting
 public sealed class StrongSection
 {
     /// <summary>Number of ownership groups, as they were created: 1 to 1024. The same at every silo, for the life of the data.</summary>
-    [Description("number of ownership groups, as they were created; the same in both sites")]
+    [Description("number of ownership groups that were created; the same in both sites")]
     public int Groups { get; set; } = 64;
 
     /// <summary>How long a renewed lease is good for; the same at every silo. A lost owner is replaced a little later than this.</summary>
-    [Description("how long a renewed lease is good for; a lost owner is replaced a little later than this; the same in both sites")]
+    [Description("lease duration; a lost owner is replaced shortly after this; the same in both sites")]
     public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long the other site's store may leave a write unanswered before it is taken out of the in-sync set.</summary>
-    [Description("how long the other site's store may leave a write unanswered before writes go on without it")]
+    [Description("how long a write waits for the other site's store before writes continue without it")]
     public TimeSpan PeerSilence { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Extra time the other site waits while the owner's site has live silos that could take over.</summary>
-    [Description("how much longer the other site waits while the owner's site has live silos")]
+    [Description("extra time the other site waits while the owner's site has live silos")]
     public TimeSpan SiteGrace { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Largest encoded strong state of one grain in bytes; 64 to 262144. Every write sends the whole state to every store.
     /// </summary>
-    [Description("largest strong state of one grain in bytes")]
+    [Description("maximum strong state per grain, in bytes")]
     public int MaxStateBytes { get; set; } = 64 << 10;
 
     /// <summary>Largest encoded result of an operation with an id in bytes; 0 to 65536.</summary>
-    [Description("largest result of an operation with an id in bytes")]
+    [Description("maximum result of an operation with an id, in bytes")]
     public int MaxResultBytes { get; set; } = 64 << 10;
 
     /// <summary>Maximum results remembered per state, 100 to 1,000,000; a result over 1 KiB counts once per KiB.</summary>
-    [Description("most results that one state remembers, in KiB begun; a further operation with an id is refused")]
+    [Description("maximum results kept per state, each counting once per started KiB; further operations with an id are rejected")]
     public int MaxResultsPerState { get; set; } = 100_000;
 
     /// <summary>Maximum reminders per group: 1 to 1,000,000. Each takes about 500 bytes of its holder's memory.</summary>
-    [Description("how many reminders one ownership group may have")]
+    [Description("maximum reminders per ownership group")]
     public int MaxRemindersPerGroup { get; set; } = 100_000;
 
     /// <summary>Maximum states in one transaction's commit: 1 to 1,000.</summary>
-    [Description("most states that one transaction commits with")]
+    [Description("maximum states in one transaction")]
     public int MaxTransactionStates { get; set; } = 256;
 
     /// <summary>Timeout for a transaction to commit, and for any lock wait: 1 s to 10 min.</summary>
-    [Description("how long a transaction may take, and anybody wait for a lock")]
+    [Description("timeout for a transaction, and for any lock wait")]
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long results are remembered by operation id; 1 min to 30 days.</summary>
-    [Description("how long results of operations are remembered, so that a retry takes effect once")]
+    [Description("how long operation results are kept, so that a retry takes effect once")]
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromHours(24);
 }
 

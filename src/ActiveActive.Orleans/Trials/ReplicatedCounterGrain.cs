@@ -19,7 +19,7 @@ internal sealed class ReplicatedCounterGrain([ReplicatedState("counter")] IRepli
     {
         KeyText.Check("key", this.GetPrimaryKeyString());
         if (delta is < -TrialLimits.Delta or > TrialLimits.Delta)
-            throw new InvalidRequestException("delta", $"delta is {delta}; {-TrialLimits.Delta} to {TrialLimits.Delta} is legal.");
+            throw new InvalidRequestException("delta", $"delta is {delta}; use {-TrialLimits.Delta} to {TrialLimits.Delta}.");
         await counter.ChangeAsync((count, m) => count.Add(m, delta), Operation.Of(operation, "add", delta), cancellationToken);
         return ToCounter();
     }

@@ -111,7 +111,7 @@ internal sealed partial class CredentialsStore(
     private partial void LogLoaded(long version, string file, DateTimeOffset notAfter);
 
     [LoggerMessage(2, LogLevel.Error,
-        "the certificate files of the site link changed but cannot be used; the old ones stay in force: {Reason}")]
+        "the site link's certificate files changed but cannot be used; the old ones stay in use: {Reason}")]
     private partial void LogRejected(string reason);
 }
 
@@ -132,18 +132,18 @@ internal static class PeerVerifier
         problem = "";
         if (certificate is not X509Certificate2 shown || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
         {
-            problem = "showed no certificate";
+            problem = "presented no certificate";
             return false;
         }
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
         {
-            problem = $"showed a certificate that is refused ({LinkCredentials.Why(chain)}): {shown.Subject}";
+            problem = $"presented a certificate that is refused ({LinkCredentials.Why(chain)}): {shown.Subject}";
             return false;
         }
 
         if (SiteIdentity.TryRead(shown, out site, out var unreadable)) return true;
-        problem = $"showed a certificate that {unreadable}";
+        problem = $"presented a certificate that {unreadable}";
         return false;
     }
 }

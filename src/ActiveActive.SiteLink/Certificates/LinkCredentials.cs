@@ -38,7 +38,7 @@ internal sealed class LinkCredentials
                 + $"{SiteIdentity.UriPrefix}{options.Site}.");
         if (site.Value != options.Site)
             throw new CredentialsException(
-                $"the certificate SiteLink:CertificateFile ({options.CertificateFile}) is for site '{site}' but this silo is of site "
+                $"the certificate SiteLink:CertificateFile ({options.CertificateFile}) is for site '{site}' but this silo is in site "
                 + $"'{options.Site}': use that site's certificate.");
 
         var authorities = Pem(options.AuthorityFile, "SiteLink:AuthorityFile");
@@ -49,8 +49,8 @@ internal sealed class LinkCredentials
         chain.ChainPolicy.ExtraStore.AddRange(intermediates);
         if (!chain.Build(own))
             throw new CredentialsException(
-                $"the certificate SiteLink:CertificateFile ({options.CertificateFile}) is refused: {Why(chain)}. It must be valid now "
-                + $"and lead to SiteLink:AuthorityFile ({options.AuthorityFile}).");
+                $"the certificate SiteLink:CertificateFile ({options.CertificateFile}) is refused: {Why(chain)}. It must be valid now and "
+                + $"chain to SiteLink:AuthorityFile ({options.AuthorityFile}).");
         read.NotAfter = chain.ChainElements.Min(element => new DateTimeOffset(element.Certificate.NotAfter));
         return read;
     }

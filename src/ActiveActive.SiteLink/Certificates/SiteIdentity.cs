@@ -33,7 +33,7 @@ public static class SiteIdentity
                 if (!uri.StartsWith(UriPrefix, StringComparison.Ordinal)) continue;
                 if (!site.IsNone) return Fail(out site, out problem, "names more than one site");
                 if (!SiteId.TryParse(uri[UriPrefix.Length..], out site))
-                    return Fail(out site, out problem, "names a site id that is not legal");
+                    return Fail(out site, out problem, "names an invalid site id");
             }
         }
         catch (AsnContentException)

@@ -35,10 +35,10 @@ internal sealed partial class SiteLinkFaults : ISiteLinkFaults, IDisposable
     public void Inject(SiteLinkFault fault)
     {
         if (!IsEnabled) throw new InvalidOperationException(
-            "faults of the site link are off: set Faults:Enabled to true to allow them. Never do so in production.");
+            "site link faults are disabled: set Faults:Enabled to true to allow them. Never do so in production.");
         if (!_gates.ContainsKey(fault.Peer))
             throw new InvalidRequestException(
-                "peer", $"'{fault.Peer}' is no peer of this silo: use one of {string.Join(", ", _gates.Keys)}.");
+                "peer", $"'{fault.Peer}' is not a peer of this silo: use one of {string.Join(", ", _gates.Keys)}.");
         if (!Enum.IsDefined(fault.Direction)) throw new InvalidRequestException("direction", "use outgoing or incoming.");
         if (fault.Delay < TimeSpan.Zero || fault.Delay > SiteLinkFault.MaxDelay)
             throw new InvalidRequestException(

@@ -157,11 +157,11 @@ internal sealed class SiteLinkOptionsValidator : IValidateOptions<SiteLinkOption
                  {
                      ("CertificateFile", options.CertificateFile, "this silo's certificate"),
                      ("PrivateKeyFile", options.PrivateKeyFile, "this silo's private key"),
-                     ("AuthorityFile", options.AuthorityFile, "the authority both sites trust"),
+                     ("AuthorityFile", options.AuthorityFile, "the CA that both sites trust"),
                  })
         {
             if (path.Length == 0)
-                problems.Add($"SiteLink:{key} is empty: name the PEM file of {what}, or empty SiteLink:ListenUrl to switch the link off.");
+                problems.Add($"SiteLink:{key} is empty: name the PEM file of {what}, or empty SiteLink:ListenUrl to disable the link.");
             else if (!File.Exists(path))
                 problems.Add(
                     $"SiteLink:{key} is '{Secrets.Show(key, path)}', which does not exist (working directory "
@@ -222,7 +222,7 @@ internal sealed class SiteLinkOptionsValidator : IValidateOptions<SiteLinkOption
         if (options.KeepAliveTimeout <= options.KeepAliveInterval)
             problems.Add(
                 $"SiteLink:KeepAliveTimeout is {options.KeepAliveTimeout} and SiteLink:KeepAliveInterval is {options.KeepAliveInterval}: "
-                + $"the timeout must be longer, better twice as long, or a healthy peer is given up between two pings.");
+                + "the timeout must be longer, ideally twice as long, or a healthy peer is dropped between pings.");
     }
 
     private static void Range<T>(List<string> problems, string key, T value, T least, T most, string note = "") where T : IComparable<T>

@@ -27,7 +27,8 @@ internal sealed partial class VolatileLink(
 
     /// <inheritdoc/>
     public ISiteLinkPeer GetPeer(SiteId site) => _peers.TryGetValue(site, out var peer)
-        ? peer : throw new SiteLinkException(SiteLinkError.UnknownPeer, CallOutcome.NotApplied, site, $"site '{site}' is no peer of this silo.");
+        ? peer : throw new SiteLinkException(SiteLinkError.UnknownPeer, CallOutcome.NotApplied, site,
+            $"site '{site}' is not a peer of this silo.");
 
     /// <summary>Handles a call of another site.</summary>
     /// <exception cref="SiteLinkException">The failure that the caller sees.</exception>

@@ -61,7 +61,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     /// <inheritdoc/>
     public ValueTask<ISiteLinkDuplex> OpenStreamAsync(
         string handler, ReadOnlyMemory<byte> opening, TimeSpan deadline, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException("Sites that run in one process exchange calls, and no streams: try those on a link of its own.");
+        throw new NotSupportedException("In-process sites support calls but not streams: test streams on a real site link.");
 
     /// <inheritdoc/>
     public async ValueTask<TimeSpan> MeasureRoundTripAsync(TimeSpan deadline, CancellationToken cancellationToken = default)

@@ -136,7 +136,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
     {
         HandlerName.Require(handler);
         if (deadline <= TimeSpan.Zero || deadline > MaxDeadline)
-            throw new ArgumentOutOfRangeException(nameof(deadline), deadline, $"a deadline is more than zero and at most {MaxDeadline}.");
+            throw new ArgumentOutOfRangeException(nameof(deadline), deadline, $"a deadline must be positive and at most {MaxDeadline}.");
     }
 
     private ClientSession Session() => _current ?? throw Unreachable(_lastError);
@@ -157,7 +157,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
             // Stopped.
         }
 
-        Publish(null)?.End("this silo stops");
+        Publish(null)?.End("this silo is stopping");
     }
 
     private async Task ConnectAndKeepAsync(CancellationToken stopped)
@@ -310,7 +310,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
     [LoggerMessage(3, LogLevel.Warning, "site link to site {Peer}: {Endpoint} failed, {Reason}; next attempt in {PauseMilliseconds} ms")]
     private partial void LogConnectFailed(SiteId peer, Uri endpoint, string reason, double pauseMilliseconds);
 
-    [LoggerMessage(4, LogLevel.Information, "site link to site {Peer}: {Endpoint} is about to stop, going elsewhere")]
+    [LoggerMessage(4, LogLevel.Information, "site link to site {Peer}: {Endpoint} is about to stop, switching to another endpoint")]
     private partial void LogGoAway(SiteId peer, Uri endpoint);
 }
 

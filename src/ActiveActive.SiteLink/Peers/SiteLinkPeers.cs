@@ -30,7 +30,7 @@ internal sealed class SiteLinkPeers : ISiteLink, IHostedLifecycleService
             SiteLinkError.UnknownPeer,
             CallOutcome.NotApplied,
             site,
-            IsEnabled ? $"site '{site}' is no peer of this silo: list its endpoints under SiteLink:Peers:{site}."
+            IsEnabled ? $"site '{site}' is not a peer of this silo: list its endpoints under SiteLink:Peers:{site}."
             : "the site link is off: set SiteLink:ListenUrl.");
 
     Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

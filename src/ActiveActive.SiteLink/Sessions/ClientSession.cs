@@ -139,7 +139,7 @@ internal sealed class ClientSession : IAsyncDisposable
             Interlocked.Add(ref _queuedBytes, -size);
             throw new SiteLinkException(
                 SiteLinkError.Overloaded, CallOutcome.NotApplied, Peer,
-                $"{QueuedBytes} bytes already wait to be sent to site {Peer}; the bound is {_context.Options.MaxQueuedBytes} "
+                $"{QueuedBytes} bytes are already queued for sending to site {Peer}; the limit is {_context.Options.MaxQueuedBytes} "
                 + $"(SiteLink:MaxQueuedBytes). Retry later.");
         }
 
@@ -150,7 +150,7 @@ internal sealed class ClientSession : IAsyncDisposable
             Interlocked.Add(ref _queuedBytes, -size);
             throw new SiteLinkException(
                 SiteLinkError.Overloaded, CallOutcome.NotApplied, Peer,
-                $"{_calls.Length} calls to site {Peer} already wait for their answer (SiteLink:MaxCallsInFlight). Retry later.");
+                $"{_calls.Length} calls to site {Peer} are already in flight (SiteLink:MaxCallsInFlight). Retry later.");
         }
 
         answer = call.Begin(handler, request, response, deadline);
@@ -334,7 +334,7 @@ internal sealed class ClientSession : IAsyncDisposable
                 _goAway.TrySetResult();
                 break;
             default:
-                throw new WireFormatException($"frame {frame.Kind} is not for this end");
+                throw new WireFormatException($"frame {frame.Kind} is not valid in this direction");
         }
     }
 

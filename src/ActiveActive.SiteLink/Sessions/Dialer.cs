@@ -57,12 +57,12 @@ internal sealed class Dialer(LinkContext context, SiteId peer)
     {
         if (!PeerVerifier.TryVerify(certificate, chain, errors, out var site, out var problem))
         {
-            _problem = $"whoever answered {problem}";
+            _problem = $"the server {problem}";
             return false;
         }
 
         if (site == peer) return true;
-        _problem = $"whoever answered showed a certificate of site {site} instead of {peer}";
+        _problem = $"the server presented a certificate of site {site} instead of {peer}";
         return false;
     }
 }

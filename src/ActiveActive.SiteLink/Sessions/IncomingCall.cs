@@ -150,7 +150,7 @@ internal sealed class HandlerRegistry
                 ? !calls.TryAdd(registration.Name, new(registration.Name, call(services)))
                 : !streams.TryAdd(registration.Name, new(registration.Name, registration.Stream!(services)));
             if (taken) throw new InvalidOperationException(
-                $"two handlers of the site link are registered as '{registration.Name}': names are unique.");
+                $"two handlers of the site link are registered as '{registration.Name}': names must be unique.");
         }
 
         _calls = calls.ToFrozenDictionary(StringComparer.Ordinal);

@@ -76,7 +76,7 @@ internal sealed partial class LinkEndpoint : IDisposable
             await enough.CancelAsync().ConfigureAwait(false);
         }
 
-        foreach (var session in _sessions.Keys) session.End("this silo stops");
+        foreach (var session in _sessions.Keys) session.End("this silo is stopping");
         await _stopped.CancelAsync().ConfigureAwait(false);
     }
 
@@ -146,7 +146,7 @@ internal sealed partial class LinkEndpoint : IDisposable
             headers.GetValue(LinkMethods.SiteHeader),
             headers.GetValue(LinkMethods.TargetHeader));
 
-        if (_stopping) throw new RpcException(new Status(StatusCode.Unavailable, $"silo {_context.Options.Name} stops"));
+        if (_stopping) throw new RpcException(new Status(StatusCode.Unavailable, $"silo {_context.Options.Name} is stopping"));
 
         // Only the link's own listener asks for a certificate; on any other there is none.
         if (!LinkListener.IsLinkConnection(http) || http.Connection.ClientCertificate is not { } certificate
@@ -177,7 +177,7 @@ internal sealed partial class LinkEndpoint : IDisposable
     [LoggerMessage(1, LogLevel.Information, "site link from site {Peer}, silo {Name} ({Address}), accepted")]
     private partial void LogAccepted(SiteId peer, string name, string address);
 
-    [LoggerMessage(2, LogLevel.Information, "site link from site {Peer}, silo {Name}, is over: {Reason}")]
+    [LoggerMessage(2, LogLevel.Information, "site link from site {Peer}, silo {Name}, closed: {Reason}")]
     private partial void LogReleased(SiteId peer, string name, string reason);
 
     [LoggerMessage(3, LogLevel.Warning, "site link from {Remote} refused ({Reason}): {Detail}")]
@@ -229,7 +229,7 @@ internal sealed class LinkAdmission(SiteId site, string serviceId, IReadOnlySet<
     {
         if (claims.Protocol != LinkMethods.ProtocolVersion)
             return (SiteLinkRefusal.Protocol,
-                $"protocol version '{claims.Protocol}' is not spoken here, only '{LinkMethods.ProtocolVersion}'");
+                $"protocol version '{claims.Protocol}' is not supported, only '{LinkMethods.ProtocolVersion}'");
         if (proven.Value != claims.Site)
             return (SiteLinkRefusal.Site, $"the certificate is for site '{proven}' but site '{claims.Site}' is claimed");
         if (claims.ServiceId != serviceId)
@@ -239,7 +239,7 @@ internal sealed class LinkAdmission(SiteId site, string serviceId, IReadOnlySet<
             return (SiteLinkRefusal.WrongTarget,
                 $"site '{claims.Target}' was dialled but this is site '{site}': correct the endpoints of the peer");
         if (!peers.Contains(proven))
-            return (SiteLinkRefusal.NotAPeer, $"site '{proven}' is no peer of site '{site}': list it under SiteLink:Peers");
+            return (SiteLinkRefusal.NotAPeer, $"site '{proven}' is not a peer of site '{site}': list it under SiteLink:Peers");
         return null;
     }
 

@@ -161,7 +161,7 @@ internal sealed partial class ServerSession
         catch (WireFormatException e)
         {
             LogMalformed(Remote.Site, Remote.Name, e.Message);
-            End($"sent bytes that are no message: {e.Message}");
+            End($"sent a malformed message: {e.Message}");
         }
         catch (Exception e)
         {
@@ -183,7 +183,7 @@ internal sealed partial class ServerSession
                 silent = received == seen ? silent + 1 : 0;
                 seen = received;
                 if (silent >= ticksAllowed) End($"silent for {silent} keep-alive intervals");
-                else if (Time.GetUtcNow() >= _certificateEnds) End("its certificate has ended");
+                else if (Time.GetUtcNow() >= _certificateEnds) End("its certificate has expired");
             }
         }
         catch (OperationCanceledException)
@@ -223,7 +223,7 @@ internal sealed partial class ServerSession
                 _queue.TryEnqueue(new ControlFrame(FrameKind.Pong, frame.Id));
                 break;
             default:
-                throw new WireFormatException($"frame {frame.Kind} is not for this end");
+                throw new WireFormatException($"frame {frame.Kind} is not valid in this direction");
         }
     }
 
@@ -267,6 +267,6 @@ internal sealed partial class ServerSession
     private partial void LogHandlerFailed(Exception failure, string handler, SiteId peer, string name);
 
     [LoggerMessage(2, LogLevel.Warning,
-        "site {Peer}, silo {Name}, sent bytes that are no message of the site link: {Problem}; the connection is closed")]
+        "site {Peer}, silo {Name}, sent a malformed site link message: {Problem}; the connection is closed")]
     private partial void LogMalformed(SiteId peer, string name, string problem);
 }

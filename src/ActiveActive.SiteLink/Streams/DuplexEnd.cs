@@ -265,7 +265,7 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
         }
         catch (WireFormatException e)
         {
-            throw Break(SiteLinkError.StreamFailed, $"site {Peer} sent bytes that are no message: {e.Message}.", e);
+            throw Break(SiteLinkError.StreamFailed, $"site {Peer} sent a malformed message: {e.Message}.", e);
         }
         catch (Exception e) when (e is RpcException or IOException or ObjectDisposedException
                                   || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))

@@ -12,14 +12,14 @@ namespace ActiveActive.Client.Commands;
 internal static class AuditCommands
 {
     public static Command Create(CommonOptions common) =>
-        new("audit", "Show who changed what, and check that nobody has changed that record.") { List(common), Verify(common) };
+        new("audit", "Show who changed what, and check the audit log for tampering.") { List(common), Verify(common) };
 
     private static Command List(CommonOptions common)
     {
         var last = new Option<int>("--last")
-        { Description = "changes to show of each gateway", HelpName = "N", DefaultValueFactory = _ => 20 };
+        { Description = "number of entries to show per gateway", HelpName = "N", DefaultValueFactory = _ => 20 };
         last.Between(1, 1000);
-        var command = new Command("list", "Show the newest changes. Exit code 1 when a gateway does not answer.") { last };
+        var command = new Command("list", "Show the latest changes. Exits 1 if a gateway does not respond.") { last };
         command.SetAction(async (parsed, stop) =>
         {
             var logs = await AskAllAsync(common, parsed, $"admin/audit?last={parsed.GetValue(last)}", stop).ConfigureAwait(false);
@@ -32,17 +32,19 @@ internal static class AuditCommands
     private static Command Verify(CommonOptions common)
     {
         var head = new Option<string?>("--head")
-        { Description = "head from an earlier check of the one gateway that --admin names; it has to be in the log", HelpName = "HASH" };
+        {
+            Description = "head hash from an earlier check of the gateway given by --admin; it must still be in the log", HelpName = "HASH",
+        };
         var from = new Option<string?>("--from")
-        { Description = "where that gateway's log begins since you archived its older files", HelpName = "HASH" };
-        var command = new Command("verify", "Check the hash chain of each log. Exit code 1 when one is broken, or not checked.")
+        { Description = "hash at which that gateway's log starts, if you archived its older files", HelpName = "HASH" };
+        var command = new Command("verify", "Verify each log's hash chain. Exits 1 if one is broken or could not be checked.")
         { head, from };
         command.SetAction(async (parsed, stop) =>
         {
             var known = string.Join('&', new[] { head, from }.Where(option => parsed.GetValue(option) is not null)
                 .Select(option => $"{option.Name[2..]}={Uri.EscapeDataString(parsed.GetValue(option)!.Trim())}"));
             if (known.Length > 0 && common.World(parsed).Admins().Count > 1)
-                throw new UsageException("a head belongs to one gateway's log: name that gateway with --admin URL.");
+                throw new UsageException("a hash applies to one gateway's log: select that gateway with --admin URL.");
             var logs = await AskAllAsync(common, parsed, $"admin/audit/verify?{known}", stop).ConfigureAwait(false);
             var screen = common.Screen(parsed);
             if (screen.IsJson) screen.Document(logs);

@@ -28,7 +28,7 @@ public static class ClientProgram
     {
         var common = new CommonOptions(output, error, environment);
         var root = new RootCommand(
-            "Shopper, load generator and operator of an active-active shop. Exit codes: 0 done, 1 failed, 2 wrong command line.");
+            "Shop client, load generator and admin tool for an active-active shop. Exit codes: 0 success, 1 failure, 2 usage error.");
         common.AddTo(root);
         root.Subcommands.Add(ShopCommands.Create(common));
         root.Subcommands.Add(LoadCommand.Create(common));
@@ -57,7 +57,7 @@ public static class ClientProgram
         if (parsed.Errors.Count > 0)
         {
             foreach (var mistake in Mistakes.Of(parsed)) await error.WriteLineAsync(mistake).ConfigureAwait(false);
-            await error.WriteLineAsync($"'{name} {Path(parsed)}--help' lists what there is.").ConfigureAwait(false);
+            await error.WriteLineAsync($"Run '{name} {Path(parsed)}--help' for usage.").ConfigureAwait(false);
             return Usage;
         }
 
@@ -79,7 +79,7 @@ public static class ClientProgram
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            common.Screen(parsed).Fail("stopped before the answer came.", "cancelled", CallOutcome.Unknown);
+            common.Screen(parsed).Fail("cancelled before a response arrived.", "cancelled", CallOutcome.Unknown);
             return Failed;
         }
     }

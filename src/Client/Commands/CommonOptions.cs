@@ -21,7 +21,7 @@ internal sealed class CommonOptions
     private readonly Option<string?> _gateway = new(
         "--gateway")
     {
-        Description = "gateways to use instead of the world's, in the order to try (env ACTIVEACTIVE_GATEWAY)",
+        Description = "gateways to try, in order, instead of the world's (env ACTIVEACTIVE_GATEWAY)",
         HelpName = "URL[,URL]", Recursive = true
     };
     private readonly Option<string?> _admin = new(
@@ -38,16 +38,16 @@ internal sealed class CommonOptions
     };
     private readonly Option<string?> _authority = new("--authority")
     {
-        Description = "PEM file of an authority to trust for https, beside the machine's (env ACTIVEACTIVE_AUTHORITY)", HelpName = "FILE",
+        Description = "PEM file of a CA to trust for https, in addition to the system's (env ACTIVEACTIVE_AUTHORITY)", HelpName = "FILE",
         Recursive = true,
     };
     private readonly Option<string?> _tokenFile = new("--token-file")
     {
-        Description = "file with the token or key to show to the shop (env ACTIVEACTIVE_TOKEN_FILE)", HelpName = "FILE", Recursive = true,
+        Description = "file with the token or key for the shop (env ACTIVEACTIVE_TOKEN_FILE)", HelpName = "FILE", Recursive = true,
     };
-    private readonly Option<bool> _json = new("--json") { Description = "answer with JSON instead of text", Recursive = true };
+    private readonly Option<bool> _json = new("--json") { Description = "print JSON instead of text", Recursive = true };
     private readonly Option<GivenTime?> _timeout =
-        Durations.Option("--timeout", "how long a call may take in all, retries included", ("1ms", "1h"), "15s").ForSubcommands();
+        Durations.Option("--timeout", "total timeout for a call, including retries", ("1ms", "1h"), "15s").ForSubcommands();
     private readonly Func<string, string?> _environment;
 
     /// <summary>Looks up an environment variable.</summary>
@@ -150,7 +150,7 @@ internal sealed class CommonOptions
         catch (Exception error) when (WatchedFiles.IsUnusable(error))
         {
             // Omit the name, which may be the secret itself.
-            throw new UsageException(error is FormatException ? $"{option}: {error.Message}" : $"{option} names no file that can be read.");
+            throw new UsageException(error is FormatException ? $"{option}: {error.Message}" : $"{option} is not a readable file.");
         }
     }
 

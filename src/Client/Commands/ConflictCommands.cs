@@ -14,16 +14,17 @@ internal static class ConflictCommands
 
     public static Command Create(CommonOptions common)
     {
-        return new Command("conflicts", "List what merges discarded or combined; write a discarded value again.")
+        return new Command("conflicts", "List what merges discarded or combined, and restore discarded values.")
         { List(common), Show(common), Replay(common) };
     }
 
     private static Command List(CommonOptions common)
     {
         var filter = new Filter();
-        var limit = new Option<int>("--limit") { Description = "most conflicts to list", HelpName = "N", DefaultValueFactory = _ => 50 };
+        var limit = new Option<int>("--limit")
+        { Description = "maximum number of conflicts to list", HelpName = "N", DefaultValueFactory = _ => 50 };
         limit.Between(1, 100_000);
-        var command = new Command("list", "List conflicts of all sites, newest first.");
+        var command = new Command("list", "List the conflicts of all sites, newest first.");
         filter.AddTo(command);
         command.Options.Add(limit);
         return common.WithAdmin(command, async (parsed, admin, stop) =>
@@ -39,7 +40,7 @@ internal static class ConflictCommands
     private static Command Show(CommonOptions common)
     {
         var (filter, id) = (new Filter(), IdArgument());
-        var command = new Command("show", "Show all that is known of one conflict.") { id };
+        var command = new Command("show", "Show the details of one conflict.") { id };
         filter.AddTo(command);
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
@@ -53,8 +54,8 @@ internal static class ConflictCommands
     {
         var (filter, id) = (new Filter(), IdArgument());
         var command = new Command(
-            "replay", "Write the discarded value of a conflict again, as a new write: it replaces what is shown now, in all sites. On "
-                + "record in the audit trail.");
+            "replay", "Restore a conflict's discarded value as a new write, replacing the current value in all sites. "
+                + "Recorded in the audit log.");
         command.Arguments.Add(id);
         filter.AddTo(command);
         return common.WithAdmin(command, async (parsed, admin, stop) =>
@@ -78,7 +79,7 @@ internal static class ConflictCommands
     private static Argument<string> IdArgument()
     {
         var id = new Argument<string>("ID")
-        { Description = $"id of the conflict; its first {ShownId} characters, as 'conflicts list' shows them, will do" };
+        { Description = $"conflict id, or its first {ShownId} characters as shown by 'conflicts list'" };
         id.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string>() is not { Length: >= ShownId })
@@ -148,10 +149,10 @@ internal static class ConflictCommands
     /// <summary>The options that select conflicts.</summary>
     private sealed class Filter
     {
-        private readonly Option<string?> _grain = new("--grain") { Description = "of this grain only", HelpName = "TYPE/KEY" };
-        private readonly Option<string?> _type = new("--type") { Description = "of grains of this type only", HelpName = "TYPE" };
-        private readonly Option<DateTimeOffset?> _since = Moment("--since", "recorded then or later");
-        private readonly Option<DateTimeOffset?> _until = Moment("--until", "recorded then or earlier");
+        private readonly Option<string?> _grain = new("--grain") { Description = "only this grain", HelpName = "TYPE/KEY" };
+        private readonly Option<string?> _type = new("--type") { Description = "only grains of this type", HelpName = "TYPE" };
+        private readonly Option<DateTimeOffset?> _since = Moment("--since", "recorded at or after this time");
+        private readonly Option<DateTimeOffset?> _until = Moment("--until", "recorded at or before this time");
 
         public void AddTo(Command command)
         {
@@ -163,7 +164,7 @@ internal static class ConflictCommands
 
         private static Option<DateTimeOffset?> Moment(string name, string description) => new(name)
         {
-            Description = $"{description}: a date with its time, or how long ago, as 10m", HelpName = "TIME",
+            Description = $"{description}: a timestamp, or an age such as 10m", HelpName = "TIME",
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
@@ -171,7 +172,7 @@ internal static class ConflictCommands
                 if (text.Any(char.IsAsciiLetter) && DurationText.TryParse(text, out var ago) && ago.TotalDays < 36_500)
                     return TimeProvider.System.GetUtcNow() - ago;
                 if (DateTimeOffset.TryParse(text, CultureInfo.CurrentCulture, out var moment)) return moment;
-                result.AddError($"{name} takes a time such as 2026-01-31T12:00Z, or how long ago, as 10m; '{text}' is not that.");
+                result.AddError($"{name} takes a timestamp such as 2026-01-31T12:00Z, or an age such as 10m; got '{text}'.");
                 return null;
             },
         };

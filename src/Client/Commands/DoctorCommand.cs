@@ -9,7 +9,7 @@ internal static class DoctorCommand
 {
     public static Command Create(CommonOptions common)
     {
-        var command = new Command("doctor", "Say what is wrong, since when, and what to do. Exits 1 when something is.");
+        var command = new Command("doctor", "Show what is wrong, since when, and how to fix it. Exits 1 if it finds a problem.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var found = await admin.GetDoctorAsync(stop).ConfigureAwait(false); // when nobody answers this, that is the finding

@@ -17,13 +17,13 @@ internal static class DrillCommands
 
     public static Command Create(CommonOptions common)
     {
-        return new Command("drill", "Practise a loss while callers work, and see what survived.")
+        return new Command("drill", "Rehearse a failure under load, and check what survived.")
         { List(common), Check(common), Run(common), Watch(common), Abort(common), Report(common) };
     }
 
     private static Command List(CommonOptions common)
     {
-        var command = new Command("list", "Show the drills there are, the one that runs, and what became of earlier ones.");
+        var command = new Command("list", "List the available drills, the running one, and earlier results.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var drills = await admin.GetDrillsAsync(stop).ConfigureAwait(false);
@@ -35,7 +35,7 @@ internal static class DrillCommands
     private static Command Check(CommonOptions common)
     {
         var drill = new AskedDrill();
-        var command = new Command("check", "Say whether a drill could be run, and what it would do. Nothing is done.");
+        var command = new Command("check", "Check whether a drill can run and show its steps, without running it.");
         drill.AddTo(command);
         command.SetAction(async (parsed, stop) =>
         {
@@ -64,9 +64,9 @@ internal static class DrillCommands
     private static Command Run(CommonOptions common)
     {
         var drill = new AskedDrill();
-        var force = new Option<bool>("--force") { Description = "also when something is missing already" };
-        var noWait = new Option<bool>("--no-wait") { Description = "only begin it" };
-        var command = new Command("run", "Run a drill. Exit code 0: every objective was met, and no write was lost.");
+        var force = new Option<bool>("--force") { Description = "run even if the system is already degraded" };
+        var noWait = new Option<bool>("--no-wait") { Description = "start it and return immediately" };
+        var command = new Command("run", "Run a drill. Exits 0 if every objective was met and no write was lost.");
         drill.AddTo(command);
         foreach (var option in new Option[] { force, noWait }) command.Options.Add(option);
         command.SetAction(async (parsed, stop) =>
@@ -92,20 +92,21 @@ internal static class DrillCommands
 
     private static Command Watch(CommonOptions common)
     {
-        var command = new Command("watch", "Show how the drill goes that runs, until it is over. Exit code as that of 'run'.");
+        var command = new Command("watch", "Follow the running drill until it ends. Same exit code as 'run'.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var drills = await admin.GetDrillsAsync(stop).ConfigureAwait(false);
             if (!drills.TryGetProperty("run", out var run))
                 throw Text(drills, "unknown") is { Length: > 0 } unknown
-                    ? new AdminException(ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, unknown) : new UsageException("no drill has run yet: begin one with 'client drill run NAME'.");
+                    ? new AdminException(ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, unknown) : new UsageException(
+                        "no drill has run yet: start one with 'client drill run NAME'.");
             return await WatchAsync(common, parsed, admin, Text(run, "id"), stop).ConfigureAwait(false);
         });
     }
 
     private static Command Abort(CommonOptions common)
     {
-        var command = new Command("abort", "End the drill that runs. Everything is put back; a second time: things are left as they are.");
+        var command = new Command("abort", "Abort the running drill and undo its changes. A second abort skips the cleanup.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var run = await admin.AbortDrillAsync(stop).ConfigureAwait(false);
@@ -120,11 +121,11 @@ internal static class DrillCommands
     {
         var id = new Argument<string>("ID")
         {
-            Description = "id of the drill ('drill list')", Arity = ArgumentArity.ZeroOrOne, DefaultValueFactory = _ => "last",
+            Description = "drill id (see 'drill list')", Arity = ArgumentArity.ZeroOrOne, DefaultValueFactory = _ => "last",
         };
-        var html = new Option<string?>("--html") { Description = "write it as a page that opens from disk", HelpName = "FILE" };
-        var junit = new Option<string?>("--junit") { Description = "write it as test results for a build server", HelpName = "FILE" };
-        var command = new Command("report", "Show what became of a drill, or write it to a file. Exit code 1 when it did not pass.")
+        var html = new Option<string?>("--html") { Description = "write a standalone HTML report", HelpName = "FILE" };
+        var junit = new Option<string?>("--junit") { Description = "write JUnit results for a build server", HelpName = "FILE" };
+        var command = new Command("report", "Show a drill's report, or write it to a file. Exits 1 if the drill did not pass.")
         { id, html, junit };
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
@@ -268,12 +269,12 @@ internal static class DrillCommands
     /// <summary>The options that select and configure a drill.</summary>
     private sealed class AskedDrill
     {
-        private readonly Argument<string> _drill = new("DRILL") { Description = "name of a drill ('drill list'), or a file with one" };
+        private readonly Argument<string> _drill = new("DRILL") { Description = "drill name (see 'drill list') or drill file" };
         private readonly Option<string?> _site = new("--site")
         {
-            Description = "the site it is about; otherwise another one than that of the gateway that runs it", HelpName = "SITE",
+            Description = "target site (default: a site other than that of the gateway running the drill)", HelpName = "SITE",
         };
-        private readonly Option<bool> _practice = new("--practice") { Description = "do everything but the faults" };
+        private readonly Option<bool> _practice = new("--practice") { Description = "run everything except the faults" };
 
         public void AddTo(Command command)
         {

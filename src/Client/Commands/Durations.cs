@@ -53,7 +53,7 @@ internal static class Durations
                 return TimeSpan.FromTicks((long)Math.Round(Math.Min(number * seconds, Longest.TotalSeconds) * TimeSpan.TicksPerSecond));
         return DurationText.TryParse(wanted, out var time) && time >= TimeSpan.Zero
             ? (time < Longest ? time : Longest)
-            : throw new UsageException($"{option} takes a time such as 30s, 10m or 1h; '{text}' is not that.");
+            : throw new UsageException($"{option} takes a time such as 30s, 10m or 1h; got '{text}'.");
     }
 
     private static GivenTime? Parse(string name, ArgumentResult result, (string Least, string Most)? range, string unit)
@@ -63,7 +63,7 @@ internal static class Durations
         {
             var time = Read(name, text, unit);
             if (range is not var (least, most) || (time >= Read(name, least) && time <= Read(name, most))) return new GivenTime(time);
-            result.AddError($"{name} takes {least} to {most}; '{text}' is not that.");
+            result.AddError($"{name} takes {least} to {most}; got '{text}'.");
         }
         catch (UsageException mistake)
         {

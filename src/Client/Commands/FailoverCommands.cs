@@ -14,8 +14,8 @@ internal static class FailoverCommands
     public static Command Create(CommonOptions common)
     {
         var root = new Command(
-            "failover", "Say how it stands with each site, and who decides that one is lost. Exits 1 when one is, or seems to be.");
-        var show = new Command("show", "The same.");
+            "failover", "Show each site's failover state, and who declares a site lost. Exits 1 if a site is lost or suspected.");
+        var show = new Command("show", "Same as 'failover' without a subcommand.");
         foreach (var command in new[] { root, show })
             command.SetAction((parsed, stop) => RunAsync(common, parsed, (admin, end) => admin.GetFailoverAsync(end), stop));
         root.Subcommands.Add(show);
@@ -30,22 +30,22 @@ internal static class FailoverCommands
     {
         var mode = new Option<string?>("--mode")
         {
-            Description = "who decides: automatic, assisted (proposes, 'approve' does it), manual, or off", HelpName = "MODE",
+            Description = "who decides: automatic, assisted (proposes, and waits for 'approve'), manual, or off", HelpName = "MODE",
         };
         mode.AcceptOnlyFromAmong("off", "manual", "assisted", "automatic");
         (Option<GivenTime?> Option, string Member)[] times =
         [
-            (Durations.Option("--lost-after", "how long a site has to be gone (default 10s)"), "lostAfterSeconds"),
+            (Durations.Option("--lost-after", "how long a site must be down to count as lost (default 10s)"), "lostAfterSeconds"),
             (Durations.Option(
-                "--back-after", "how long it has to be whole before its callers come back (default 1m); doubles with each loss "
-                + "within a day"), "backAfterSeconds"),
-            (Durations.Option("--back-after-at-most", "up to this (default 1h)"), "backAfterAtMostSeconds"),
-            (Durations.Option("--every", "shortest time between two steps back (default 30s)"), "everySeconds"),
+                "--back-after",
+                    "how long it must be healthy before failback (default 1m); doubles with each loss within a day"), "backAfterSeconds"),
+            (Durations.Option("--back-after-at-most", "upper limit for that wait (default 1h)"), "backAfterAtMostSeconds"),
+            (Durations.Option("--every", "minimum time between failback steps (default 30s)"), "everySeconds"),
         ];
         var share = new Option<string?>("--share")
-        { Description = "percent of its callers that it has back after each step (default 10,50,100)", HelpName = "N[,N]" };
+        { Description = "percentage of its traffic restored after each step (default 10,50,100)", HelpName = "N[,N]" };
         var limits = new ShiftLimitOptions();
-        var command = new Command("set", "Say who decides, and by which limits. What is not said stays.");
+        var command = new Command("set", "Set the failover mode and thresholds. Omitted options keep their values.");
         foreach (var option in times.Select(t => (Option)t.Option).Prepend(mode).Append(share)) command.Options.Add(option);
         limits.AddTo(command);
         command.SetAction((parsed, stop) =>
@@ -57,7 +57,7 @@ internal static class FailoverCommands
             if (parsed.GetValue(share) is { } shares)
                 body["share"] = new JsonArray([.. ShiftCommands.Shares(shares).Select(s => JsonValue.Create(s))]);
             limits.Write(parsed, body);
-            if (body.Count == 0) throw new UsageException("say what to set, for instance --mode assisted.");
+            if (body.Count == 0) throw new UsageException("specify what to set, for example --mode assisted.");
             return RunAsync(common, parsed, (admin, end) => admin.SetFailoverAsync(body.ToJsonString(), end), stop, isAct: true);
         });
         return command;
@@ -65,7 +65,7 @@ internal static class FailoverCommands
 
     private static Command Approve(CommonOptions common)
     {
-        var command = new Command("approve", "Do what is proposed.");
+        var command = new Command("approve", "Approve the proposed action.");
         command.SetAction((parsed, stop) =>
             RunAsync(common, parsed, (admin, end) => admin.ActOnFailoverAsync("approve", null, end), stop, isAct: true));
         return command;
@@ -73,9 +73,10 @@ internal static class FailoverCommands
 
     private static Command To(CommonOptions common)
     {
-        var to = new Argument<string>("SITE") { Description = "site that takes the callers and the strong state" };
-        var from = new Option<string?>("--from") { Description = "site that they leave; needed when there are more than two", HelpName = "SITE" };
-        var command = new Command("to", "Have callers and strong state leave the other site now, whatever the policy would decide.")
+        var to = new Argument<string>("SITE") { Description = "site that takes over traffic and strong state" };
+        var from = new Option<string?>("--from")
+        { Description = "site to fail over from; required with more than two sites", HelpName = "SITE" };
+        var command = new Command("to", "Move traffic and strong state off the other site now, regardless of the policy.")
         { to, from };
         command.SetAction((parsed, stop) =>
         {
@@ -87,8 +88,8 @@ internal static class FailoverCommands
 
     private static Command Back(CommonOptions common)
     {
-        var force = new Option<bool>("--force") { Description = "also when the site lacks something" };
-        var command = new Command("back", "Give lost sites their callers and their strong state back, in steps.") { force };
+        var force = new Option<bool>("--force") { Description = "fail back even if the site has not fully recovered" };
+        var command = new Command("back", "Return traffic and strong state to lost sites, in steps.") { force };
         command.SetAction((parsed, stop) => RunAsync(common, parsed, (admin, end) => admin.ActOnFailoverAsync(
             "back", new JsonObject { ["force"] = parsed.GetValue(force) }.ToJsonString(), end), stop, isAct: true));
         return command;

@@ -16,13 +16,13 @@ internal static class Mistakes
         if (command.Subcommands.Count > 0 && parsed.UnmatchedTokens is [[not '-', ..] word, ..]
             && (Below(command).FirstOrDefault(path => path.EndsWith($" {word}", StringComparison.Ordinal))
                 ?? NearestName.Find(word, command.Subcommands.Select(c => c.Name))) is { } meant)
-            return $"'{word}' is no command: did you mean {meant}?";
+            return $"'{word}' is not a command: did you mean {meant}?";
 
         string[] options = [.. command.Options.Concat(Inherited(parsed.CommandResult)).Select(o => o.Name)];
         // Search all tokens: an unknown option is parsed as an argument where one is expected. Omit its value, which may be a secret.
         foreach (var name in parsed.Tokens.Select(t => t.Value.Split('=')[0]).Where(t => t is ['-', '-', _, ..]).Except(options))
             if (NearestName.Find(name[2..], options.Select(o => o.TrimStart('-'))) is { } near)
-                return $"'{name}' is no option: did you mean --{near}?";
+                return $"'{name}' is not an option: did you mean --{near}?";
         return null;
     }
 
@@ -49,9 +49,9 @@ internal static class Mistakes
             TypeCode.Int32 or TypeCode.Int64 or TypeCode.UInt64 => "a whole number",
             TypeCode.Double or TypeCode.Decimal => "a number",
             TypeCode.Boolean => "true or false",
-            _ => "another kind of value",
+            _ => "a different type of value",
         };
         var wrong = error.SymbolResult!.Tokens.FirstOrDefault(t => error.Message.Contains($"'{t.Value}'", StringComparison.Ordinal));
-        return wrong is null ? $"{name} takes {kind}." : $"{name} takes {kind}; '{wrong.Value}' is not that.";
+        return wrong is null ? $"{name} takes {kind}." : $"{name} takes {kind}; got '{wrong.Value}'.";
     }
 }

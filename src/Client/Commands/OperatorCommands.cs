@@ -16,24 +16,24 @@ internal static class OperatorCommands
         yield return Fault(
             common, "kill", FaultKinds.Kill, "Kill a process or a whole site.",
             Target("silo, gateway or store by name (a-1, gateway-a, store-b), or site:a for a whole site"),
-            For("how long a killed site stays down; a process is restarted at once"));
+            For("how long a killed site stays down; a single process restarts immediately"));
         yield return Fault(
-            common, "erase", FaultKinds.Erase, "Kill a hub or a store and delete its data: it comes back empty.",
+            common, "erase", FaultKinds.Erase, "Kill a hub or a store and delete its data. It restarts empty.",
             Target("hub or store by name (hub-a, store-b)"), null);
         yield return Fault(
-            common, "pause", FaultKinds.Pause, "Halt a process (stop signal); it goes on by itself afterwards.",
-            Target("process by name, or site:a for a whole site"), For("how long it is halted"));
+            common, "pause", FaultKinds.Pause, "Suspend a process (SIGSTOP). It resumes automatically.",
+            Target("process by name, or site:a for a whole site"), For("how long it stays suspended"));
         yield return Resume(common);
         yield return Partition(common);
         yield return Delay(common);
         yield return Fault(
-            common, "fill", FaultKinds.Fill, "Have a store refuse writes, as one without memory does.",
-            Target("store by name (store-b); redis-server only"), For("how long it takes no more"));
+            common, "fill", FaultKinds.Fill, "Make a store reject writes, as if it were out of memory.",
+            Target("store by name (store-b); redis-server only"), For("how long it rejects writes"));
         yield return Unfit(common);
         yield return Heal(common);
         yield return Start(common);
-        yield return Drain(common, "drain", "Send new calls to the other sites; running ones finish.", drain: true);
-        yield return Drain(common, "undrain", "Take a drain back.", drain: false);
+        yield return Drain(common, "drain", "Send new calls to the other sites; calls in flight finish.", drain: true);
+        yield return Drain(common, "undrain", "Send calls to a drained site again.", drain: false);
     }
 
     /// <summary>A fault that needs only a target and, unless it is instantaneous, a duration.</summary>
@@ -46,8 +46,8 @@ internal static class OperatorCommands
 
     private static Command Resume(CommonOptions common)
     {
-        var target = Target("as in pause");
-        return Make(common, "resume", "Let a halted process go on now.", [target], [], (p, admin, stop) =>
+        var target = Target("same as for 'pause'");
+        return Make(common, "resume", "Resume a paused process now.", [target], [], (p, admin, stop) =>
             EndAsync(common, p, admin, f => f.Kind == FaultKinds.Pause && f.Target == p.GetValue(target),
                 $"{p.GetValue(target)} is not paused", stop));
     }
@@ -55,11 +55,11 @@ internal static class OperatorCommands
     private static Command Partition(CommonOptions common)
     {
         var target = Target("silo by name (cut off from the other silos of its cluster), or link:a-b (link:a>b for one way)");
-        var time = For("how long it lasts");
+        var time = For("duration of the fault");
         var mode = new Option<string>("--mode")
         {
             Description =
-            "stall: connections stay open and carry nothing; refuse: they are closed and new ones refused. A link is always stalled",
+            "stall: connections stay open but carry nothing; refuse: they are closed and new ones refused. A link always stalls",
             DefaultValueFactory = _ => FaultKinds.Stall,
         };
         mode.AcceptOnlyFromAmong(FaultKinds.Stall, FaultKinds.Refuse);
@@ -69,7 +69,7 @@ internal static class OperatorCommands
             var name = p.GetValue(target)!;
             var isLink = name.StartsWith("link:", StringComparison.Ordinal);
             if (isLink && p.GetResult(mode) is { Implicit: false } && p.GetValue(mode) == FaultKinds.Refuse)
-                throw new UsageException("a link cannot refuse: leave --mode out, or name a silo.");
+                throw new UsageException("a link cannot refuse: omit --mode, or name a silo.");
             var kind = isLink ? FaultKinds.Cut : p.GetValue(mode)!;
             return StartAsync(
                 common, p, admin, new FaultRequest { Kind = kind, Target = name, DurationSeconds = Seconds(p, time) }, stop);
@@ -80,8 +80,8 @@ internal static class OperatorCommands
     {
         var target = Target("link:a-b, or link:a>b for one way");
         var delay = Durations.Argument("one-way delay, such as 40ms; at most 10s", ("0s", "10s"), unit: "ms");
-        var time = For("how long it lasts");
-        return Make(common, "delay", "Slow the link between the sites down.", [target, delay], [time], (p, admin, stop) => StartAsync(
+        var time = For("duration of the fault");
+        return Make(common, "delay", "Add latency to the link between the sites.", [target, delay], [time], (p, admin, stop) => StartAsync(
             common,
             p,
             admin,
@@ -95,10 +95,10 @@ internal static class OperatorCommands
 
     private static Command Unfit(CommonOptions common)
     {
-        var target = Target("silo by name, or site:a for all of a site");
-        var time = For("how long it lasts");
-        var hold = new Option<bool>("--hold") { Description = "their activations do not end, instead of failing" };
-        return Make(common, "unfit", "Have grains whose keys end with -1 fail when they are activated.", [target], [hold, time],
+        var target = Target("silo by name, or site:a for all silos of a site");
+        var time = For("duration of the fault");
+        var hold = new Option<bool>("--hold") { Description = "make activations hang instead of fail" };
+        return Make(common, "unfit", "Make activation fail for grains whose keys end in -1.", [target], [hold, time],
             (p, admin, stop) => StartAsync(
                 common, p, admin, new FaultRequest
                 {
@@ -110,7 +110,7 @@ internal static class OperatorCommands
     private static Command Heal(CommonOptions common)
     {
         var target = new Argument<string?>("TARGET")
-        { Description = "target or id of a fault; without it all faults end", Arity = ArgumentArity.ZeroOrOne };
+        { Description = "fault target or id (default: all faults)", Arity = ArgumentArity.ZeroOrOne };
         return Make(common, "heal", "End faults.", [target], [], (p, admin, stop) =>
             EndAsync(common, p, admin, f => p.GetValue(target) is not { } wanted || f.Target == wanted || f.Id == wanted,
                 p.GetValue(target) is { } name ? $"no fault is active on {name}" : null, stop));
@@ -118,8 +118,8 @@ internal static class OperatorCommands
 
     private static Command Start(CommonOptions common)
     {
-        var name = new Argument<string>("PROCESS") { Description = "silo, gateway, store, hub or member of the arbiter by name (store-b)" };
-        return Make(common, "start", "Start a process again that the local world has given up on.", [name], [], async (p, admin, stop) =>
+        var name = new Argument<string>("PROCESS") { Description = "silo, gateway, store, hub or arbiter member by name (store-b)" };
+        return Make(common, "start", "Restart a process that the local world has given up on.", [name], [], async (p, admin, stop) =>
         {
             var path = $"admin/processes/{Uri.EscapeDataString(p.GetValue(name)!)}/start";
             var process = await admin.SendJsonAsync(HttpMethod.Post, path, null, stop).ConfigureAwait(false);
@@ -129,7 +129,7 @@ internal static class OperatorCommands
 
     private static Command Drain(CommonOptions common, string name, string description, bool drain)
     {
-        var site = new Argument<string>("SITE") { Description = "id of the site" };
+        var site = new Argument<string>("SITE") { Description = "site id" };
         return Make(common, name, description, [site], [], async (p, admin, stop) =>
         {
             await admin.DrainAsync(p.GetValue(site)!, drain, stop).ConfigureAwait(false);

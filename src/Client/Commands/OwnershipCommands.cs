@@ -11,8 +11,8 @@ internal static class OwnershipCommands
     public static Command Create(CommonOptions common)
     {
         var root = new Command(
-            "ownership", "Show who owns which groups of strong state; move groups as planned. What only an operator at the arbiter "
-                + "does is in src/Operator.");
+            "ownership",
+                "Show which site owns each group of strong state, and move groups. For direct access to the arbiter, use src/Operator.");
         root.Subcommands.Add(Show(common));
         root.Subcommands.Add(Move(common));
         return root;
@@ -21,7 +21,7 @@ internal static class OwnershipCommands
     private static Command Show(CommonOptions common)
     {
         var command = new Command(
-            "show", "Show owner, holder, epoch, in-sync set and lease of every group. Exit code 1 when a group has no live owner.");
+            "show", "Show each group's owner, holder, epoch, in-sync set and lease. Exits 1 if a group has no live owner.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var document = await admin.GetOwnershipAsync(stop).ConfigureAwait(false);
@@ -32,12 +32,13 @@ internal static class OwnershipCommands
 
     private static Command Move(CommonOptions common)
     {
-        var to = new Argument<string?>("SITE") { Description = "site the groups are to go to", Arity = ArgumentArity.ZeroOrOne };
+        var to = new Argument<string?>("SITE") { Description = "destination site", Arity = ArgumentArity.ZeroOrOne };
         var groups = new Option<int[]>("--group")
-        { Description = "group to move; may be given again", HelpName = "N", AllowMultipleArgumentsPerToken = true };
+        { Description = "group to move; repeatable", HelpName = "N", AllowMultipleArgumentsPerToken = true };
         var all = new Option<bool>("--all") { Description = "all groups" };
-        var back = new Option<bool>("--back") { Description = "instead of SITE: each group to the site it prefers; all, unless some are named" };
-        var command = new Command("move", "Hand groups over to a site: no call fails and none is repeated. Exit code 1 when any stayed.")
+        var back = new Option<bool>("--back")
+        { Description = "instead of SITE: move groups to their preferred sites (default: all groups)" };
+        var command = new Command("move", "Hand groups over to a site without failing or repeating calls. Exits 1 if any did not move.")
         { to, groups, all, back };
         command.Validators.Add(result =>
         {

@@ -14,14 +14,12 @@ internal static class RepairCommand
         var site = new Option<string?>(
             "--site")
         {
-            Description = "site that compares itself with the others (default: the first; what "
-                + "differs is mended at both ends)", HelpName = "SITE"
+            Description = "site to compare with the others (default: the first); differences are repaired on both sides", HelpName = "SITE"
         };
         var partition = new Option<int?>("--partition") { Description = "partition to compare (default: all)", HelpName = "N" };
         partition.BetweenIfGiven(0, DigestPage.Partitions - 1);
         var command = new Command(
-            "repair", "Compare the sites' replicated state by digests and exchange what differs. Exit code 1 when "
-                + "something differs still.");
+            "repair", "Compare the sites' replicated state by digest, and exchange the differences. Exits 1 if any remain.");
         command.Options.Add(site);
         command.Options.Add(partition);
         return common.WithAdmin(command, async (parsed, admin, stop) =>

@@ -12,15 +12,15 @@ internal static class ReplicationCommands
 {
     public static Command Create(CommonOptions common)
     {
-        var root = new Command("replication", "Show how replication stands; list, replay and drop events that could not be applied.")
+        var root = new Command("replication", "Show replication status; list, replay and drop events that could not be applied.")
         { Status(common), Parked(common) };
         root.Subcommands.Add(
-            Act(common, "replay", "Try parked events again. Those that are applied are parked no longer. "
-                + "Exit code 1 when any stays.", (admin, act, stop) => admin.ReplayAsync(act, stop)));
+            Act(common, "replay", "Retry parked events. Applied events are unparked. Exits 1 if any remain parked.",
+                (admin, act, stop) => admin.ReplayAsync(act, stop)));
         root.Subcommands.Add(
             Act(common, "drop",
-                "Forget parked events. What they say is lost at this site unless it arrives in another way: "
-                + "the sites may differ by it.", (admin, act, stop) => admin.DropAsync(act, stop)));
+                "Discard parked events. This site loses their changes unless they arrive another way, so the sites may diverge.",
+                (admin, act, stop) => admin.DropAsync(act, stop)));
         return root;
     }
 
@@ -37,8 +37,8 @@ internal static class ReplicationCommands
 
     private static Command Parked(CommonOptions common)
     {
-        var site = SiteOption("site whose parked events are listed (default: all sites)");
-        var command = new Command("parked", "List events that were received and could not be applied.") { site };
+        var site = SiteOption("only this site's parked events (default: all sites)");
+        var command = new Command("parked", "List events that were received but could not be applied.") { site };
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             string[] sites = parsed.GetValue(site) is { } one

@@ -12,17 +12,17 @@ internal static class ReservationCommands
 {
     public static Command Create(CommonOptions common)
     {
-        var sku = new Argument<string>("SKU") { Description = "key of the product" };
-        var handle = new Argument<string>("HANDLE") { Description = "handle or id of the reservation, as 'list' shows them" };
+        var sku = new Argument<string>("SKU") { Description = "product key" };
+        var handle = new Argument<string>("HANDLE") { Description = "reservation handle or id, as shown by 'list'" };
         var list = new Command("list", "Show the open reservations of a product, largest first.") { sku };
         list.SetAction((parsed, stop) => RunAsync<OpenReservation[]>(parsed, HttpMethod.Get, "", Show, stop));
         var force = new Option<bool>("--force")
-        { Description = "also one without an expiry, which may be an order's; needs the role break" };
-        var release = new Command("release", "Give one back.") { sku, handle, force };
+        { Description = "release it even if it has no expiry and may belong to an order; requires the role 'break'" };
+        var release = new Command("release", "Release a reservation.") { sku, handle, force };
         release.SetAction((parsed, stop) => RunAsync<StockLevel>(
             parsed, HttpMethod.Delete, $"/{Uri.EscapeDataString(parsed.GetValue(handle)!)}{(parsed.GetValue(force) ? "/force" : "")}",
             (console, stock) => console.WriteLine($"released: {stock.Available} of {stock.OnHand} are available"), stop));
-        return new Command("reservations", "Find and release what holds a product's stock.") { list, release };
+        return new Command("reservations", "List and release a product's stock reservations.") { list, release };
 
         async Task RunAsync<T>(ParseResult parsed, HttpMethod method, string rest, Action<IAnsiConsole, T> show, CancellationToken stop)
         {

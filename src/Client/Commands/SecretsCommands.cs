@@ -11,14 +11,14 @@ internal static class SecretsCommands
     public static Command Create(CommonOptions common)
     {
         var folders = new Argument<string[]>("FOLDER")
-        { Description = "folders with all copies of the keys (default: the local world's)", Arity = ArgumentArity.ZeroOrMore };
+        { Description = "folders holding every copy of the keys (default: the local world's)", Arity = ArgumentArity.ZeroOrMore };
         var step = new Option<RotationStep?>("--step")
-        { Description = "take one step only, where the files have to be copied to other hosts after each", HelpName = "add|use|drop" };
+        { Description = "run a single step, so you can copy the files to other hosts between steps", HelpName = "add|use|drop" };
         var overlap = Durations.Option(
-            "--overlap", "time between two steps: processes read keys within a second, and calls under way need the rest",
+            "--overlap", "time between steps: a second for processes to reload keys, the rest for calls in flight",
             ("2s", "24h"), "15s");
         var rotate = new Command(
-            "rotate", "Replace keys and the stores' passwords while everything runs. May be repeated after an interruption.")
+            "rotate", "Rotate keys and store passwords without downtime. Safe to rerun after an interruption.")
         { folders, step, overlap };
         rotate.SetAction(async (parsed, stop) =>
         {
@@ -32,10 +32,10 @@ internal static class SecretsCommands
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                throw new UsageException($"{error.Message} Name the folders with the keys, as a user who may write them.");
+                throw new UsageException($"{error.Message} Specify the key folders, and run as a user with write access to them.");
             }
         });
-        return new Command("secrets", "Keys of a running installation.") { rotate };
+        return new Command("secrets", "Manage the keys of a running installation.") { rotate };
     }
 
     private static async Task RotateAsync(KeyFiles files, RotationStep? only, TimeSpan overlap, Screen screen, CancellationToken stop)

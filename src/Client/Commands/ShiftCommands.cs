@@ -15,30 +15,29 @@ internal static class ShiftCommands
 
     public static Command Shift(CommonOptions common)
     {
-        var to = new Option<string>("--to") { Description = "site that gets the traffic", HelpName = "SITE", Required = true };
+        var to = new Option<string>("--to") { Description = "destination site", HelpName = "SITE", Required = true };
         var share = new Option<string>("--share")
         {
-            Description = "percent of the calls after each step; 0 gives them back", HelpName = "N[,N]",
+            Description = "percentage of calls after each step; 0 shifts them back", HelpName = "N[,N]",
             DefaultValueFactory = _ => "10,50,100"
         };
-        var every = Durations.Option("--every", "shortest time between two steps", usual: "30s");
+        var every = Durations.Option("--every", "minimum time between steps", usual: "30s");
         (Option<string?> Option, string Member)[] scopes =
         [
             (new("--tenant") { Description = "only calls of this tenant" }, "tenant"),
             (new("--grain") { Description = "only calls to this grain type" }, "grain"),
             (new("--key") { Description = "only calls to this key" }, "key"),
-            (new("--route") { Description = "only requests below this path" }, "route"),
-            (new("--from-key") { Description = "only keys from this one on" }, "keyFrom"),
-            (new("--to-key") { Description = "only keys before this one" }, "keyTo"),
+            (new("--route") { Description = "only requests under this path" }, "route"),
+            (new("--from-key") { Description = "start of the key range (inclusive)" }, "keyFrom"),
+            (new("--to-key") { Description = "end of the key range (exclusive)" }, "keyTo"),
         ];
         var limits = new ShiftLimitOptions();
-        var groups = new Option<bool>("--groups") { Description = "hand over the same share of the groups of strong state" };
-        var force = new Option<bool>("--force") { Description = "also when the site would be too busy; recorded" };
-        var noWait = new Option<bool>("--no-wait") { Description = "only begin it" };
+        var groups = new Option<bool>("--groups") { Description = "also hand over the same share of strong-state groups" };
+        var force = new Option<bool>("--force") { Description = "shift even if the site would be overloaded; this is recorded" };
+        var noWait = new Option<bool>("--no-wait") { Description = "start it and return immediately" };
         var command = new Command(
-            "shift", "Move traffic to a site in steps. The gateways carry it out, also when this command ends; they go "
-                + "back when the site leaves "
-                + "its limits. Exit code 1 then.");
+            "shift", "Move traffic to a site in steps. The gateways carry on if this command ends. If the site exceeds its limits, they "
+                + "roll back and the command exits 1.");
         foreach (var option in new Option[] { to, share, every, groups, force, noWait }) command.Options.Add(option);
         foreach (var (option, _) in scopes) command.Options.Add(option);
         limits.AddTo(command);
@@ -64,8 +63,8 @@ internal static class ShiftCommands
 
     public static Command Stop(CommonOptions common)
     {
-        var back = new Option<bool>("--back") { Description = "give back what it has moved; otherwise the share stays as it is" };
-        var command = new Command("stop", "Stop the shift that is under way.") { back };
+        var back = new Option<bool>("--back") { Description = "roll back the shifted traffic (default: keep the current share)" };
+        var command = new Command("stop", "Stop the shift in progress.") { back };
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var traffic = await admin.StopShiftAsync(parsed.GetValue(back), stop).ConfigureAwait(false);
@@ -140,17 +139,17 @@ internal static class ShiftCommands
     /// <exception cref="UsageException">They are not shares.</exception>
     public static int[] Shares(string text) => [.. text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(part => int.TryParse(part.TrimEnd('%'), NumberStyles.None, CultureInfo.InvariantCulture, out var percent) && percent <= 100
-            ? percent : throw new UsageException($"--share takes whole numbers from 0 to 100, as 10,50,100; '{part}' is not that."))];
+            ? percent : throw new UsageException($"--share takes whole numbers from 0 to 100, such as 10,50,100; got '{part}'."))];
 }
 
 /// <summary>Limits a site must stay within as it gets more traffic.</summary>
 internal sealed class ShiftLimitOptions
 {
     private readonly Option<double?> _failed = new("--max-failed")
-    { Description = "most failed calls, in percent (default 1)", HelpName = "PERCENT" };
+    { Description = "maximum percentage of failed calls (default 1)", HelpName = "PERCENT" };
     private readonly Option<GivenTime?> _latency =
-        Durations.Option("--max-latency", "longest mean duration of a call (default 500ms)", unit: "ms");
-    private readonly Option<GivenTime?> _lag = Durations.Option("--max-lag", "how far the sites may be behind each other (default 10s)");
+        Durations.Option("--max-latency", "maximum mean call latency (default 500ms)", unit: "ms");
+    private readonly Option<GivenTime?> _lag = Durations.Option("--max-lag", "maximum replication lag (default 10s)");
 
     public ShiftLimitOptions() => _failed.BetweenIfGiven(0, 100);
 

@@ -12,15 +12,15 @@ internal sealed class ShopCommands
 {
     private readonly CommonOptions _common;
     private readonly Option<string?> _prefer = new("--prefer-site")
-    { Description = "site that should serve the call while it is healthy", HelpName = "SITE", Recursive = true };
+    { Description = "preferred site, used while it is healthy", HelpName = "SITE", Recursive = true };
     private readonly Option<string?> _key = new("--idempotency-key")
-    { Description = "names the change: the same key again takes effect once", HelpName = "KEY", Recursive = true };
+    { Description = "identifies the change: repeating it with the same key takes effect once", HelpName = "KEY", Recursive = true };
     private readonly Option<string?> _session = new("--session")
-    { Description = "token of an earlier call, to read what it wrote", HelpName = "TOKEN", Recursive = true };
+    { Description = "session token from an earlier call, to read that call's writes", HelpName = "TOKEN", Recursive = true };
     private readonly Option<GivenTime?> _staleness =
-        Durations.Option("--max-staleness", "oldest replicated state to accept", unit: "ms").ForSubcommands();
+        Durations.Option("--max-staleness", "maximum staleness of replicated state", unit: "ms").ForSubcommands();
     private readonly Option<bool> _duplicate = new("--allow-duplicate")
-    { Description = "let a replicated write be repeated in the other site", Recursive = true };
+    { Description = "allow a replicated write to be retried in the other site", Recursive = true };
 
     private ShopCommands(CommonOptions common) => _common = common;
 
@@ -36,42 +36,43 @@ internal sealed class ShopCommands
 
     private IEnumerable<Command> Commands()
     {
-        var sku = Key("SKU", "key of the product");
-        var cart = Key("CART", "id of the cart");
+        var sku = Key("SKU", "product key");
+        var cart = Key("CART", "cart id");
         yield return Browse();
         yield return PutProduct();
-        yield return Make("remove-product", "Take a product out of the catalogue.", [sku], (p, client, call, stop) =>
+        yield return Make("remove-product", "Remove a product from the catalogue.", [sku], (p, client, call, stop) =>
             Run(p, client.RemoveProductAsync(Value(p, sku), call, stop), (console, gone) => console.WriteLine($"{gone.Sku} is removed")));
-        yield return Make("add", "Put a quantity of a product into a cart.", [cart, sku, Quantity(1)], (p, client, call, stop) =>
+        yield return Make("add", "Add a product to a cart.", [cart, sku, Quantity(1)], (p, client, call, stop) =>
             Run(p, client.AddToCartAsync(Value(p, cart), new CartLine(Value(p, sku), p.GetValue<long>("QUANTITY")), call, stop), ShowCart));
-        yield return Make("remove", "Take a product out of a cart.", [cart, sku], (p, client, call, stop) =>
+        yield return Make("remove", "Remove a product from a cart.", [cart, sku], (p, client, call, stop) =>
             Run(p, client.RemoveFromCartAsync(Value(p, cart), Value(p, sku), call, stop), ShowCart));
         yield return Make(
             "cart", "Show a cart.", [cart], (p, client, call, stop) => Run(p, client.GetCartAsync(Value(p, cart), call, stop), ShowCart));
         yield return Stock();
         yield return Reserve();
-        var reservation = Key("ID", "id of the reservation");
-        yield return Make("release", "Give a reservation back.", [sku, reservation], (p, client, call, stop) =>
+        var reservation = Key("ID", "reservation id");
+        yield return Make("release", "Release a reservation.", [sku, reservation], (p, client, call, stop) =>
             Run(p, client.ReleaseAsync(Value(p, sku), Value(p, reservation), call, stop), ShowStock));
         yield return Checkout();
-        var order = Key("ORDER", "id of the order");
+        var order = Key("ORDER", "order id");
         yield return Make(
             "order", "Show an order.", [order], (
                 p, client, call, stop) => Run(p, client.GetOrderAsync(Value(p, order), call, stop), ShowOrder));
         yield return StoreCredit();
-        yield return Make("best-sellers", "Show what sold best today, in the orders of all sites.", [], (p, client, call, stop) =>
+        yield return Make("best-sellers", "Show today's best sellers across all sites.", [], (p, client, call, stop) =>
             Run(p, client.GetBestSellersAsync(call, stop), ShowBestSellers));
-        yield return Make("view", "Look at a product page: counts one view.", [sku], (p, client, call, stop) =>
+        yield return Make("view", "View a product page, counting one view.", [sku], (p, client, call, stop) =>
             Run(p, client.AddViewAsync(Value(p, sku), call, stop), ShowViews));
-        yield return Make("views", "Show how often a product page was looked at.", [sku], (p, client, call, stop) =>
+        yield return Make("views", "Show a product page's view count.", [sku], (p, client, call, stop) =>
             Run(p, client.GetViewsAsync(Value(p, sku), call, stop), ShowViews));
     }
 
     private Command Browse()
     {
         var sku = new Argument<string?>("SKU")
-        { Description = "key of one product; without it the catalogue is listed", Arity = ArgumentArity.ZeroOrOne };
-        var limit = new Option<int>("--limit") { Description = "most products to list", HelpName = "N", DefaultValueFactory = _ => 50 };
+        { Description = "product key (default: list the catalogue)", Arity = ArgumentArity.ZeroOrOne };
+        var limit = new Option<int>("--limit")
+        { Description = "maximum number of products to list", HelpName = "N", DefaultValueFactory = _ => 50 };
         var command = Make("browse", "Show the catalogue, or one product.", [sku], (p, client, call, stop) => p.GetValue(sku) is { } one
             ? Run(p, client.GetProductAsync(one, call, stop), (console, product) => ShowProducts(console, new ProductPage([product], null)))
             : Run(p, client.ListProductsAsync(p.GetValue(limit), null, call, stop), ShowProducts));
@@ -81,7 +82,7 @@ internal sealed class ShopCommands
 
     private Command PutProduct()
     {
-        var sku = Key("SKU", "key of the product");
+        var sku = Key("SKU", "product key");
         var name = new Argument<string>("NAME") { Description = "display name" };
         var price = new Argument<decimal>("PRICE") { Description = "price with at most two decimals, e.g. 12.50", CustomParser = Price };
         return Make("put-product", "Create a product or replace its name and price.", [sku, name, price], (p, client, call, stop) => Run(
@@ -92,7 +93,7 @@ internal sealed class ShopCommands
 
     private Command Stock()
     {
-        var sku = Key("SKU", "key of the product");
+        var sku = Key("SKU", "product key");
         var set = new Option<long?>("--set") { Description = "set the quantity on hand", HelpName = "QUANTITY" };
         var command = Make("stock", "Show the stock of a product, or set it.", [sku], (p, client, call, stop) =>
             Run(p, p.GetValue(set) is { } onHand
@@ -103,9 +104,9 @@ internal sealed class ShopCommands
 
     private Command Reserve()
     {
-        var sku = Key("SKU", "key of the product");
+        var sku = Key("SKU", "product key");
         var id = new Option<string?>("--id")
-        { Description = "id of the reservation: the same id again reserves once (default: a new one)", HelpName = "ID" };
+        { Description = "reservation id; repeating an id reserves once (default: a new id)", HelpName = "ID" };
         var command = Make("reserve", "Reserve a quantity of a product for a day.", [sku, Quantity(1)], (p, client, call, stop) => Run(
             p,
             client.ReserveAsync(Value(p, sku), p.GetValue(id) ?? NewId("reservation"), p.GetValue<long>("QUANTITY"), call, stop),
@@ -120,10 +121,10 @@ internal sealed class ShopCommands
 
     private Command Checkout()
     {
-        var cart = Key("CART", "id of the cart");
+        var cart = Key("CART", "cart id");
         var id = new Option<string?>("--order")
-        { Description = "id of the order: the same id again orders once (default: a new one)", HelpName = "ID" };
-        var command = Make("checkout", "Order what is in a cart, all or nothing.", [cart], (p, client, call, stop) =>
+        { Description = "order id; repeating an id orders once (default: a new id)", HelpName = "ID" };
+        var command = Make("checkout", "Order the contents of a cart, all or nothing.", [cart], (p, client, call, stop) =>
             Run(p, client.PlaceOrderAsync(p.GetValue(id) ?? NewId("order"), Value(p, cart), call, stop), ShowOrder));
         command.Options.Add(id);
         return command;
@@ -131,27 +132,28 @@ internal sealed class ShopCommands
 
     private Command StoreCredit()
     {
-        var (customer, amount, id) = (Key("CUSTOMER", "id of the customer"), Amount(leastCents: 0), Key("ID", "id of the transfer"));
-        return new Command("credit", "Store credit: show it, set it, send it to another customer.")
+        var (customer, amount, id) = (Key("CUSTOMER", "customer id"), Amount(leastCents: 0), Key("ID", "transfer id"));
+        return new Command("credit", "Show, set and transfer store credit.")
         {
-            Make("show", "Show the credit of a customer.", [customer], (p, client, call, stop) =>
+            Make("show", "Show a customer's credit.", [customer], (p, client, call, stop) =>
                 Run(p, client.GetCreditAsync(Value(p, customer), call, stop),
                     (console, has) => ShowCredit(console, Value(p, customer), has))),
-            Make("set", "Set the credit of a customer.", [customer, amount], (p, client, call, stop) => Run(
+            Make("set", "Set a customer's credit.", [customer, amount], (p, client, call, stop) => Run(
                 p, client.SetCreditAsync(Value(p, customer), p.GetValue(amount), call, stop),
                 (console, has) => ShowCredit(console, Value(p, customer), has))),
             Transfer(),
-            Make("transfer-status", "Show a transfer of the last 24 hours. If staff do not find it, attempts under way are ended.", [id],
+            Make("transfer-status",
+                "Show a transfer from the last 24 hours. For staff, a transfer that is not found has its running attempts aborted.", [id],
                 (p, client, call, stop) => Run(p, client.GetTransferAsync(Value(p, id), call, stop), ShowTransfer)),
         };
     }
 
     private Command Transfer()
     {
-        var (from, to, amount) = (Key("FROM", "customer who gives"), Key("TO", "customer who gets"), Amount(leastCents: 1));
+        var (from, to, amount) = (Key("FROM", "paying customer"), Key("TO", "receiving customer"), Amount(leastCents: 1));
         var id = new Option<string?>("--id")
-        { Description = "id of the transfer: the same id again transfers once (default: a new one)", HelpName = "ID" };
-        var command = Make("transfer", "Send credit to another customer, at both or not at all.", [from, to, amount], SendAsync);
+        { Description = "transfer id; repeating an id transfers once (default: a new id)", HelpName = "ID" };
+        var command = Make("transfer", "Transfer credit to another customer atomically.", [from, to, amount], SendAsync);
         command.Options.Add(id);
         return command;
 
@@ -257,7 +259,7 @@ internal sealed class ShopCommands
         if (decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var price)
             && price <= ShopLimits.PriceCents / 100m && decimal.Round(price, 2) == price)
             return price;
-        result.AddError($"PRICE takes 0 to {ShopLimits.PriceCents / 100} with at most two decimals, e.g. 12.50; '{text}' is not that.");
+        result.AddError($"PRICE takes 0 to {ShopLimits.PriceCents / 100} with at most two decimals, e.g. 12.50; got '{text}'.");
         return 0;
     }
 
@@ -272,8 +274,7 @@ internal sealed class ShopCommands
                 && amount >= leastCents / 100m && amount <= ShopLimits.CreditCents / 100m && decimal.Round(amount, 2) == amount)
                 return (long)(amount * 100);
             result.AddError(
-                $"AMOUNT takes {Cents(leastCents)} to {ShopLimits.CreditCents / 100} with at most two decimals; "
-                + $"'{text}' is not that.");
+                $"AMOUNT takes {Cents(leastCents)} to {ShopLimits.CreditCents / 100} with at most two decimals; got '{text}'.");
             return 0;
         },
     };

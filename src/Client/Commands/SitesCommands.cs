@@ -12,24 +12,24 @@ internal static class SitesCommands
     public static Command Create(CommonOptions common)
     {
         var root = new Command(
-            "sites", "Show which sites take part in replicated state; register or remove one. What was removed in one site is forgotten "
-                + "when all registered ones have confirmed it.");
+            "sites", "List, register or remove the sites that take part in replication. Tombstones are deleted once all registered "
+                + "sites have confirmed them.");
         root.Subcommands.Add(List(common));
         root.Subcommands.Add(
             Act(common, "register",
-                "Register a site, new or back after it was removed. Everything is compared with it. Exit code 1 when a "
-                + "site did not do it: repeat.", remove: false));
+                "Register a new or previously removed site, and compare all state with it. Exits 1 if a site did not apply "
+                + "the change; rerun it then.", remove: false));
         root.Subcommands.Add(Act(
             common, "remove",
-            "Remove a site that will not come back soon, so that the others forget without it. What it writes to grains they have "
-            + "forgotten is lost. Exit code 1 when a site did not do it: repeat.",
+            "Remove a site that will not return soon, so that the others can delete tombstones without it. Its writes to grains they have "
+            + "deleted are lost. Exits 1 if a site did not apply the change; rerun it then.",
             remove: true));
         return root;
     }
 
     private static Command List(CommonOptions common)
     {
-        var command = new Command("list", "Show what each site knows. Exit code 1 when they differ or one does not answer.");
+        var command = new Command("list", "Show each site's list of sites. Exits 1 if the lists differ or a site does not respond.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var document = await admin.GetSitesAsync(stop).ConfigureAwait(false);

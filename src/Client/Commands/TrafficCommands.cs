@@ -15,11 +15,11 @@ internal static class TrafficCommands
 {
     public static Command Create(CommonOptions common)
     {
-        var root = new Command("traffic", "Show and change by which rules calls go to sites; explain one call; shift traffic in steps.")
+        var root = new Command("traffic", "Show and change routing rules, explain a call's route, and shift traffic in steps.")
         { Show(common), TrafficEditCommand.Create(common) };
         root.Subcommands.Add(
-            OfFile(common, "apply", "Put the policy of a file in force, whole or not at all. What it does not say stays.", isCheck: false));
-        root.Subcommands.Add(OfFile(common, "check", "Say whether a policy could be put in force, and change nothing.", isCheck: true));
+            OfFile(common, "apply", "Apply a policy file atomically. Omitted settings keep their values.", isCheck: false));
+        root.Subcommands.Add(OfFile(common, "check", "Validate a policy without applying it.", isCheck: true));
         root.Subcommands.Add(Explain(common));
         root.Subcommands.Add(ShiftCommands.Shift(common));
         root.Subcommands.Add(ShiftCommands.Stop(common));
@@ -28,7 +28,7 @@ internal static class TrafficCommands
 
     private static Command Show(CommonOptions common)
     {
-        var command = new Command("show", "Show rules, weights, drains and the last shift, and how the sites are.");
+        var command = new Command("show", "Show rules, weights, drains, the last shift and site health.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var traffic = await admin.GetTrafficAsync(stop).ConfigureAwait(false);
@@ -39,7 +39,7 @@ internal static class TrafficCommands
 
     private static Command OfFile(CommonOptions common, string name, string description, bool isCheck)
     {
-        var file = new Argument<string>("FILE") { Description = "the policy as JSON; comments are welcome" };
+        var file = new Argument<string>("FILE") { Description = "policy file in JSON; comments are allowed" };
         var command = new Command(name, description);
         command.Arguments.Add(file);
         command.SetAction(async (parsed, stop) =>
@@ -83,23 +83,23 @@ internal static class TrafficCommands
             (Of("--order", "an order"), "shop.order", "/shop/orders/"),
         ];
         var grain = new Option<string?>("--grain") { Description = "any grain", HelpName = "TYPE/KEY" };
-        var route = new Option<string?>("--route") { Description = "path of the request, if not the usual one", HelpName = "PATH" };
+        var route = new Option<string?>("--route") { Description = "request path, if not the default", HelpName = "PATH" };
         var header = new Option<string[]>(
             "--header")
-        { Description = "a header of the request; may be given again", HelpName = "'NAME: VALUE'" };
+        { Description = "request header; repeatable", HelpName = "'NAME: VALUE'" };
         var claim = new Option<string[]>(
             "--claim")
-        { Description = "a claim of the caller's token; may be given again", HelpName = "NAME=VALUE" };
-        var from = new Option<string?>("--from") { Description = "address of the caller", HelpName = "IP" };
-        var write = new Option<bool>("--write") { Description = "the call writes" };
-        var command = new Command("explain", "Say which site would serve a call, by which rule, and why not the others.");
+        { Description = "claim in the caller's token; repeatable", HelpName = "NAME=VALUE" };
+        var from = new Option<string?>("--from") { Description = "the caller's address", HelpName = "IP" };
+        var write = new Option<bool>("--write") { Description = "treat the call as a write" };
+        var command = new Command("explain", "Show which site would serve a call, by which rule, and why the others would not.");
         foreach (var thing in things) command.Options.Add(thing.Key);
         foreach (var option in new Option[] { grain, route, header, claim, from, write }) command.Options.Add(option);
         command.SetAction(async (parsed, stop) =>
         {
             var named = things.Where(t => parsed.GetValue(t.Key) is not null).ToArray();
             if (named.Length + (parsed.GetValue(grain) is null ? 0 : 1) != 1)
-                throw new UsageException("name one thing: --cart, --product, --stock, --order or --grain.");
+                throw new UsageException("specify exactly one of --cart, --product, --stock, --order or --grain.");
             var parts = parsed.GetValue(grain)?.Split('/', 2);
             if (parts is { Length: 1 }) throw new UsageException("--grain takes TYPE/KEY, e.g. shop.cart/ann.");
             var (type, key) = parts is null ? (named[0].Grain, parsed.GetValue(named[0].Key)!) : (parts[0], parts[1]);
@@ -125,7 +125,7 @@ internal static class TrafficCommands
         {
             var at = text.IndexOf(between, StringComparison.Ordinal);
             if (at <= 0) throw new UsageException(
-                $"{option} takes a name and a value with '{between}' between them; '{text}' is not that.");
+                $"{option} takes a name and a value separated by '{between}'; got '{text}'.");
             pairs[text[..at].Trim()] = text[(at + 1)..].Trim();
         }
 

@@ -31,8 +31,8 @@ internal static class TrafficEditCommand
     public static Command Create(CommonOptions common)
     {
         var command = new Command(
-            "edit", "Open the policy in your editor ($VISUAL, $EDITOR), and put in force what you save. After a mistake it opens again; "
-                + "change nothing to give up.");
+            "edit", "Edit the policy in $VISUAL or $EDITOR, and apply it on exit. The editor reopens after an error; exit "
+                + "without changes to cancel.");
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             var screen = common.Screen(parsed);
@@ -48,7 +48,7 @@ internal static class TrafficEditCommand
             }
             catch (AdminException failed)
             {
-                throw new AdminException(failed.Slug, failed.Outcome, $"{failed.Message} What you typed is in {path}", failed);
+                throw new AdminException(failed.Slug, failed.Outcome, $"{failed.Message} Your edits are saved in {path}", failed);
             }
             finally
             {
@@ -158,7 +158,7 @@ internal static class TrafficEditCommand
             await process.WaitForExitAsync(stop).ConfigureAwait(false);
             if (process.ExitCode != 0)
                 throw new UsageException(
-                    $"the editor '{editor}' ended with exit code {process.ExitCode}; nothing was changed. Set EDITOR to one that works.");
+                    $"the editor '{editor}' exited with code {process.ExitCode}; nothing was changed. Set EDITOR to one that works.");
         }
         catch (System.ComponentModel.Win32Exception error)
         {

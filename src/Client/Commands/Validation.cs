@@ -27,7 +27,7 @@ internal static class Validation
         if (result.Tokens is [{ Value: var text }] && text.Contains(',', StringComparison.Ordinal)
             && (typeof(T) == typeof(double) || typeof(T) == typeof(double?)))
         {
-            result.AddError($"{option.Name} takes a number such as 1.5, with a point; '{text}' is not that.");
+            result.AddError($"{option.Name} takes a number with a decimal point, such as 1.5; got '{text}'.");
             return;
         }
 
@@ -44,6 +44,6 @@ internal static class Validation
 
         if (isOutside(value))
             result.AddError(
-                string.Create(CultureInfo.InvariantCulture, $"{option.Name} takes {least} to {most}{unit}; {value} is not that."));
+                string.Create(CultureInfo.InvariantCulture, $"{option.Name} takes {least} to {most}{unit}; got {value}."));
     }
 }

@@ -15,13 +15,13 @@ internal static class VerifyCommand
     public static Command Create(CommonOptions common)
     {
         var sites = new Option<string?>("--sites")
-        { Description = "sites to compare (default: those the gateway knows)", HelpName = "SITE,SITE" };
+        { Description = "sites to compare (default: all that the gateway knows)", HelpName = "SITE,SITE" };
         var wait = Durations.Option(
-            "--wait", "how long what differs is looked at again, since a site that is written to is behind for a moment",
+            "--wait", "how long to recheck differences, since replication lags briefly under writes",
             ("0s", "24h"), "10s");
         var command = new Command(
-            "verify", "Compare the sites' replicated state, state by state. Exit code 0: identical; 1: something differs, "
-                + "or a site did not answer.");
+            "verify", "Compare the sites' replicated state, state by state. Exits 0 if identical, 1 if anything differs "
+                + "or a site does not respond.");
         command.Options.Add(sites);
         command.Options.Add(wait);
         return common.WithAdmin(command, async (parsed, admin, stop) =>
@@ -30,7 +30,7 @@ internal static class VerifyCommand
                 ? given.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 : [.. (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites.Select(s => s.Site.Value)];
             if (named.Distinct(StringComparer.Ordinal).Count() < 2)
-                throw new UsageException("there is one site only to compare: name two with --sites A,B.");
+                throw new UsageException("only one site to compare: specify two with --sites A,B.");
             var screen = common.Screen(parsed);
             using var progress = new ProgressLines(screen);
             var result = await new StateVerifier(admin, named, TimeProvider.System)

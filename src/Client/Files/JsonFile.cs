@@ -35,13 +35,13 @@ internal sealed record JsonFile(string Name, byte[] Bytes)
         }
         catch (Exception error) when ((error.InnerException ?? error) is InvalidOperationException)
         {
-            mistake = new(1, "this is no JSON: a \\u in it stands for half of a character.");
+            mistake = new(1, "invalid JSON: a \\u escape is an unpaired surrogate.");
         }
         catch (JsonException error)
         {
             var what = error.Message.Contains("isFinalBlock", StringComparison.Ordinal)
                 ? "it is empty." : error.Message.Split(" LineNumber:")[0];
-            mistake = new((int)(error.LineNumber ?? 0) + 1, $"this is no JSON: {what}");
+            mistake = new((int)(error.LineNumber ?? 0) + 1, $"invalid JSON: {what}");
         }
 
         return null;

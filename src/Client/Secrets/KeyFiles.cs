@@ -30,7 +30,8 @@ internal sealed class KeyFiles : IDisposable
             _files.Add(new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, bufferSize: 0));
         if (_files.Count == 0)
             throw new UsageException(
-                $"there are no keys in {string.Join(", ", folders)}: name a local world, or what deploy/make-secrets wrote.");
+                $"there are no keys in {string.Join(", ", folders)}: specify a local world's folder, or the "
+                + "output of deploy/make-secrets.");
     }
 
     /// <summary>Applies a step to some keys, all or none.</summary>
@@ -112,10 +113,11 @@ internal static class KeyRotation
                 ?? new KeyRing(copies[0].Current, fresh, IsOtherNext: true),
             RotationStep.Use => begun is null ? copies[0] : new KeyRing(begun.Other!, begun.Current),
             _ => begun is null ? new KeyRing(copies[0].Current)
-                : throw new FormatException("has a new key that is not in use yet: take the step 'use' first."),
+                : throw new FormatException("has a new key that is not in use yet: run the step 'use' first."),
         };
         return copies.All(copy => copy.All.Contains(wanted.Current) && wanted.All.Contains(copy.Current))
             ? wanted
-            : throw new FormatException("differs between its files: name the folders of one installation, and begin with the step 'add'.");
+            : throw new FormatException(
+                "differs between its files: specify the folders of a single installation, and start with the step 'add'.");
     }
 }

@@ -55,7 +55,7 @@ public sealed class WorldLocator(WorldSettings settings)
     /// <summary>Addresses that an option names.</summary>
     internal static IReadOnlyList<Uri> Urls(string text, string option) =>
         text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is { Length: > 0 } named
-            ? [.. named.Select(url => Url(url, option))] : throw new UsageException($"{option} names no address: use http://host:port.");
+            ? [.. named.Select(url => Url(url, option))] : throw new UsageException($"{option} has no address: use http://host:port.");
 
     /// <summary>The admin key.</summary>
     /// <exception cref="UsageException">There is none.</exception>
@@ -68,7 +68,7 @@ public sealed class WorldLocator(WorldSettings settings)
     internal Func<string> FollowKey(string? option)
     {
         var file = settings.KeyFile ?? (option is not null
-            ? throw new UsageException($"{option} needs the admin key: name the file that holds it with --key-file FILE.")
+            ? throw new UsageException($"{option} needs the admin key: specify it with --key-file FILE.")
             : Path.Combine(Folder, "admin.key"));
         try
         {
@@ -78,7 +78,7 @@ public sealed class WorldLocator(WorldSettings settings)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
             throw new UsageException(
-                $"the key file '{file}' cannot be read ({e.Message}): name the file that holds the admin key with --key-file FILE.");
+                $"the key file '{file}' cannot be read ({e.Message}): specify the admin key with --key-file FILE.");
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, Time
         if (options.Users.Count > 0 && !_known.TryGetValue(link.Session.Connection, out _))
         {
             context.Complete(
-                new Error(ErrorCode.UnauthorizedAccess) { Description = "show a token that is signed with the hub's key first." });
+                new Error(ErrorCode.UnauthorizedAccess) { Description = "present a token signed with the hub's key first." });
             return;
         }
 
@@ -125,7 +125,7 @@ internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, Time
     {
         if (address != "$cbs") return Describe(request.ApplicationProperties);
         if (options.Users.Count > 0 && !SharedAccess.Holds(request.Body as string, options.Users, time.GetUtcNow()))
-            return (401, "the token is not signed with a key of this hub, or is over.", null);
+            return (401, "the token is not signed with a key of this hub, or has expired.", null);
         _known.AddOrUpdate(connection, this);
         return (202, "Accepted", null);
     }

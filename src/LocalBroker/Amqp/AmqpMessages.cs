@@ -87,7 +87,7 @@ internal static class AmqpMessages
         null => [],
         Data data => Bytes(data),
         DataList many => [.. Enumerable.Range(0, many.Count).SelectMany(i => Bytes(many[i]))],
-        _ => throw new NotSupportedException("only events whose body is bytes are taken."),
+        _ => throw new NotSupportedException("only events with a binary body are accepted."),
     };
 
     private static byte[] Bytes(Data data) =>

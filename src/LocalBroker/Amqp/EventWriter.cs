@@ -26,7 +26,7 @@ internal sealed class EventWriter(Func<Message, PartitionLog> partitionOf, int m
         if (bytes.Length > maxBytes)
         {
             messageContext.Complete(
-                new Error(global::Amqp.ErrorCode.MessageSizeExceeded) { Description = $"at most {maxBytes} bytes are taken." });
+                new Error(global::Amqp.ErrorCode.MessageSizeExceeded) { Description = $"at most {maxBytes} bytes are accepted." });
             return;
         }
 

@@ -70,7 +70,7 @@ internal sealed record LogRecord(
         var records = new List<LogRecord>();
         while (RecordBatch.TryRead(batches) is { } batch)
         {
-            if (batch.TotalBytes > batches.Length) throw Damaged("it is cut off");
+            if (batch.TotalBytes > batches.Length) throw Damaged("it is truncated");
             var count = batch.LastOffsetDelta + 1;
             var timestamp = BinaryPrimitives.ReadInt64BigEndian(batches[27..]);
             var body = Expand(batches[RecordBatch.HeaderBytes..batch.TotalBytes], batch.Attributes & CompressionMask);
@@ -142,7 +142,7 @@ internal sealed record LogRecord(
         var bits = 0UL;
         for (var shift = 0; ; shift += 7)
         {
-            if (place >= from.Length || shift >= 64) throw Damaged("a number has no end");
+            if (place >= from.Length || shift >= 64) throw Damaged("a varint is unterminated");
             var next = from[place++];
             bits |= (ulong)(next & 0x7f) << shift;
             if (next <= 0x7f) return (long)(bits >> 1) ^ -(long)(bits & 1);

@@ -36,7 +36,7 @@ internal sealed partial class PartitionLog : IDisposable
             var segment = new Segment(file.FullName, file.LastWriteTimeUtc);
             if (_segments.Count > 0 && Active.NextOffset != segment.BaseOffset)
                 throw new InvalidDataException(
-                    $"{folder}: the log stops at offset {Active.NextOffset} and goes on at {segment.BaseOffset}");
+                    $"{folder}: the log stops at offset {Active.NextOffset} and resumes at {segment.BaseOffset}");
             _segments.Add(segment);
             if (segment.Recover(isLast: file == files[^1], batch => _producers.Appended(batch)) is > 0 and var torn)
                 TornTailCut(_logger, file.FullName, torn, segment.NextOffset);
@@ -242,7 +242,7 @@ internal sealed partial class PartitionLog : IDisposable
         StorageFailed(_logger, failure, _folder);
     }
 
-    [LoggerMessage(LogLevel.Warning, "{Path}: {Bytes} bytes behind offset {NextOffset} were cut off; a crash tore their write")]
+    [LoggerMessage(LogLevel.Warning, "{Path}: truncated {Bytes} bytes after offset {NextOffset}, a torn write from a crash")]
     private static partial void TornTailCut(ILogger logger, string path, long bytes, long nextOffset);
 
     [LoggerMessage(LogLevel.Information, "{Folder}: retention moved the start of the log to offset {StartOffset}")]

@@ -63,6 +63,6 @@ internal sealed partial class Housekeeper(
             }
     }
 
-    [LoggerMessage(LogLevel.Error, "Retention failed; it is tried again")]
+    [LoggerMessage(LogLevel.Error, "Retention failed and will be retried")]
     private static partial void RetentionFailed(ILogger logger, Exception failure);
 }

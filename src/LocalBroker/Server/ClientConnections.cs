@@ -69,14 +69,15 @@ internal sealed partial class ClientConnections(
         var (key, version, correlation) = (request.Int16(), request.Int16(), request.Int32());
         request.NullableString();
         if (ApiTable.Find(key) is not { } api)
-            throw new MalformedRequestException($"API {key} version {version} is not served; ApiVersions lists what is");
+            throw new MalformedRequestException($"API {key} version {version} is not supported; see ApiVersions");
         if (!session.Authenticated && !api.BeforeLogIn)
-            throw new MalformedRequestException($"{api.Name} before a log-in; set security.protocol=SASL_PLAINTEXT, sasl.mechanism=PLAIN");
+            throw new MalformedRequestException(
+                $"{api.Name} before authentication; set security.protocol=SASL_PLAINTEXT, sasl.mechanism=PLAIN");
         var response = new ResponseWriter().Int32(correlation);
         if (version < api.Min || version > api.Max)
         {
             if (key != ApiTable.ApiVersionsKey)
-                throw new MalformedRequestException($"{api.Name} version {version} is not served; {api.Min} to {api.Max} are");
+                throw new MalformedRequestException($"{api.Name} version {version} is not supported; {api.Min} to {api.Max} are");
             SessionApis.WriteApiVersions(response, ErrorCode.UnsupportedVersion);
             return response;
         }

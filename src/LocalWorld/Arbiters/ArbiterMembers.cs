@@ -71,8 +71,7 @@ internal sealed class ArbiterMembers
     }
 
     private static WorldException Unusable(string file, string why) => new(
-        $"'{file}' says under which addresses the arbiter's members know each other, and cannot be used: {why} Restore it, or choose "
-        + $"another folder with --data.");
+        $"'{file}' lists the arbiter members' addresses, but cannot be used: {why} Restore it, or choose another folder with --data.");
 
     /// <summary>One member.</summary>
     /// <param name="Name">Short name: the site's, or <c>w</c>.</param>

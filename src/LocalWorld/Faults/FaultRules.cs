@@ -39,7 +39,7 @@ internal sealed class FaultRules(
     public FaultOrder Check(FaultRequest request)
     {
         if (!Kinds.Contains(request.Kind))
-            throw new InvalidRequestException("kind", $"'{request.Kind}' is no kind of fault; legal are {string.Join(", ", Kinds)}.");
+            throw new InvalidRequestException("kind", $"'{request.Kind}' is not a fault kind; use one of {string.Join(", ", Kinds)}.");
         return new FaultOrder(request.Kind, request.Target, Target(request.Kind, request.Target), Duration(request), Delay(request));
     }
 
@@ -86,14 +86,14 @@ internal sealed class FaultRules(
         sites.SelectMany(from => sites.Where(to => to != from).Select(to => (from, to)));
 
     private static InvalidRequestException BadTarget(string kind, string target, IEnumerable<string> legal) =>
-        new("target", $"'{target}' is not something to {kind}; legal are {string.Join(", ", legal)}.");
+        new("target", $"'{target}' is not a valid target for {kind}; use one of {string.Join(", ", legal)}.");
 
     private static TimeSpan Duration(FaultRequest request)
     {
         var seconds = request.DurationSeconds ?? DefaultSeconds;
         return seconds is >= MinSeconds and <= MaxSeconds
             ? TimeSpan.FromSeconds(seconds)
-            : throw new InvalidRequestException("durationSeconds", $"{seconds} is out of range; legal is {MinSeconds} to {MaxSeconds}.");
+            : throw new InvalidRequestException("durationSeconds", $"{seconds} is out of range; use {MinSeconds} to {MaxSeconds}.");
     }
 
     private static TimeSpan Delay(FaultRequest request)

@@ -39,7 +39,7 @@ internal sealed class TestIssuer : IAsyncDisposable
         _app.MapGet("/keys", () => Results.Json(new { keys = new[] { new { shown.Kty, shown.Kid, shown.N, shown.E, use = "sig" } } }));
         _app.MapGet("/token", (string? sub, string? aud, string? scope, string? roles) => sub is null || aud is null
             ? Results.Text(
-                "name at least sub and aud: /token?sub=ann&aud=shop&scope=shop.buy\n", statusCode: StatusCodes.Status400BadRequest)
+                "sub and aud are required: /token?sub=ann&aud=shop&scope=shop.buy\n", statusCode: StatusCodes.Status400BadRequest)
             : Results.Text(Token(sub, aud, scope, roles)));
         _app.MapGet("/authorize", (HttpRequest request) => Authorize(request.Query));
         _app.MapPost("/token", async (HttpRequest request) =>
@@ -79,7 +79,8 @@ internal sealed class TestIssuer : IAsyncDisposable
     private IResult Authorize(IQueryCollection asked)
     {
         if (!Uri.TryCreate(asked["redirect_uri"], UriKind.Absolute, out var back) || asked["code_challenge_method"] != "S256")
-            return Results.Text("begin at the console: this takes the code flow with PKCE.\n", statusCode: StatusCodes.Status400BadRequest);
+            return Results.Text(
+                "start from the console: only the code flow with PKCE is supported.\n", statusCode: StatusCodes.Status400BadRequest);
         if (asked["sub"] is not [{ Length: > 0 } subject]) return Results.Text(Form(asked), "text/html", Encoding.UTF8);
         var code = RandomNumberGenerator.GetHexString(32);
         var token = Token(

@@ -84,7 +84,7 @@ internal sealed class RunningWorld
             }
         }
 
-        if (failures.Count > 0) throw new AggregateException("the world did not end in good order.", failures);
+        if (failures.Count > 0) throw new AggregateException("the world did not shut down cleanly.", failures);
     }
 
     private async Task StartAsync(WorldOptions options, CancellationToken cancellationToken)

@@ -58,7 +58,8 @@ internal sealed class WorldFolder : IDisposable
         var (_, left) = await ProcessLedger.ReapAsync(folder.LedgerFile, ReapWithin, time);
         if (left == 0) return folder;
         folder.Dispose();
-        throw new WorldException($"{left} processes of an earlier run on {folder.Path} cannot be ended; {folder.LedgerFile} names them.");
+        throw new WorldException(
+            $"{left} processes of an earlier run on {folder.Path} cannot be stopped; they are listed in {folder.LedgerFile}.");
     }
 
     /// <summary>
@@ -75,7 +76,7 @@ internal sealed class WorldFolder : IDisposable
         if (known.Length == 0 && Directory.Exists(System.IO.Path.Combine(Path, "sites"))) known = new WorldOptions().ServiceId;
         if (known.Length > 0 && known != serviceId)
             throw new WorldException(
-                $"the data in '{Path}' are those of the service '{known}', and not of '{serviceId}': choose another folder with --data.");
+                $"the data in '{Path}' belongs to the service '{known}', not '{serviceId}': choose another folder with --data.");
         File.WriteAllText(file + ".new", serviceId);
         File.Move(file + ".new", file, overwrite: true);
     }
@@ -91,7 +92,8 @@ internal sealed class WorldFolder : IDisposable
             var held = TryLock(path);
             if (held is not null) return held;
             if (time.GetElapsedTime(began) >= patience)
-                throw new WorldException($"another launcher runs a world on '{path}'. Stop it, or choose another folder with --data.");
+                throw new WorldException(
+                    $"another launcher is running a world on '{path}'. Stop it, or choose another folder with --data.");
             await Task.Delay(Poll, time);
         }
     }

@@ -44,8 +44,8 @@ internal sealed class PortBlock : IDisposable
         foreach (var port in first is { } chosen ? [chosen] : Candidates(seed))
             if (TryListen(port) is { } anchor) return new PortBlock(port, anchor);
         throw new WorldException(first is null
-            ? $"no port of this machine that begins a block of {Size} from {Lowest} on is free: choose a first port with --port."
-            : $"port {first} cannot be listened on: another program has it, or it is not allowed. Choose another with --port.");
+            ? $"no block of {Size} ports is free from {Lowest} up: choose a first port with --port."
+            : $"port {first} is in use, or this user may not listen on it. Choose another with --port.");
     }
 
     /// <summary>Hands out the next port that nobody listens on.</summary>

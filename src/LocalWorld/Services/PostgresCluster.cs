@@ -85,8 +85,8 @@ internal sealed class PostgresCluster
         for (var folder = new DirectoryInfo(_folder).Parent; folder is not null; folder = folder.Parent)
             if (!folder.UnixFileMode.HasFlag(UnixFileMode.OtherExecute))
                 throw new WorldException(
-                    $"PostgreSQL runs as user '{_user.Name}', who may not enter '{folder.FullName}': choose another folder with --data, "
-                    + $"or allow it (chmod o+x).");
+                    $"PostgreSQL runs as user '{_user.Name}', who cannot access '{folder.FullName}': choose another folder with "
+                    + "--data, or allow it (chmod o+x).");
     }
 }
 
@@ -120,7 +120,7 @@ internal sealed record PostgresBinaries(string Folder, int Major)
         if (!File.Exists(versionFile)) return installed[0];
         var version = File.ReadAllText(versionFile).Trim();
         return installed.FirstOrDefault(b => b.Major.ToString(CultureInfo.InvariantCulture) == version) ?? throw new WorldException(
-            $"'{dataFolder}' was made by PostgreSQL {version}, which is not installed: install postgresql-{version}, or choose "
+            $"'{dataFolder}' was created by PostgreSQL {version}, which is not installed: install postgresql-{version}, or choose "
             + $"another folder with --data.");
     }
 

@@ -363,10 +363,10 @@ internal sealed partial class SupervisedProcess(
         "{Process} ended with exit code {ExitCode} after {Lifetime}: {Reason}; restart {Restart}, after {Delay}")]
     private partial void LogEnded(string process, int exitCode, TimeSpan lifetime, string reason, bool restart, TimeSpan delay);
 
-    [LoggerMessage(2, LogLevel.Warning, "{Process} did not end within {Within} and was killed")]
+    [LoggerMessage(2, LogLevel.Warning, "{Process} did not exit within {Within} and was killed")]
     private partial void LogKilledAtStop(string process, TimeSpan within);
 
-    [LoggerMessage(3, LogLevel.Error, "{Process} is no longer kept running")]
+    [LoggerMessage(3, LogLevel.Error, "{Process} will no longer be restarted")]
     private partial void LogCannotKeep(Exception error, string process);
 }
 

@@ -92,7 +92,7 @@ internal sealed partial class ProcessLedger
     private static string BootId() => File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
     [LoggerMessage(1, LogLevel.Warning,
-        "the ledger {Path} of {Count} processes could not be written; it is tried again with the next change")]
+        "the ledger {Path} of {Count} processes could not be written; retrying on the next change")]
     private partial void LogNotWritten(Exception error, string path, int count);
 }
 

@@ -18,9 +18,9 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     private static readonly TimeSpan TellEvery = TimeSpan.FromSeconds(5);
 
     private readonly Option<string?> _site = new("--site")
-    { Description = "the site whose store it is (default: the first one's)", HelpName = "SITE" };
+    { Description = "site whose store to use (default: the first store's site)", HelpName = "SITE" };
     private readonly Option<bool> _withoutStrong = new("--without-strong")
-    { Description = "leave strong state out; needs no arbiter" };
+    { Description = "skip strong state; no arbiter is needed" };
 
     public void AddTo(Command root)
     {
@@ -30,14 +30,15 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
 
     private Command Backup()
     {
-        var to = new Option<string?>("--to") { Description = "the file to write", HelpName = "FILE" };
-        var force = new Option<bool>("--force") { Description = "replace the file if it is there" };
+        var to = new Option<string?>("--to") { Description = "output file", HelpName = "FILE" };
+        var force = new Option<bool>("--force") { Description = "overwrite an existing file" };
         var command = new Command(
-            "backup", "Copy all grain state of a site into a file, while its silos go on. Nothing is written to the store.")
+            "backup", "Back up a site's grain state to a file while its silos keep running. Nothing is written to the store.")
         { to, force, _site, _withoutStrong, Check() };
         command.SetAction(async (parsed, stop) =>
         {
-            var file = parsed.GetValue(to) ?? throw new UsageException("--to FILE is needed, or 'backup check FILE'.");
+            var file = parsed.GetValue(to) ?? throw new UsageException(
+                "--to FILE is required; to check a backup, use 'backup check FILE'.");
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
             var (site, connection) = SiteOf(parsed, found.AllStores());
             var arbiter = parsed.GetValue(_withoutStrong) ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
@@ -54,8 +55,8 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
 
     private Command Check()
     {
-        var file = new Argument<string>("FILE") { Description = "a backup" };
-        var command = new Command("check", "Read a backup to its end, and say what it holds. Exit code 1 when it cannot be used.") { file };
+        var file = new Argument<string>("FILE") { Description = "backup file" };
+        var command = new Command("check", "Read a whole backup and summarize its contents. Exits 1 if it is unusable.") { file };
         command.SetAction(async (parsed, stop) =>
         {
             var (began, path) = (TimeProvider.System.GetTimestamp(), parsed.GetValue(file)!);
@@ -70,10 +71,10 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
 
     private Command Restore()
     {
-        var from = new Option<string>("--from") { Description = "the backup", HelpName = "FILE", Required = true };
+        var from = new Option<string>("--from") { Description = "backup file", HelpName = "FILE", Required = true };
         var command = new Command(
-            "restore", "Write a backup into an empty installation: no silo runs, and the arbiter and every site's store are empty. The "
-                + "other site gets its copy when silos run. After a failure, do it again.") { from, _site, _withoutStrong };
+            "restore", "Restore a backup into an empty installation: no silo is running, and the arbiter and all stores are empty. The "
+                + "other site gets its copy once the silos start. Rerun it after a failure.") { from, _site, _withoutStrong };
         command.SetAction(async (parsed, stop) =>
         {
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
@@ -104,7 +105,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     {
         if (parsed.GetValue(_site) is not { } name) return stores[0];
         return stores.Where(s => s.Site.Value == name).Select(s => ((SiteId, string)?)s).FirstOrDefault()
-            ?? throw new UsageException($"the store of site {name} is not known: name it with --store {name}=CONNECTION.");
+            ?? throw new UsageException($"the store of site {name} is unknown: specify it with --store {name}=CONNECTION.");
     }
 
     /// <summary>An arbiter that has just started may still be electing a leader.</summary>
@@ -161,7 +162,7 @@ internal static class BackupFile
     public static async Task<T> WriteAsync<T>(string path, bool replaces, Func<Stream, Task<T>> write)
     {
         if (File.Exists(path) && !replaces)
-            throw new UsageException($"'{path}' is there already: choose another name, or replace it with --force.");
+            throw new UsageException($"'{path}' already exists: choose another name, or overwrite it with --force.");
         var unfinished = $"{path}.unfinished";
         try
         {

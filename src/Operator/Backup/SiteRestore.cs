@@ -74,8 +74,8 @@ internal sealed class SiteRestore(
         if (!identity[0].IsNull
             || await store.CountFieldsAsync(new StrongKeys(serviceId).Store, cancellationToken).ConfigureAwait(false) > 0)
             throw new ConflictException(
-                $"the store of site {other} is not empty. A backup is restored to an empty installation: stop all silos, empty every "
-                + "site's store and the arbiter, and begin again.");
+                $"the store of site {other} is not empty. A restore needs an empty installation: stop all silos, empty every site's store "
+                + "and the arbiter, and try again.");
     }
 
     private static ScriptedStoreOptions Connection(string connection) =>

@@ -27,21 +27,21 @@ internal sealed class ImportCommand(CommonOptions common)
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private readonly Argument<string?> _grain = new("GRAIN")
-    { Description = "type of the grains; without it the command lists what can be imported", Arity = ArgumentArity.ZeroOrOne };
+    { Description = "grain type (default: list what can be imported)", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<string?> _silos = new("--silo")
-    { Description = "operations address of a silo of each site (default: the local world's)", HelpName = "URL,URL" };
+    { Description = "operations address of one silo per site (default: the local world's)", HelpName = "URL,URL" };
     private readonly Option<string?> _keys = new("--keys")
-    { Description = "the grains' keys, one on each line, instead of asking the storages", HelpName = "FILE" };
+    { Description = "file of grain keys, one per line, instead of listing the storage providers", HelpName = "FILE" };
     private readonly Option<string?> _rest = new("--rest")
-    { Description = "where to write the keys that were not taken over, for --keys of the next time", HelpName = "FILE" };
+    { Description = "write the keys that were not imported to this file, for a later run with --keys", HelpName = "FILE" };
     private readonly Option<string?> _without = new("--without")
-    { Description = "a site where the application never was, and that has nothing", HelpName = "SITE" };
+    { Description = "a site that never ran the application and has no data", HelpName = "SITE" };
 
     public void AddTo(Command root)
     {
         var command = new Command(
-            "import", "Have all grains of a type take over what they had in Orleans' own storage (ImportFrom). Both sites must run. Each "
-                + "grain does so once, so the command can be ended and repeated. Exit code 1 when one was not taken over.")
+            "import", "Import all grains of a type from their former Orleans storage (ImportFrom). Both sites must be running. Each grain "
+                + "imports once, so it is safe to interrupt and rerun. Exits 1 if any grain was not imported.")
         { _grain, _silos, _keys, _rest, _without };
         command.SetAction(RunAsync);
         root.Subcommands.Add(command);
@@ -104,13 +104,15 @@ internal sealed class ImportCommand(CommonOptions common)
         foreach (var site in sites[0].GetProperty("sites").EnumerateArray().Select(site => site.GetString()).Where(site => site != without))
         {
             if (!asked.Contains(site))
-                throw new UsageException($"site {site} is not asked what it has: name a silo of each site with --silo URL,URL. If the application never was there, add --without {site}.");
+                throw new UsageException($"site {site} would not be queried: specify one silo per site with --silo URL,URL. If the "
+                    + $"application never ran there, add --without {site}.");
             var missing = sites.First(s => s.GetProperty("site").GetString() == site).GetProperty("states").EnumerateArray().FirstOrDefault(state =>
                 !state.GetProperty("isHere").GetBoolean()
                 && (state.GetProperty("grain").GetString() == grain || string.Equals(state.GetProperty("class").GetString(), grain, StringComparison.OrdinalIgnoreCase)));
             if (missing.ValueKind != JsonValueKind.Undefined)
                 throw new UsageException(
-                    $"the silos of site {site} do not have the storage '{missing.GetProperty("storage").GetString()}': add it as before. If the application never was there, add --without {site}.");
+                    $"the silos of site {site} do not have the storage '{missing.GetProperty("storage").GetString()}': add it as before. "
+                    + $"If the application never ran there, add --without {site}.");
         }
     }
 
@@ -138,7 +140,7 @@ internal sealed class ImportCommand(CommonOptions common)
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new UsageException($"'{file}' cannot be read ({error.Message}): name a file with a key on each line.");
+            throw new UsageException($"'{file}' cannot be read ({error.Message}): specify a file with one key per line.");
         }
     }
 

@@ -25,12 +25,12 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
         if (incarnation.Length == 0)
             throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"the store of site {store.Site} has no log of {group}: there is nothing to go on from.");
+                $"the store of site {store.Site} has no log of {group}: there is nothing to recover from.");
         var member = new InSyncMember(store.Site, incarnation);
         if (record.Has(member))
             throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"{member} is in the in-sync set of {group}: its silos take over by themselves, and nothing is lost.");
+                $"{member} is in the in-sync set of {group}: its silos take over automatically, and nothing is lost.");
         return new TakeOverCost(group, record, member, fence);
     }
 
@@ -49,13 +49,13 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
         if (record.Epoch != expected)
             throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"{cost.Group} is at {record.Epoch}, not at {expected}: look again before deciding.");
+                $"{cost.Group} is at {record.Epoch}, not at {expected}: check again before deciding.");
         var session = record.Holder is { } holder ? await EndedAsync(holder, cancellationToken).ConfigureAwait(false) : null;
         var transaction = OwnershipOperations.ForceTakeOver(cost.Group, entry, session, expected, cost.Store, by, reason, time.GetUtcNow());
         if (!await register.CommitAsync(transaction, cancellationToken).ConfigureAwait(false))
             throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"{cost.Group} or its holder's session changed meanwhile: look again before deciding.");
+                $"{cost.Group} or its holder's session changed meanwhile: check again before deciding.");
         return OwnershipRecords.DecodeGroup(transaction.Writes.Single(w => w.Key == entry.Key).Value.Span).Epoch;
     }
 
@@ -76,7 +76,7 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
             ? now
             : throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"{holder} renews its session: it lives, and can hand the group over without loss.");
+                $"{holder} is still renewing its session: it is alive, and can hand the group over without loss.");
     }
 
     private async Task<(ArbiterEntry Entry, GroupRecord Record)> RecordAsync(GroupId group, CancellationToken cancellationToken)

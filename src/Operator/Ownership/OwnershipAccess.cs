@@ -64,7 +64,7 @@ internal sealed class OwnershipAccess
             when (error is ArgumentException or FormatException or IOException or UnauthorizedAccessException
                 or System.Security.Cryptography.CryptographicException)
         {
-            throw new UsageException($"the arbiter cannot be reached so: {error.Message}");
+            throw new UsageException($"the arbiter cannot be reached with these options: {error.Message}");
         }
     }
 
@@ -86,7 +86,8 @@ internal sealed class OwnershipAccess
         var parts = text.Split('=', 2);
         if (parts.Length != 2 || !SiteId.TryParse(parts[0], out var site) || parts[1].Length == 0)
             throw new UsageException(
-                "--store takes SITE=CONNECTION, e.g. a=redis-a:6379, or SITE=@FILE or SITE=$VARIABLE, which have the connection string.");
+                "--store takes SITE=CONNECTION, e.g. a=redis-a:6379, or SITE=@FILE or SITE=$VARIABLE to read the "
+                + "connection string from there.");
         var (kind, name) = (parts[1][0], parts[1][1..]);
         return (site, kind switch
         {

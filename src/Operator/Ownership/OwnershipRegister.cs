@@ -47,7 +47,7 @@ public sealed class OwnershipRegister(IArbiter arbiter)
                     ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, $"the arbiter does not answer: {commit.Reason}"),
             _ => throw new AdminException(
                 ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown,
-                $"the arbiter did not say what became of it ({commit.Reason}); look with 'operator show' before doing it again."),
+                $"the outcome at the arbiter is unknown ({commit.Reason}); check with 'operator show' before retrying."),
         };
     }
 
@@ -74,7 +74,7 @@ public sealed class OwnershipRegister(IArbiter arbiter)
 
         throw new AdminException(
             ErrorSlugs.ArbiterUnreachable, CallOutcome.Unknown,
-            $"{key} could not be changed in {Attempts} tries: {last}. Doing it again does no harm.");
+            $"{key} could not be changed in {Attempts} tries: {last}. It is safe to retry.");
     }
 
     private static IReadOnlyList<ArbiterEntry> Entries(ArbiterRead read) => read.IsAvailable

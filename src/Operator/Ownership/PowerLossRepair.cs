@@ -26,7 +26,7 @@ public sealed class PowerLossRepair(
         var groups = await register.GroupsAsync(cancellationToken).ConfigureAwait(false);
         if (groups.Count == 0)
             throw new AdminException(
-                ErrorSlugs.NotFound, CallOutcome.NotApplied, "the arbiter knows no groups: nothing can be repaired from here.");
+                ErrorSlugs.NotFound, CallOutcome.NotApplied, "the arbiter has no groups: nothing can be repaired from here.");
 
         progress($"closing {groups.Count} groups");
         var closed = new List<Closed>();
@@ -114,8 +114,8 @@ public sealed class PowerLossRepair(
                 + $"{(log.Entries.Count > 0 ? log.Entries[^1].Epoch : log.BaseEpoch)}")
             : throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"the store of site {store.Site} refuses the fence of {closed.Group} at {closed.Epoch} ({reply.Status}): somebody else "
-                + $"is at work on it; begin again.");
+                $"the store of site {store.Site} refuses the fence of {closed.Group} at {closed.Epoch} ({reply.Status}): someone else is "
+                + "working on it; try again.");
     }
 
     private sealed record Closed(GroupId Group, Epoch Epoch, GroupRecord Before);

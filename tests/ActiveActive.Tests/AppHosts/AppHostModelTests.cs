@@ -118,7 +118,7 @@ public sealed class AppHostModelTests
 
         var error = await Assert.ThrowsAsync<DistributedApplicationException>(StartAsync);
 
-        Assert.Contains($"another launcher runs a world on '{_folder}'", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"another launcher is running a world on '{_folder}'", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class AppHostModelTests
 
         var refused = await Assert.ThrowsAsync<DistributedApplicationException>(
             () => new LauncherInProcess().PlanAsync(_folder, 1, null, TestContext.Current.CancellationToken));
-        Assert.Contains("are those of the service 'orders', and not of 'shop'", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to the service 'orders', not 'shop'", refused.Message, StringComparison.Ordinal);
     }
 
     /// <summary>All that happens before the first process starts.</summary>

@@ -42,7 +42,7 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--to FILE is needed", "backup")]
+    [InlineData("--to FILE is required", "backup")]
     [InlineData("cannot be read", "backup", "check", "nowhere")]
     [InlineData("--from", "restore")]
     public async Task Command_WithAFileMissing_IsAWrongCommandLine(string expected, params string[] command)

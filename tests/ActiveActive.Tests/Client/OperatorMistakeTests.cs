@@ -7,11 +7,11 @@ namespace ActiveActive.Tests.Client;
 public sealed class OperatorMistakeTests : ClientTests
 {
     [Theory]
-    [InlineData("drian a", "'drian' is no command: did you mean drain?")]
-    [InlineData("traffic shfit --to b", "'shfit' is no command: did you mean shift?")]
+    [InlineData("drian a", "'drian' is not a command: did you mean drain?")]
+    [InlineData("traffic shfit --to b", "'shfit' is not a command: did you mean shift?")]
     [InlineData("shift --to b", "did you mean traffic shift?")]
     [InlineData("failover aprove", "did you mean approve?")]
-    [InlineData("kill a-1 --fro 5", "'--fro' is no option: did you mean --for?")]
+    [InlineData("kill a-1 --fro 5", "'--fro' is not an option: did you mean --for?")]
     [InlineData("kill --fro 5 a-1", "did you mean --for?")]
     [InlineData("drill run x --practise", "did you mean --practice?")]
     [InlineData("status --jsno", "did you mean --json?")]
@@ -19,14 +19,14 @@ public sealed class OperatorMistakeTests : ClientTests
         Assert.Contains(expected, await FailAsync(ClientProgram.Usage, line.Split(' ')), StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("load --rate many", "--rate takes a number; 'many' is not that.")]
-    [InlineData("load --shoppers 1.5", "--shoppers takes a whole number; '1.5' is not that.")]
-    [InlineData("ownership move b --group 1 x", "--group takes a whole number; 'x' is not that.")]
+    [InlineData("load --rate many", "--rate takes a number; got 'many'.")]
+    [InlineData("load --shoppers 1.5", "--shoppers takes a whole number; got '1.5'.")]
+    [InlineData("ownership move b --group 1 x", "--group takes a whole number; got 'x'.")]
     [InlineData("traffic shift --to b --max-failed few", "--max-failed takes a number")]
     [InlineData("secrets rotate . --step sideways", "--step takes one of")]
-    [InlineData("conflicts list --since yesterday", "--since takes a time")]
+    [InlineData("conflicts list --since yesterday", "--since takes a timestamp")]
     [InlineData("kill a-1 --for long", "--for takes a time such as 30s")]
-    [InlineData("kill a-1 --for 11m", "--for takes 100ms to 10m; '11m' is not that.")]
+    [InlineData("kill a-1 --for 11m", "--for takes 100ms to 10m; got '11m'.")]
     [InlineData("kill a-1 --for NaN", "--for takes a time")]
     [InlineData("delay link:a-b 1m", "TIME takes 0s to 10s")]
     public async Task Value_OfAnotherKind_IsRefusedInPlainWords(string line, string expected)
@@ -79,10 +79,10 @@ public sealed class OperatorMistakeTests : ClientTests
     }
 
     [Theory]
-    [InlineData("", ":1: this is no JSON: it is empty")]
-    [InlineData("// nothing yet\n", "this is no JSON: it is empty")]
-    [InlineData("{\n\"a\": 1\n\"b\": 2 }", ":3: this is no JSON")]
-    [InlineData("{ \"a\": \"\\ud800\" }", "half of a character")]
+    [InlineData("", ":1: invalid JSON: it is empty")]
+    [InlineData("// nothing yet\n", "invalid JSON: it is empty")]
+    [InlineData("{\n\"a\": 1\n\"b\": 2 }", ":3: invalid JSON")]
+    [InlineData("{ \"a\": \"\\ud800\" }", "unpaired surrogate")]
     public async Task File_ThatIsNoJson_IsRefusedInPlainWords(string text, string expected)
     {
         var file = Path.Combine(Folder, "policy.json");

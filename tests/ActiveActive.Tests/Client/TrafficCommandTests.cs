@@ -68,7 +68,7 @@ public sealed class TrafficCommandTests(ShopGateway shop) : ClientTests
 
         Assert.Contains("keyFrom v", shown, StringComparison.Ordinal);
         Assert.Contains("site b: rule 'acme' gives this call to site b", explained, StringComparison.Ordinal);
-        Assert.Contains("name one thing", await FailAsync(ClientProgram.Usage, ["traffic", "explain", .. at]), StringComparison.Ordinal);
+        Assert.Contains("exactly one", await FailAsync(ClientProgram.Usage, ["traffic", "explain", .. at]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class TrafficCommandTests(ShopGateway shop) : ClientTests
         Assert.Contains("nothing was changed", await OkAsync(["traffic", "edit", .. at]), StringComparison.Ordinal);
         var seen = Path.Combine(gateway.Folder, "seen");
         Variables["EDITOR"] = $"sh -c 'echo \"$0\" > {seen}; exit 1'";
-        Assert.Contains("exit code 1", await FailAsync(ClientProgram.Usage, ["traffic", "edit", .. at]), StringComparison.Ordinal);
+        Assert.Contains("with code 1", await FailAsync(ClientProgram.Usage, ["traffic", "edit", .. at]), StringComparison.Ordinal);
         var draft = (await File.ReadAllTextAsync(seen, TestContext.Current.CancellationToken)).Trim();
         Assert.EndsWith(".json", draft, StringComparison.Ordinal);
         Assert.False(File.Exists(draft), $"{draft} is left, and nothing was typed into it");

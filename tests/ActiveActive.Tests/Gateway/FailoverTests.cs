@@ -38,7 +38,7 @@ public sealed class FailoverTests(ShopGateway shop)
         await using var gateway = await RunningGateway.StartAsync(shop.Sites);
         await gateway.WaitForSitesAsync();
 
-        Assert.Equal((2, "usage: say what to set, for instance --mode assisted."), await RunAsync("set"));
+        Assert.Equal((2, "usage: specify what to set, for example --mode assisted."), await RunAsync("set"));
         Assert.Equal((1, "conflict: fail-over is off: turn it on first, with client failover set --mode manual."), await RunAsync("to", "b"));
         Assert.Equal(0, (await RunAsync("set", "--mode", "manual", "--back-after", "5s", "--share", "50,100")).Code);
         Assert.Equal(0, (await RunAsync()).Code);

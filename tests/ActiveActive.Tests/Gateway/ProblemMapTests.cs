@@ -52,9 +52,9 @@ public sealed class ProblemMapTests
         { new FormatException("bytes"), "client verify" },
         { new Orleans.Serialization.CodecNotFoundException("type"), "same version" },
         { new TypeLoadException("no such alias"), "same version" },
-        { new IOException("disk full"), "Make room" },
-        { new UnauthorizedAccessException("denied"), "right to use it" },
-        { new InvalidOperationException("?"), "log of the gateway" },
+        { new IOException("disk full"), "Free up disk space" },
+        { new UnauthorizedAccessException("denied"), "file's permissions" },
+        { new InvalidOperationException("?"), "gateway's log" },
     };
 
     /// <summary>Who reads it may be an operator, and is told what to do; that somebody made a mistake in the code helps nobody.</summary>

@@ -109,7 +109,7 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
 
         Assert.Matches(@"moved-tally +│ tally +│ former +│ Tally +│ has the storage", list.Output);
         Assert.Contains("there is no grain 'cart' with ImportFrom; there are ", unknown.Error, StringComparison.Ordinal);
-        Assert.Contains("does not tell which grains it has: name them with --keys FILE", silent.Error, StringComparison.Ordinal);
+        Assert.Contains("cannot list its grains: list them with --keys FILE", silent.Error, StringComparison.Ordinal);
         Assert.Equal((0, 1, 1), (list.Code, unknown.Code, silent.Code));
     }
 

@@ -15,8 +15,8 @@ public sealed class HostProgramTests
     public void Arguments_OfTheHostAndOfDotnet_AreTaken(params string[] args) => Assert.Empty(Check(args));
 
     [Theory]
-    [InlineData("argument 1 of the command line: is no option", "hunter2")]
-    [InlineData("argument 1 of the command line: is no option", "-Store:ConnectionString=redis,password=hunter2")]
+    [InlineData("argument 1 of the command line: is not an option", "hunter2")]
+    [InlineData("argument 1 of the command line: is not an option", "-Store:ConnectionString=redis,password=hunter2")]
     [InlineData("--Sotre:ConnectionString: there is no such key; did you mean --Store:ConnectionString?",
         "--Sotre:ConnectionString=hunter2")]
     [InlineData("--verbose: there is no such option; --help lists the keys.", "--verbose")]
@@ -36,7 +36,7 @@ public sealed class HostProgramTests
         Assert.Empty(Check(
             ("Silo__Name", "a"), ("SILO__NAME", "a"), ("PATH", "x"), ("Path", "y"), ("Other__Key", "x"), ("OTHER__KEY", "y")));
         Assert.StartsWith(
-            "SILO__NAME and Silo__Name: these environment variables are one key with different values",
+            "SILO__NAME and Silo__Name: these environment variables set the same key to different values",
             Assert.Single(Check(("Silo__Name", "a"), ("SILO__NAME", "b"))), StringComparison.Ordinal);
     }
 
@@ -66,8 +66,8 @@ public sealed class HostProgramTests
     }
 
     [Theory]
-    [InlineData("{ \"Store\": {\r\n  \"ConnectionString\": hunter2 } }", "is no JSON at line 2, byte ")]
-    [InlineData("", "is no JSON at line 1, byte 1.")]
+    [InlineData("{ \"Store\": {\r\n  \"ConnectionString\": hunter2 } }", "is not valid JSON at line 2, byte ")]
+    [InlineData("", "is not valid JSON at line 1, byte 1.")]
     [InlineData("[ \"hunter2\" ]", "Array")]
     [InlineData("{ \"Silo\": { \"Name\": \"hunter2\", \"Name\": \"x\" } }", "Silo:Name")]
     public void SettingsFile_ThatIsNone_IsNamedWithTheLineAndWithoutItsText(string text, string expected)

@@ -28,18 +28,18 @@ public sealed class OptionsSectionTests
 
         Assert.Equal(
         [
-            "Test:Inner:On = 'maybe': not a legal value; expected is 'true' or 'false'.",
-            "Test:Port = 'seven': not a legal value; expected is a whole number of digits alone.",
+            "Test:Inner:On = 'maybe': invalid value; expected 'true' or 'false'.",
+            "Test:Port = 'seven': invalid value; expected a whole number, digits only.",
             "Test:Prot: there is no such key; did you mean Test:Port?",
-            "Test:Wait = '5': not a legal value; expected is a duration with its units, such as 500ms, 5s, 10m, 24h or 7d, or as "
+            "Test:Wait = '5': invalid value; expected a duration with its units, such as 500ms, 5s, 10m, 24h or 7d, or as "
             + "hours:minutes:seconds, such as 00:00:01.500.",
         ], problems);
     }
 
     [Theory]
-    [InlineData("Colour", "Test:Colour: there is no such key; known here: Name, Port, Wait, Level, Inner, Peers, Others, Hubs.")]
+    [InlineData("Colour", "Test:Colour: there is no such key; valid keys: Name, Port, Wait, Level, Inner, Peers, Others, Hubs.")]
     [InlineData("Inner:Om", "Test:Inner:Om: there is no such key; did you mean Test:Inner:On?")]
-    [InlineData("Inner", "Test:Inner: has keys of its own and no value")]
+    [InlineData("Inner", "Test:Inner: is a section, not a value")]
     [InlineData("Port:0", "Test:Port:0: there is no such key; Test:Port takes one value.")]
     [InlineData("Peers", "Test:Peers: takes a value for each name")]
     [InlineData("Peers:b", "Test:Peers:b: takes a list; write Test:Peers:b:0")]
@@ -64,7 +64,7 @@ public sealed class OptionsSectionTests
     [InlineData("Hubs:a:On", "yes")]
     public void Bind_ValueThatAnotherReaderWouldTake_IsRefusedWithKeyAndValue(string key, string value) =>
         Assert.StartsWith(
-            $"Test:{key} = '{value}': not a legal value", Assert.Single(Bind((key, value)).Problems), StringComparison.Ordinal);
+            $"Test:{key} = '{value}': invalid value", Assert.Single(Bind((key, value)).Problems), StringComparison.Ordinal);
 
     [Fact]
     public void Bind_EnvironmentInCapitals_SaysTheSame()
@@ -95,7 +95,7 @@ public sealed class OptionsSectionTests
 
         Assert.Equal(TimeSpan.FromHours(12), OptionsSection.Bind<TestOptions>(configuration, "Test", problems).Wait);
         Assert.Empty(problems.All);
-        Assert.Equal("Test:Wait = '12:00': read as hours and minutes, 720 minutes; write 720m to leave no doubt.",
+        Assert.Equal("Test:Wait = '12:00': read as hours and minutes, 720 minutes; write 720m to avoid ambiguity.",
             Assert.Single(problems.Warnings).ToString());
     }
 

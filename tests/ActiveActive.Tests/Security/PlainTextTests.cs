@@ -74,7 +74,7 @@ public sealed class PlainTextTests : IDisposable
 
     [Theory]
     [InlineData("silo", "Silo:OperationsUrl=https://127.0.0.1:8081", "Tls:CertificateFile")]
-    [InlineData("silo", "Store:ConnectionString=store:6379,password=change-me-store", "everybody knows")]
+    [InlineData("silo", "Store:ConnectionString=store:6379,password=change-me-store", "which is public")]
     [InlineData("silo", "Store:ConnectionString=localhost,passwordFile=hunter2", "passwordFile")]
     [InlineData("gateway", "Gateway:AdminUrl=https://127.0.0.1:8090", "Tls:CertificateFile")]
     [InlineData("gateway", "Callers:Issuer=http://login.example", "only on loopback")]

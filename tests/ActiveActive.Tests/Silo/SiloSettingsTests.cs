@@ -47,7 +47,7 @@ public sealed class SiloSettingsTests
     [InlineData("Silo:SiloPort", "0", "Silo:SiloPort = '0'")]
     [InlineData("Silo:SiloPort", "30000", "Silo:GatewayPort = '30000': the same as Silo:SiloPort")]
     [InlineData("Silo:SiloPort", "8081", "Silo:OperationsUrl = 'http://127.0.0.1:8081': has the port of Silo:SiloPort")]
-    [InlineData("Silo:GatewayPort", "many", "Silo:GatewayPort = 'many': not a legal value; expected is a whole number")]
+    [InlineData("Silo:GatewayPort", "many", "Silo:GatewayPort = 'many': invalid value; expected a whole number")]
     [InlineData("Silo:Address", "0.0.0.0", "Silo:Address = '0.0.0.0'")]
     [InlineData("Silo:Address", "silo-a", "Silo:Address = 'silo-a'")]
     [InlineData("Silo:ListenAddress", "silo-a", "Silo:ListenAddress = 'silo-a'")]
@@ -68,7 +68,7 @@ public sealed class SiloSettingsTests
         "Store:ConnectionString = '(not shown)': not in StackExchange.Redis syntax")]
     [InlineData("Store:CommandTimeout", "00:00:20", "Store:CommandTimeout = '00:00:20': not less than Silo:ResponseTimeout")]
     [InlineData("Store:MaxStateBytes", "1", "Store:MaxStateBytes = '1'")]
-    [InlineData("Replication:KeyFile", "", "Replication:KeyFile is not set: events have to be signed")]
+    [InlineData("Replication:KeyFile", "", "Replication:KeyFile is not set: events must be signed")]
     [InlineData("Replication:Hubs:a:BootstrapServers", "", "Replication:Hubs:a is not set: set ConnectionString")]
     [InlineData("Replication:Hubs:a:Partitions", "48", "Replication:Hubs:a:Partitions = '48': a divisor of 64")]
     [InlineData("Replication:Hubs:a:PasswordFile", "/secrets/hub", "Replication:Hubs:a:UserName is not set")]
@@ -78,18 +78,18 @@ public sealed class SiloSettingsTests
     [InlineData("Replication:Key", "hush", "Replication:Key: there is no such key; did you mean Replication:KeyFile?")]
     [InlineData("Store:ConectionString", "redis,password=hush",
         "Store:ConectionString: there is no such key; did you mean Store:ConnectionString?")]
-    [InlineData("Strong:ResultRetention", "5", "Strong:ResultRetention = '5': not a legal value; expected is a duration with its units")]
+    [InlineData("Strong:ResultRetention", "5", "Strong:ResultRetention = '5': invalid value; expected a duration with its units")]
     [InlineData("Replication:Hubs:a:Partition", "8",
         "Replication:Hubs:a:Partition: there is no such key; did you mean Replication:Hubs:a:Partitions?")]
     [InlineData("Replication:Hubs:a:Partitions", "eight",
-        "Replication:Hubs:a:Partitions = 'eight': not a legal value; expected is a whole number")]
+        "Replication:Hubs:a:Partitions = 'eight': invalid value; expected a whole number")]
     [InlineData("Replication:Hubs:a:BootstrapServers", "hub-a:99999",
         "Replication:Hubs:a:BootstrapServers = 'hub-a:99999': host:port[,host:port] with ports")]
     [InlineData("Replication:Hubs:a:UserName", "silo", "Replication:Hubs:a:PasswordFile is not set: there is a UserName")]
     [InlineData("Replication:Hubs:a:AuthorityFile", "/none.pem", "Replication:Hubs:a:AuthorityFile = '/none.pem': there is no such file")]
-    [InlineData("Replication:Hubs:a:SecurityProtocol", "SASL_SSL", "Replication:Hubs:a:SecurityProtocol = 'SaslSsl': logs in")]
+    [InlineData("Replication:Hubs:a:SecurityProtocol", "SASL_SSL", "Replication:Hubs:a:SecurityProtocol = 'SaslSsl': requires auth")]
     [InlineData("Replication:Hubs:a:SecurityProtocol", "3",
-        "Replication:Hubs:a:SecurityProtocol = '3': not a legal value; expected is one of Plaintext, Ssl")]
+        "Replication:Hubs:a:SecurityProtocol = '3': invalid value; expected one of Plaintext, Ssl")]
     [InlineData("Replication:Hubs:a:Protocol", "Amqp", "Replication:Hubs:a:Protocol = 'Amqp': is for Azure Event Hubs: set")]
     [InlineData("Replication:Hubs:a:UseWebSockets", "true", "Replication:Hubs:a:UseWebSockets = 'True': is for Azure Event Hubs over AMQP")]
     [InlineData("Replication:Hubs:a:Proxy", "proxy:8080", "Replication:Hubs:a:Proxy = 'proxy:8080': http://HOST:PORT")]
@@ -100,11 +100,11 @@ public sealed class SiloSettingsTests
         "Streams:Hub = 'events': Orleans' provider needs Azure Event Hubs: set Replication:Hubs:a:Namespace")]
     [InlineData("Replication:Hubs:a:ConnectionString", "Endpoint=sb://x.y/;SharedAccessKey=hush",
         "Replication:Hubs:a:ConnectionString = '(not shown)': not a connection string of Event Hubs: SharedAccessKeyName")]
-    [InlineData("SiteLink:DrainTimeout", "5", "SiteLink:DrainTimeout = '5': not a legal value; expected is a duration")]
-    [InlineData("SiteLink:Peers:b_:0", "https://b:1", "SiteLink:Peers:b_ = 'b_': the part behind 'SiteLink:Peers:' is a site id")]
+    [InlineData("SiteLink:DrainTimeout", "5", "SiteLink:DrainTimeout = '5': invalid value; expected a duration")]
+    [InlineData("SiteLink:Peers:b_:0", "https://b:1", "SiteLink:Peers:b_ = 'b_': the part after 'SiteLink:Peers:' is a site id")]
     [InlineData("Arbiter:Kind", "zookeeper", "Arbiter:Kind = 'zookeeper': one of etcd, embedded")]
     [InlineData("Arbiter:Kind", "etcd", "Arbiter:Endpoints is not set: list every member")]
-    [InlineData("Arbiter:Endpoints:0", "http://w:2379", "Arbiter:Endpoints = 'http://w:2379': is set, and Arbiter:Kind is not")]
+    [InlineData("Arbiter:Endpoints:0", "http://w:2379", "Arbiter:Endpoints = 'http://w:2379': is set, but Arbiter:Kind is not")]
     [InlineData("Faults:Enabled", "true", "Silo:OperationsKeyFile is not set: Faults:Enabled is true")]
     [InlineData("Faults:Enabled", "perhaps", "Faults:Enabled = 'perhaps'")]
     public void Settings_OneMistake_NameKeyValueAndRemedyAndNoSecret(string key, string value, string expected)
@@ -132,11 +132,11 @@ public sealed class SiloSettingsTests
     [InlineData("Arbiter:Endpoints:1", "http://etcd-b:2379/v3",
         "Arbiter:Endpoints:1 = 'http://etcd-b:2379/v3': an http or https address without a path")]
     [InlineData("Arbiter:Kind", "embedded", "Arbiter:KeyFile is not set: there is no such file")]
-    [InlineData("Arbiter:KeyFile", "/etc/hosts", "Arbiter:KeyFile = '/etc/hosts': belongs to Arbiter:Kind embedded")]
+    [InlineData("Arbiter:KeyFile", "/etc/hosts", "Arbiter:KeyFile = '/etc/hosts': applies only to Arbiter:Kind embedded")]
     [InlineData("Arbiter:KeyPrefix", "two words", "Arbiter:KeyPrefix = 'two words'")]
-    [InlineData("Arbiter:UserName", "silo", "Arbiter:UserName = 'silo': belongs together with Arbiter:PasswordFile")]
+    [InlineData("Arbiter:UserName", "silo", "Arbiter:UserName = 'silo': requires Arbiter:PasswordFile")]
     [InlineData("Arbiter:CertificateFile", "/etc/hosts",
-        "Arbiter:CertificateFile = '/etc/hosts': belongs together with Arbiter:PrivateKeyFile")]
+        "Arbiter:CertificateFile = '/etc/hosts': requires Arbiter:PrivateKeyFile")]
     [InlineData("Arbiter:AuthorityFile", "/none.pem", "Arbiter:AuthorityFile = '/none.pem': there is no such file")]
     [InlineData("Arbiter:RequestTimeout", "00:01:00", "Arbiter:RequestTimeout = '00:01:00': a duration from 0:00:00.1 to 0:00:10.")]
     [InlineData("Arbiter:AttemptTimeout", "00:00:02",

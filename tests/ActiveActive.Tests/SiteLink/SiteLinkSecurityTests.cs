@@ -60,7 +60,7 @@ public sealed class SiteLinkSecurityTests
             SiteId.Parse("c"), "c-1", c[SiteId.Parse("c")], pair.Clock, [(B, [pair.Answering.Url])]);
 
         await pair.Answering.Events.WaitAsync<SiteLinkEvent.Refused>(e => e.Reason == SiteLinkRefusal.NotAPeer);
-        Assert.Contains("no peer", (await stranger.Events.WaitAsync<SiteLinkEvent.ConnectFailed>()).Reason, StringComparison.Ordinal);
+        Assert.Contains("not a peer", (await stranger.Events.WaitAsync<SiteLinkEvent.ConnectFailed>()).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class SiteLinkSecurityTests
         }
 
         var released = await pair.Answering.Events.WaitAsync<SiteLinkEvent.Released>(e => e.RemoteName == "a-2");
-        Assert.Contains("certificate has ended", released.Reason, StringComparison.Ordinal);
+        Assert.Contains("certificate has expired", released.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -230,7 +230,7 @@ public sealed class SiteLinkSecurityTests
 
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => LinkHost.StartAsync(A, "a-1", files[B], clock, []));
 
-        Assert.Contains("is for site 'b' but this silo is of site 'a'", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("is for site 'b' but this silo is in site 'a'", failure.Message, StringComparison.Ordinal);
     }
 
     private static Task<LinkHost> DialAsync(LinkPair pair, SiteLinkCertificateFiles files) =>

@@ -45,7 +45,7 @@ public sealed class CommandLineTests
             Directory.GetFiles(_folder, "*.log", SearchOption.AllDirectories).Single(), [1, 2, 3], TestContext.Current.CancellationToken);
 
         await using var broker = await BrokerProcess.StartAsync(_folder, 0);
-        Assert.Contains("were cut off", (await broker.StopAsync()).Output + string.Join("", broker.Said), StringComparison.Ordinal);
+        Assert.Contains("a torn write", (await broker.StopAsync()).Output + string.Join("", broker.Said), StringComparison.Ordinal);
     }
 
     [Fact]

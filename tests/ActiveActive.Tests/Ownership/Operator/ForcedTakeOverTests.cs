@@ -62,7 +62,7 @@ public sealed class ForcedTakeOverTests : OperatorTests
         var work = Force.DoAsync(cost, new Epoch(4), "kim", "?", Stop);
         await RenewAsync(2);
 
-        await RefusedAsync(() => PassAsync(work), "it lives");
+        await RefusedAsync(() => PassAsync(work), "it is alive");
         Assert.Equal(Holder, (await RecordAsync(Group)).Holder);
     }
 
@@ -74,7 +74,7 @@ public sealed class ForcedTakeOverTests : OperatorTests
         var cost = await Force.LookAsync(Group, StoreB, Stop);
         await HoldAsync(Group, 5, StoreA.Member);
 
-        await RefusedAsync(() => Force.DoAsync(cost, new Epoch(4), "kim", "?", Stop), "look again");
+        await RefusedAsync(() => Force.DoAsync(cost, new Epoch(4), "kim", "?", Stop), "check again");
     }
 
     [Fact]

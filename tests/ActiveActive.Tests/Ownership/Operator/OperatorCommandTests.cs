@@ -25,7 +25,7 @@ public sealed class OperatorCommandTests
     [InlineData("show --arbiter http://127.0.0.1:1 --arbiter-kind embedded", "--key-file")]
     [InlineData("create --groups 0", "--groups takes 1 to")]
     [InlineData("take-over 7", "--site")]
-    [InlineData("take-over 7 --site B! --arbiter http://127.0.0.1:1", "not the id of a site")]
+    [InlineData("take-over 7 --site B! --arbiter http://127.0.0.1:1", "not a site id")]
     [InlineData("repair", "--reason")]
     [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a", "--store takes SITE=CONNECTION")]
     [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a=127.0.0.1:1", "compares the stores of two sites")]

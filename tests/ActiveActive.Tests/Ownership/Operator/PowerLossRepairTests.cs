@@ -128,7 +128,7 @@ public sealed class PowerLossRepairTests : OperatorTests
     }
 
     [Fact]
-    public async Task Repair_NoGroups_IsRefused() => await RefusedAsync(() => RepairAsync(), "knows no groups");
+    public async Task Repair_NoGroups_IsRefused() => await RefusedAsync(() => RepairAsync(), "has no groups");
 
     private Task<IReadOnlyList<RepairedGroup>> RepairAsync(string nonce = "repair") =>
         PassAsync(new PowerLossRepair(Register, StoreA, StoreB, LeaseSpan, nonce, Time).RunAsync("kim", "power loss", _ => { }, Stop));
