@@ -40,7 +40,7 @@ def add_to_compose(deployment: Deployment, added: dict[str, tuple[dict[str, str]
 
 
 def site_by_site(deployment: Deployment) -> None:
-    """docs/security.md, 'From an earlier release'."""
+    """docs/security.md, 'Upgrading from an earlier release'."""
     folder, added = f"{deployment.folder}/certificates", {}
     deployment.engine.run("env", "SECURITY=tls", "OWNER=1654:1654", "sh", f"{PROJECT}/deploy/make-secrets", f"{folder}/authority",
                           *(f"{site}={folder}/{site}" for site in SITES))
