@@ -1,4 +1,4 @@
-# prometheus.yml for SECURITY=tls.
+# prometheus.yml for SECURITY=tls. It is a full copy because Prometheus has no overlays: change both files together.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
