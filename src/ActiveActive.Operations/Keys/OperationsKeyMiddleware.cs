@@ -1,3 +1,5 @@
+using System.Diagnostics.Metrics;
+using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Extensions;
@@ -24,14 +26,14 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     public Task InvokeAsync(HttpContext context)
     {
         if (context.GetEndpoint()?.Metadata.GetMetadata<OpenEndpointMetadata>() is not null) return next(context);
-        if (access.Keys.Count == 0) return Refuse(context, "this process was given no key: set its key file and restart it.");
+        if (access.Keys.Count == 0) return Refuse(context, "this process has no key: set its key file and restart it.");
 
         var request = context.Request;
         if (BearerOf(request) is { } bearer) return ByBearerAsync(context, bearer);
         if (!IsRead(request) || request.Query[KeyParameter] is not [{ } parameter]) return WithoutBearerAsync(context);
         // The cookie of the key presented: a key being retired must not obtain its successor's cookie.
         return access.Keys.Any(known => known.Key.Matches(parameter))
-            ? GiveCookie(context, OperationsKey.Parse(parameter).CookieValue) : RefuseWrong(context, "the key in the address is wrong.");
+            ? GiveCookie(context, OperationsKey.Parse(parameter).CookieValue) : RefuseWrong(context, "the key in the URL is wrong.");
     }
 
     private async Task ByBearerAsync(HttpContext context, string bearer)
@@ -54,7 +56,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
 
         // Keys can be guessed through cookies, too. A console that was left open repeats one stale cookie, which counts once.
         if (cookie is not null && refusals.IsNew(cookie))
-            refusals.Note(context, Refusals.WrongCredential, "the cookie is of no key in force.");
+            refusals.Note(context, Refusals.WrongCredential, "the cookie does not match any current key.");
         if (!await access.TrySignInAsync(context))
             await Refuse(context, "present the key as 'Authorization: Bearer KEY', or open the address once with '?key=KEY'.");
     }
@@ -62,7 +64,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     private Task Admit(HttpContext context, OperatorIdentity who)
     {
         if (who.ByCookie && !IsRead(context.Request) && !IsSameOrigin(context.Request))
-            return Refuse(context, "a change made with the cookie has to come from a page of this address.");
+            return Refuse(context, "a change authenticated by cookie must come from a page of the same origin.");
         if (access.Needed(context) is var needed && who.Role < needed)
         {
             var detail = $"this needs the role '{Word(needed)}', and {who.Name} has '{Word(who.Role)}'.";
@@ -169,4 +171,61 @@ public static class OperationsKeyExtensions
         builder.Add(endpoint => endpoint.Metadata.Add(OpenEndpointMetadata.Instance));
         return builder;
     }
+}
+
+/// <summary>
+/// Counts wrong credentials and missing roles at operators' listeners, and logs them without letting anybody flood the log.
+/// </summary>
+internal sealed partial class Refusals(ILogger logger, TimeProvider time)
+{
+    public const string WrongCredential = "credential";
+    public const string MissingRole = "role";
+
+    private const int LinesPerMinute = 20;
+    private const int RememberedCookies = 64;
+
+    /// <summary>One for the process: its listeners export the same series.</summary>
+    private static readonly RareEvents Counter = CreateCounter(new Meter("ActiveActive.Operators"));
+
+    private readonly RareEvents _counter = Counter;
+    private readonly Lock _lock = new();
+    private readonly HashSet<int> _cookies = [];
+    private long _minute = time.GetTimestamp();
+    private long _lines;
+
+    /// <summary>Whether a wrong cookie has not been seen lately.</summary>
+    public bool IsNew(string cookie)
+    {
+        lock (_lock)
+        {
+            if (_cookies.Count == RememberedCookies) _cookies.Clear();
+            return _cookies.Add(cookie.GetHashCode(StringComparison.Ordinal));
+        }
+    }
+
+    public void Note(HttpContext context, string reason, string detail)
+    {
+        _counter.Add(1, Tag(reason));
+        lock (_lock)
+        {
+            if (time.GetElapsedTime(_minute) >= TimeSpan.FromMinutes(1)) (_minute, _lines) = (time.GetTimestamp(), 0);
+            if (++_lines > LinesPerMinute) return;
+        }
+
+        // Log the endpoint, not the address, which is caller input and may contain a key.
+        LogRefused(context.GetEndpoint()?.DisplayName ?? "a request", context.Connection.RemoteIpAddress, detail);
+    }
+
+    private static RareEvents CreateCounter(Meter meter)
+    {
+        var counter = new RareEvents(meter, "activeactive.operators.refused", null, "Requests with a wrong credential, or too low a role.");
+        counter.Expect(Tag(WrongCredential));
+        counter.Expect(Tag(MissingRole));
+        return counter;
+    }
+
+    private static KeyValuePair<string, object?> Tag(string reason) => new("reason", reason);
+
+    [LoggerMessage(1, LogLevel.Warning, "Refused {Endpoint} from {Address}: {Detail}")]
+    private partial void LogRefused(string endpoint, IPAddress? address, string detail);
 }
