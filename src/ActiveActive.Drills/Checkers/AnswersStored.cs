@@ -41,7 +41,7 @@ public static class AnswersStored
         if (held.Except(shown, StringComparer.Ordinal).ToArray() is { Length: > 0 } missing)
             return $"without {List(missing)}, at version {answer.Version}; the store has it, at {stored.Version}";
         if (shown.Except(held, StringComparer.Ordinal).ToArray() is { Length: > 0 } more)
-            return $"with {List(more)}, at version {answer.Version}; the store has it no more, at {stored.Version}";
+            return $"with {List(more)}, at version {answer.Version}; the store no longer has it, at {stored.Version}";
         if (stored.Number != answer.Number)
             return $"{answer.Number}, at version {answer.Version}; the store has {stored.Number}, at {stored.Version}";
         return stored.Version != answer.Version ? $"at version {answer.Version}; the store is at {stored.Version}" : null;

@@ -43,7 +43,7 @@ internal static class HtmlReport
         foreach (var happened in report.Events)
             page.Append(CultureInfo.InvariantCulture,
                 $"<li class=\"{happened.Kind.ToString().ToLowerInvariant()}\"><time>{happened.Seconds:0.0} s</time> {Text(happened.Text)}</li>");
-        page.Append("</ol><h2>Proof on the data</h2><table><tr><th>What was held against them</th><th>Result</th></tr>");
+        page.Append("</ol><h2>Proof on the data</h2><table><tr><th>Check</th><th>Result</th></tr>");
         foreach (var proof in report.Verdicts)
             page.Append(CultureInfo.InvariantCulture, $"""
                 <tr><td>{Text(proof.Promise)}</td><td>{(proof.Violations == 0 ? "<span class=\"good\">held</span>"

@@ -16,7 +16,7 @@ internal static class MissingParts
         {
             // Until it is complete, the inbound backlog has not been counted.
             if (site.Report is not { SilentSilos.Count: 0, LostIfDied.IsComplete: true } report)
-                return $"site {site.Site} does not know yet how its replicated state stands{(site.Unknown is { } why ? $": {why}" : "")}";
+                return $"site {site.Site} does not know yet its replication status{(site.Unknown is { } why ? $": {why}" : "")}";
             if (report.Received.Sum(r => r.StatePending) is > 0 and var partitions)
                 return $"site {site.Site} has {partitions} partitions to receive";
         }

@@ -20,29 +20,29 @@ public static class RunChecker
     private static CheckVerdict[] CheckOne(RecordedRun run) =>
     [
         new("EnoughSeen",
-            "every site acknowledged writes of both kinds and answered reads, and faults were made: the "
-            + "other verdicts say something", EnoughSeen(run)),
+            "every site acknowledged writes of both kinds and answered reads, and faults were injected: the "
+            + "other verdicts are meaningful", EnoughSeen(run)),
         new("EverythingShipped", "G3: after healing no change waits to be sent to the other site",
             run.Header.Unshipped is { } left ? [$"long after the last write {left}."] : []),
         new("StatesIdentical", "G2: both sites hold the same replicated states, byte by byte",
             [.. run.States.Skip(1).SelectMany(s => StatesIdentical.Check(run.States[0], s))]),
         PerSite(run, nameof(AddsKept), "G3: no acknowledged addition is lost", AddsKept.Check),
         PerSite(run, nameof(RemovalsStay), "G3: nothing removed has returned", RemovalsStay.Check),
-        PerSite(run, nameof(NothingInvented), "nothing is there that nobody added, or that was known not to be applied",
+        PerSite(run, nameof(NothingInvented), "no element appears that was never added, or whose add was known not to be applied",
             NothingInvented.Check),
         PerSite(run, nameof(CountersExact), "G3, G4: counters are the sum of what was acknowledged", CountersExact.Check),
-        PerSite(run, nameof(AppliedOnce), "S5: what was repeated under one id took effect once", AppliedOnce.Check),
+        PerSite(run, nameof(AppliedOnce), "S5: retries under one id took effect once", AppliedOnce.Check),
         new(nameof(ReadsRecent),
-            "G8: an answer reflects what its site acknowledged longer ago than memory is "
-            + "trusted, whichever silo gives it", ReadsRecent.Check(run.Replicated, run.Header.TrustedUnits)),
+            "G8: every silo's reads include the writes that its site acknowledged "
+            + "more than MaxMemoryAge ago", ReadsRecent.Check(run.Replicated, run.Header.TrustedUnits)),
         new(nameof(AnswersStored), "G8: after healing every gateway and every silo answers what the store holds",
             AnswersStored.Check(run.Answers)),
         new(nameof(CallersServed), "T6: callers of a site whose store hangs or is full are served by the other site",
             CallersServed.Check(run)),
-        new("OthersNotHeldUp", "G7: what is written for other grains arrives as ever while some cannot be activated",
+        new("OthersNotHeldUp", "G7: grains that fail to activate do not delay replication to others",
             run.Header.HeldUp is { } behind ? [behind] : []),
         new("RegistersAnswer", "after healing every register answers through every site", RegistersAnswer(run)),
-        new("Linearizability", "S1, S2: one order of its operations explains every answer of a register; no "
+        new("Linearizability", "S1, S2: every register's operations are linearizable; no "
             + "acknowledged write is lost", Linearizability(run)),
         .. TransactionChecks.Check(run),
     ];

@@ -15,14 +15,14 @@ internal static class TransactionChecks
         if (run.Transactions.Count > 0)
             yield return new(
                 nameof(StrictSerializability),
-                "S8: one order of whole transactions, each between its call and its answer, explains every answer",
+                "S8: transactions are strictly serializable",
                 StrictSerializability.Check(run.Transactions));
         if (run.Ledgers.Count > 0)
             yield return new(
                 nameof(MoneyKept), "S8, S10: a transfer happens at both accounts or at none, and once: money is neither made nor lost",
                 [.. run.Ledgers.SelectMany(ledger => MoneyKept.Check(ledger).Select(violation => $"{ledger.Name}: {violation}"))]);
         if (run.Transactions.Count + run.Ledgers.Count > 0)
-            yield return new(Answer, "S11: after healing no transaction is left in the way of another", [.. Unanswered(run)]);
+            yield return new(Answer, "S11: after healing no transaction blocks another", [.. Unanswered(run)]);
     }
 
     /// <summary>What the verdicts need but never happened. Any site will do: a short run may keep one faulty throughout.</summary>
@@ -61,6 +61,6 @@ internal static class TransactionChecks
 
         foreach (var ledger in run.Ledgers)
             foreach (var transfer in ledger.Transfers.Where(t => t.Found?.Outcome == RecordedOutcome.Unknown))
-                yield return $"{ledger.Name}: nobody says what became of {transfer}.";
+                yield return $"{ledger.Name}: the outcome of {transfer} is still unknown.";
     }
 }

@@ -16,11 +16,11 @@ internal static class LoadCommand
     public static Command Create(CommonOptions common)
     {
         var rate = new Option<double>("--rate")
-        { Description = "operations to begin each second", HelpName = "N", DefaultValueFactory = _ => 50 };
+        { Description = "operations to start per second", HelpName = "N", DefaultValueFactory = _ => 50 };
         var shoppers = new Option<int>(
             "--shoppers")
         {
-            Description = "shoppers that share them, each one operation at a time", HelpName = "N",
+            Description = "number of shoppers; each runs one operation at a time", HelpName = "N",
             DefaultValueFactory = _ => 50
         };
         var duration = Durations.Option("--duration", "how long they shop", ("100ms", "24h"), "30s");
@@ -30,8 +30,8 @@ internal static class LoadCommand
         var run = new Option<string?>("--run-id")
         { Description = "names the run's products, carts and orders (default: from the time)", HelpName = "ID" };
         var sites = new Option<string?>("--sites")
-        { Description = "sites to put the products in place at (default: those of the world)", HelpName = "SITE[,SITE]" };
-        var noVerify = new Option<bool>("--no-verify") { Description = "do not look for acknowledged writes at the end" };
+        { Description = "sites to create the products in (default: the world's sites)", HelpName = "SITE[,SITE]" };
+        var noVerify = new Option<bool>("--no-verify") { Description = "do not verify acknowledged writes at the end" };
         rate.Between(0.01, 100_000);
         shoppers.Between(1, 10_000);
         products.Between(1, 1_000);
@@ -43,9 +43,9 @@ internal static class LoadCommand
         });
         var command = new Command(
             "load",
-            "Shop at a fixed rate with many shoppers. Operations begin when they are due, whatever became of the ones before, "
+            "Shop at a fixed rate with many shoppers. Operations start when they are due, even if earlier ones are pending, "
             + "and latency counts from "
-            + "then. At the end everything that was acknowledged is looked for; exit code 1 when something is "
+            + "then. At the end every acknowledged write is verified; exit code 1 when something is "
             + "missing, or nothing succeeded.");
         foreach (var option in new Option[] { rate, shoppers, duration, seed, products, sites, run, noVerify }) command.Options.Add(option);
         command.SetAction((parsed, stop) =>

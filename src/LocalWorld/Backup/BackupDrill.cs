@@ -81,7 +81,7 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
             + $"before the backup began; {states.Sum(s => s.Stored.Count)} stored states, "
             + $"{answers.Count} answers and {strong.Operations.DistinctBy(o => o.Key).Count()} registers were compared");
         var enough = new CheckVerdict(
-            "EnoughSeen", "writes were acknowledged before the backup began: the other verdicts say something",
+            "EnoughSeen", "writes were acknowledged before the backup began: the other verdicts are meaningful",
             known > 0 ? [] : ["none was."]);
         var plain = new List<string>();
         for (var register = 0; register < PlainRegisters; register++)
@@ -91,7 +91,7 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
         var run = new RecordedRun(header, strong.Operations, replicated, states, []) { Answers = answers, Ledgers = [ledger] };
         return
         [
-            enough, new("SiteStateKept", "what site a keeps for itself ([PersistentState]) is there", plain),
+            enough, new("SiteStateKept", "site a's local state ([PersistentState]) is restored", plain),
             .. RunChecker.Check(run).Where(verdict => verdict.Name != enough.Name),
         ];
     }

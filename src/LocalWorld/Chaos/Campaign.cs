@@ -88,8 +88,8 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
         var polling = new Polling(time, own.SettleWithin, Pause);
         var losses = new StoreLoss(world.Clients.Admin, WorldOptions.Sites.ToDictionary(site => site, _ => new SemaphoreSlim(0)), 0, time);
         if (await polling.WhileAsync(() => losses.MissingAsync(cancellationToken), cancellationToken) is { } missing)
-            throw new WorldException($"{own.SettleWithin.TotalSeconds:0} s after the seed before, {missing}.");
-        told.Say($"nothing is missing {polling.Elapsed.TotalSeconds:0.0} s after the seed before");
+            throw new WorldException($"{own.SettleWithin.TotalSeconds:0} s after the previous seed, {missing}.");
+        told.Say($"nothing is missing {polling.Elapsed.TotalSeconds:0.0} s after the previous seed");
     }
 }
 

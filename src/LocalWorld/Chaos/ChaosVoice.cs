@@ -94,7 +94,7 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
     public void Finish(bool held, int seed, string? folder) => Tell(
         "end",
         $"{(held ? "all checks held" : "NOT ALL CHECKS HELD")}, seed "
-        + $"{seed}{(folder is null ? "" : $"; history in {folder}: look again with chaos --check {folder}")}",
+        + $"{seed}{(folder is null ? "" : $"; history in {folder}: recheck it with chaos --check {folder}")}",
         new JsonObject { ["held"] = held, ["seed"] = seed, ["history"] = folder });
 
     /// <summary>One seed of a campaign is over.</summary>

@@ -58,7 +58,7 @@ internal sealed class StoreLoss(AdminClient admin, IReadOnlyDictionary<string, S
             var replication = await admin.GetReplicationAsync(cancellationToken);
             foreach (var (site, report) in replication.Sites.Select(s => (s.Site, s.Report)))
             {
-                if (report is null || report.SilentSilos.Count > 0) return $"site {site} does not say how its replicated state stands";
+                if (report is null || report.SilentSilos.Count > 0) return $"site {site} does not say its replication status";
                 if (report.Received.Sum(r => r.StatePending) is > 0 and var partitions)
                     return $"{partitions} partitions are not complete in site {site}";
                 if (site.Value == dying && (report.At < since || report.LostIfDied is not { Total: 0, IsComplete: true }))
@@ -66,8 +66,8 @@ internal sealed class StoreLoss(AdminClient admin, IReadOnlyDictionary<string, S
             }
 
             var ownership = await admin.GetOwnershipAsync(cancellationToken);
-            if (ownership.At < since) return "who owns what is not known anew yet";
-            if (ownership.Groups.Count == 0) return "no site says who owns what";
+            if (ownership.At < since) return "the ownership report is not fresh yet";
+            if (ownership.Groups.Count == 0) return "no site reports ownership";
             var apart = ownership.Groups.Count(g => g.InSync.Count < turns.Count);
             return apart > 0 ? $"{apart} groups are in one store only" : null;
         }

@@ -13,11 +13,11 @@ internal static class BackupDrillCommand
         var world = new WorldOptionSet();
         var seconds = new Option<double>("--seconds")
         { Description = "How long callers write before the backup, 1 to 3600.", DefaultValueFactory = _ => 15 };
-        var seed = new Option<int>("--seed") { Description = "Chance of the callers.", DefaultValueFactory = _ => 1 };
+        var seed = new Option<int>("--seed") { Description = "Seed of the callers' random choices.", DefaultValueFactory = _ => 1 };
         seconds.TakesSeconds(1, 3600);
         var command = new Command(
             "backup-drill", "Backs up a fresh world while callers write to both sites, restores the backup to an empty one, and compares "
-                + "every answer. Exit code 0 only if nothing acknowledged before is missing, and nothing is there that nobody wrote.")
+                + "every answer. Exit code 0 only if no acknowledged write is missing and nothing else has appeared.")
         { seconds, seed };
         world.AddTo(command);
         command.SetAction((parsed, _) => RunAsync(

@@ -43,19 +43,19 @@ internal static class ChaosCommand
             "--seconds")
         {
             Description =
-            $"How long faults are made, 5 to 3600; {new ChaosOptions { Seed = 0 }.Length.TotalSeconds} when not given, "
+            $"How long to inject faults, 5 to 3600; {new ChaosOptions { Seed = 0 }.Length.TotalSeconds} when not given, "
             + $"{SecondsOfMany} with --runs."
         };
         var runs = new Option<int?>("--runs")
-        { Description = "Runs so many seeds one after the other on one world, and tells a line of each." };
+        { Description = "Runs this many seeds in sequence on one world, and prints a line for each." };
         var data = new Option<string?>("--data")
-        { Description = "Folder for the world; a fresh temporary one, removed when every check held, when not given." };
-        var seed = new Option<int?>("--seed") { Description = "Names the fault schedule; drawn and printed when not given." };
+        { Description = "Folder for the world. Default: a temporary one, removed if every check passes." };
+        var seed = new Option<int?>("--seed") { Description = "Seed of the fault schedule. Default: a new one, which is printed." };
         var faults = new Option<string?>(
             "--faults")
         {
             HelpName = string.Join(',', Areas.Keys),
-            Description = "What may be hurt, separated by commas; everything when not given."
+            Description = "Areas to inject faults into, separated by commas. Default: all."
         };
         var history = new Option<string?>("--history")
         { Description = "Folder for the recorded history; without it one is kept only if a check did not hold." };
@@ -70,8 +70,8 @@ internal static class ChaosCommand
             "--application")
         {
             HelpName = "PATH",
-            Description = "With --silo-program: where its silos answer what the gateways' test endpoints do, e.g. /ported. Its grains are then "
-                + "judged beside the shop's."
+            Description = "With --silo-program: the path where its silos mirror the gateways' test endpoints, e.g. /ported. Its grains are then "
+                + "checked like the shop's."
         };
         seconds.TakesSeconds(5, 3600);
         runs.Validators.Add(result =>

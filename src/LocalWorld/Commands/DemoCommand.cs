@@ -11,7 +11,7 @@ internal static class DemoCommand
     {
         var options = new WorldOptionSet();
         var data = new Option<string?>("--data")
-        { Description = "Folder for the tour's world; a fresh temporary one, removed at the end, when not given." };
+        { Description = "Folder for the tour's world. Default: a temporary one, removed if the tour passes." };
         var command = new Command(
             "demo", "A tour on a fresh world: shop in both sites, lose silos and a site under load, drain. Exit code 0 "
                 + "only if every step held.") { data };
@@ -28,13 +28,13 @@ internal static class DemoCommand
         if (optionsFor("").Silos < Script.MinSilos)
         {
             exercise.Reporter.Failed(
-                $"the tour needs {Script.MinSilos} silos a site: of two, neither can tell whether it or the other is cut off.");
+                $"the tour needs {Script.MinSilos} silos per site: with two, neither can tell whether it or the other is cut off.");
             return 1;
         }
 
         var folder = data ?? Exercise.TemporaryFolder("demo");
         // Why the tour failed; null if it passed. Repeated at the very end, after the shutdown output.
-        string? failure = "the tour did not come to its end";
+        string? failure = "the tour did not finish";
         var voice = new TourVoice(Console.Out, json);
         await exercise.RunAsync(async () => failure = await exercise.OnWorldAsync(
             optionsFor(folder), world => TourAsync(world, voice, time, exercise.Interrupted), stopsGracefully: true));

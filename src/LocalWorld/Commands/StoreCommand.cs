@@ -36,7 +36,7 @@ internal static class StoreCommand
         command.SetAction(parsed =>
         {
             if (Store.TornCommit.Remove(parsed.GetRequiredValue(folder)))
-                Console.Error.WriteLine("the log ended in the middle of a commit that nobody was told of; it was taken out.");
+                Console.Error.WriteLine("the log ended in the middle of an unacknowledged commit, which was removed.");
             return Run(Arguments(parsed.GetRequiredValue(port), parsed.GetRequiredValue(folder), parsed.GetValue(checkpoint),
                 parsed.GetValue(memory)!));
         });

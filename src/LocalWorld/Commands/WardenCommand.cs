@@ -8,7 +8,7 @@ internal static class WardenCommand
 {
     public static Command Create()
     {
-        var command = new Command(WardenProgram.Command, "End the processes told on stdin once stdin ends (started by the launcher).");
+        var command = new Command(WardenProgram.Command, "Stop the processes listed on stdin once stdin closes (started by the launcher).");
         command.Hidden = true;
         command.SetAction((_, _) => WardenProgram.RunAsync(Console.In, TimeProvider.System));
         return command;

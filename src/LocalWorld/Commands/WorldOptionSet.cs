@@ -22,12 +22,12 @@ internal sealed class WorldOptionSet
     };
 
     private readonly Option<int?> _port = new("--port")
-    { Description = "First port of the world's block of 100; chosen free when not given." };
+    { Description = "First port of the world's block of 100. Default: a free block." };
     private readonly Option<string?> _silo = new("--silo-program")
-    { Description = "The silo to run (Silo.dll); the one built beside this program when not given." };
+    { Description = "The silo to run (Silo.dll). Default: the one built with this program." };
     private readonly Option<string> _serviceId = new("--service-id")
     {
-        HelpName = "ID", Description = "Service id of the application; one that moves in finds its old data under the one it had.",
+        HelpName = "ID", Description = "Service id of the application. An existing application needs its former id to find its data.",
         DefaultValueFactory = _ => new WorldOptions().ServiceId,
     };
 
@@ -43,18 +43,18 @@ internal sealed class WorldOptionSet
     private readonly Option<string?> _alerts = new("--alerts")
     {
         HelpName = "FOLDER",
-        Description = "Alert rules and routes of profile services, laid out as in deploy/; the supplied ones when not given.",
+        Description = "Alert rules and routes of profile services, laid out as in deploy/. Default: the supplied ones.",
     };
 
     private readonly Option<string[]> _siloSettings = new("--silo-setting")
     {
-        HelpName = "KEY=VALUE", Description = "A setting of all silos, e.g. Replication:TombstoneAge=00:10:00; may be given again.",
+        HelpName = "KEY=VALUE", Description = "A setting of all silos, e.g. Replication:TombstoneAge=00:10:00; may be repeated.",
         DefaultValueFactory = _ => [],
     };
 
     private readonly Option<string[]> _gatewaySettings = new("--gateway-setting")
     {
-        HelpName = "KEY=VALUE", Description = "A setting of all gateways, e.g. Gateway:AttemptTimeout=00:00:05; may be given again.",
+        HelpName = "KEY=VALUE", Description = "A setting of all gateways, e.g. Gateway:AttemptTimeout=00:00:05; may be repeated.",
         DefaultValueFactory = _ => [],
     };
 

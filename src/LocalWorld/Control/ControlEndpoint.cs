@@ -115,7 +115,7 @@ internal sealed class ControlEndpoint : IAsyncDisposable
         {
             return await JsonSerializer.DeserializeAsync(context.Request.Body, WorldJson.Default.FaultRequest, context.RequestAborted)
                 ?? throw new InvalidRequestException(
-                    "body", "is null; expected is an object with kind, target, durationSeconds and delayMilliseconds.");
+                    "body", "is null; expected an object with kind, target, durationSeconds and delayMilliseconds.");
         }
         catch (JsonException error)
         {

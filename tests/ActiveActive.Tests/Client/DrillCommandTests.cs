@@ -43,13 +43,13 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
     [InlineData("check", """{ "nmae": "x" }""", "name is missing. Did you mean name instead of 'nmae'?")]
     [InlineData("check", """{ "name": "x", "steps": [ { "until": "whole", "witin": "1m" } ] }""", "steps[0].witin: no such member is known here. Did you mean within?")]
     [InlineData("check", """{ "name": "x", "steps": [ { "wait": 30 } ] }""", "such as 30s or 5m, from 0s to 4h.")]
-    [InlineData("check", """{ "name": "x", "steps": [ { "fault": "kill", "target": "a-1" } ] }""", "steps[0].target: nobody can make faults here")]
+    [InlineData("check", """{ "name": "x", "steps": [ { "fault": "kill", "target": "a-1" } ] }""", "steps[0].target: faults cannot be injected here")]
     public async Task File_ThatCannotWork_IsRefusedInItsOwnWords(string command, string drill, string expected) => Assert.Contains(
         expected, await FailAsync(ClientProgram.Failed, ["drill", command, Write(drill), .. At()]), StringComparison.Ordinal);
 
     [Fact]
     public async Task Check_ADrillThatOnlyWaits_IsWarnedOf() => Assert.Contains(
-        "warning: it takes nothing away",
+        "warning: it injects no fault",
         await OkAsync(["drill", "check", Write("""{ "name": "x", "steps": [ { "wait": "1s" } ] }"""), .. At()]), StringComparison.Ordinal);
 
     [Fact]
@@ -65,8 +65,8 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
         var text = await OkAsync(["drill", "list", .. At()]);
 
         Assert.Contains("site-loss", text, StringComparison.Ordinal);
-        Assert.Contains("arbiter, which cannot be asked", text, StringComparison.Ordinal);
-        Assert.Contains("arbiter, which cannot be asked", await FailAsync(ClientProgram.Failed, ["drill", "watch", .. At()]), StringComparison.Ordinal);
+        Assert.Contains("arbiter, which is unreachable", text, StringComparison.Ordinal);
+        Assert.Contains("arbiter, which is unreachable", await FailAsync(ClientProgram.Failed, ["drill", "watch", .. At()]), StringComparison.Ordinal);
     }
 
     /// <summary>A gateway that has just come back knows of no shift, or of one before, and says nothing of how this one goes.</summary>

@@ -65,7 +65,7 @@ public sealed class AnswersTests
 
         Assert.Equal(["b s: b-2 answers without 'y', at version 2; the store has it, at 3."],
             AnswersStored.Check(With("b-2", a => a with { Items = ["x"], Version = 2 })));
-        Assert.Equal(["b s: b-2 answers with 'z', at version 2; the store has it no more, at 3."],
+        Assert.Equal(["b s: b-2 answers with 'z', at version 2; the store no longer has it, at 3."],
             AnswersStored.Check(With("b-2", a => a with { Items = ["x", "y", "z"], Version = 2 })));
         Assert.Equal(["b s: b-2 answers at version 2; the store is at 3."], AnswersStored.Check(With("b-2", a => a with { Version = 2 })));
         Assert.Equal(["b s: b-2 did not answer."], AnswersStored.Check(With("b-2", a => a with { Items = null })));

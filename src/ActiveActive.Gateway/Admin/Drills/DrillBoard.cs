@@ -33,7 +33,7 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
     public async Task<(long Revision, DrillState State)> ReadAsync(CancellationToken stop) =>
         await _state.ReadAsync(stop) is { } found
         ? (found.Revision, Seen(Parse(found.Content, DrillJson.Default.DrillState) ?? new DrillState()))
-        : throw new ArbiterUnreachableException($"drills are agreed on at the arbiter, which cannot be asked: {_state.Trouble}.");
+        : throw new ArbiterUnreachableException($"drills are coordinated by the arbiter, which is unreachable: {_state.Trouble}.");
 
     /// <summary>Changes the state. The result is recorded.</summary>
     /// <param name="change">Maps the current state to the new one; may throw, and may be called again.</param>
@@ -55,7 +55,7 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
                 // Its members elect a new leader within seconds.
             }
 
-            if (time.GetElapsedTime(began) > 2 * Patience) throw new ArbiterUnreachableException("others change the drill all the time.");
+            if (time.GetElapsedTime(began) > 2 * Patience) throw new ArbiterUnreachableException("the drill's record keeps changing; try again.");
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
             }
         }
 
-        throw new ArbiterUnreachableException($"the report could not be kept: {_reports.Trouble}.");
+        throw new ArbiterUnreachableException($"the report could not be stored: {_reports.Trouble}.");
     }
 
     private DrillState Seen(DrillState state)
@@ -95,7 +95,7 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
     private async Task<(long Revision, IReadOnlyList<DrillReport> Reports)> ReadReportsAsync(CancellationToken stop)
     {
         if (await _reports.ReadAsync(stop) is not { } found)
-            throw new ArbiterUnreachableException($"reports of drills are at the arbiter, which cannot be asked: {_reports.Trouble}.");
+            throw new ArbiterUnreachableException($"drill reports are stored in the arbiter, which is unreachable: {_reports.Trouble}.");
         return (found.Revision, Parse(found.Content, DrillJson.Default.ListDrillReport) ?? []);
     }
 
@@ -109,7 +109,7 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
         catch (JsonException error)
         {
             throw new ConflictException(
-                $"what the gateways agree on about drills has something that this one does not know ({error.Path}): ask a newer one.");
+                $"the shared drill record has a field that this gateway does not know ({error.Path}): use a newer gateway.");
         }
     }
 

@@ -64,9 +64,9 @@ internal sealed partial class DrillDesk(
         [
             Elsewhere(plan, made, asked.IsPractice),
             plan.Steps.Any(step => step is FaultStep or ShiftStep or GroupsStep)
-                ? null : "it takes nothing away and moves nothing, so it proves little.",
+                ? null : "it injects no fault and moves nothing, so it proves little.",
             waits < plan.Longest ? null
-                : $"it waits for {DurationText.Write(waits)}, and is given up after {DurationText.Write(plan.Longest)}: raise longest.",
+                : $"it waits for {DurationText.Write(waits)}, but is aborted after {DurationText.Write(plan.Longest)}: raise longest.",
         ];
         return new DrillPreview(plan.Name, [.. plan.Steps.Select(step => step.ToString()!)], [.. warnings.OfType<string>()]);
     }
@@ -87,7 +87,7 @@ internal sealed partial class DrillDesk(
         var (plan, made) = await CheckAsync(asked, stop);
         if (Elsewhere(plan, made, asked.IsPractice) is { } reason) throw new ConflictException(reason);
         if (!asked.IsForced && await hands.MissingAsync(stop) is { } missing)
-            throw new ConflictException($"the installation is hurt already: {missing}. Mend that first, or begin the drill all the same with force.");
+            throw new ConflictException($"the installation is already degraded: {missing}. Fix that first, or start the drill with force.");
         var run = new DrillRun
         {
             Id = Guid.NewGuid().ToString("N")[..8], Drill = plan.Name, About = plan.About, By = actor, Gateway = _name,
@@ -197,7 +197,7 @@ internal sealed partial class DrillDesk(
     public string? Elsewhere(DrillPlan plan, IReadOnlyList<DrillFault> made, bool isPractice) =>
         !isPractice && (plan.LostSites.Contains(settings.Sites.Home.Value)
             || made.Any(f => f.Target == _name || f.Target == $"gateway:{settings.Sites.Home}"))
-        ? $"the drill would take {_name} away, which is to run it: ask a gateway of another site, or have it be about another site." : null;
+        ? $"the drill would take down {_name}, which runs it: use another site's gateway, or target another site." : null;
 
     private async Task RunAsync(DrillPlan plan, IReadOnlyList<DrillFault> made, DrillRun run, CancellationToken leaving)
     {
@@ -257,7 +257,7 @@ internal sealed partial class DrillDesk(
     [LoggerMessage(2, LogLevel.Information, "drill {Drill} ({Id}) is over: {Outcome} {Why}")]
     private partial void LogOver(string drill, string id, DrillOutcome outcome, string why);
 
-    [LoggerMessage(3, LogLevel.Error, "drill {Drill} ({Id}) failed; what it did is taken back by whichever gateway sees its record stand still")]
+    [LoggerMessage(3, LogLevel.Error, "drill {Drill} ({Id}) failed; the first gateway that finds its record stale will restore everything")]
     private partial void LogFailed(Exception error, string drill, string id);
 }
 

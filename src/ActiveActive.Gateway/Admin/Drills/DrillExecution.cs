@@ -53,7 +53,7 @@ internal sealed class DrillExecution(
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
             isAborted = true;
-            Fail(journal.Why ?? "its gateway was told to stop");
+            Fail(journal.Why ?? "its gateway is shutting down");
         }
         catch (Exception error) when (error is ActiveActiveException or DrillFailedException or HttpRequestException or TimeoutException)
         {
@@ -97,7 +97,7 @@ internal sealed class DrillExecution(
                 await UntilWholeAsync(until.Within, stop);
                 break;
             default:
-                throw new InvalidOperationException($"nobody knows how to do '{step}'.");
+                throw new InvalidOperationException($"unknown step '{step}'.");
         }
     }
 
@@ -163,7 +163,7 @@ internal sealed class DrillExecution(
         }
         catch (Exception error) when (error is ActiveActiveException or OperationCanceledException or HttpRequestException)
         {
-            journal.Note(DrillEventKind.Trouble, $"{fault.Kind} {fault.Target} could not be ended, and will be: {error.Message}");
+            journal.Note(DrillEventKind.Trouble, $"{fault.Kind} {fault.Target} could not be ended yet: {error.Message}");
         }
     }
 

@@ -80,7 +80,7 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
         if (processes is null) return target;
         // The last one: the first is the one that people look at.
         return processes.LastOrDefault(p => p.Site == site)?.Name
-            ?? throw new InvalidRequestException("target", $"nobody knows a {part} of site '{site}' here.");
+            ?? throw new InvalidRequestException("target", $"no {part} of site '{site}' is known here.");
     }
 
     private static FaultRequest Request(DrillFault fault) => new()
@@ -92,7 +92,7 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
     {
         if (control is null)
             throw new ConflictException(
-                "nobody can make faults here: set Drills:FaultCommand to a program that does, or run the drill as practice.");
+                "faults cannot be injected here: set Drills:FaultCommand to a program that injects them, or run the drill as practice.");
         var answer = await control.SendAsync(method, path, body, stop);
         return answer.IsSuccess ? answer : throw new ConflictException($"the local world refused: {Detail(answer)}");
     }

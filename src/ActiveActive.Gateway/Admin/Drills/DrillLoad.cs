@@ -89,9 +89,9 @@ internal sealed class DrillLoad : IAsyncDisposable
         {
             var own = $"{gateway.Site}/{gateway.Name}/";
             if (!strong.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
-                return $"strong writes of the callers of {gateway.Name} are not taken";
+                return $"strong writes through {gateway.Name} are not acknowledged";
             if (!replicated.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
-                return $"replicated writes of the callers of {gateway.Name} are not taken";
+                return $"replicated writes through {gateway.Name} are not acknowledged";
         }
 
         return _openings.All(o => o.IsCompleted) ? null : "it is not known yet whether transactions are served";

@@ -14,11 +14,11 @@ internal sealed class DrillMetrics
     public DrillMetrics(IMeterFactory meters, DrillBoard board)
     {
         var meter = meters.Create("ActiveActive.Drills");
-        _runs = new RareEvents(meter, "activeactive.drill.runs", "{drill}", "Drills that are over, by outcome.");
+        _runs = new RareEvents(meter, "activeactive.drill.runs", "{drill}", "Finished drills, by outcome.");
         foreach (var outcome in Enum.GetValues<DrillOutcome>()) _runs.Expect(Tag(outcome));
         _runs.Expect(Practice);
         meter.CreateObservableGauge(
-            "activeactive.drill.running", () => Running(board.Running), "{drill}", "1 for the drill that runs, once it has made a fault.");
+            "activeactive.drill.running", () => Running(board.Running), "{drill}", "1 for the running drill, once it has injected a fault.");
         _pause = meter.CreateGauge<double>("activeactive.drill.pause", "s", "Longest time without an acknowledged write in the last drill of each name.");
     }
 

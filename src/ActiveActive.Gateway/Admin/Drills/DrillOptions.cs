@@ -11,7 +11,7 @@ public sealed class DrillOptions
     /// <summary>
     /// Program that injects faults outside a local world. Called with <c>begin</c> or <c>end</c>, the kind and the target; 0 is success.
     /// </summary>
-    [Description("program that makes faults where no local world does; called with 'begin' or 'end', the kind and the target")]
+    [Description("program that injects faults outside a local world; called with 'begin' or 'end', the kind and the target")]
     public string FaultCommand { get; set; } = "";
 
     /// <summary>Folder with the installation's own drills, one JSON file each.</summary>
@@ -19,7 +19,7 @@ public sealed class DrillOptions
     public string Folder { get; set; } = "";
 
     /// <summary>Scheduled drills, under any names.</summary>
-    [Description("drills that begin by themselves, e.g. Drills:Schedule:weekly:Cron='0 3 * * 2' and …:Drill=site-evacuation")]
+    [Description("scheduled drills, e.g. Drills:Schedule:weekly:Cron='0 3 * * 2' and …:Drill=site-evacuation")]
     public Dictionary<string, ScheduledDrillOptions> Schedule { get; set; } = [];
 }
 
@@ -50,7 +50,7 @@ internal sealed record DrillSettings(string? FaultCommand, string? Folder, IRead
     {
         problems.Require(
             options.FaultCommand.Length == 0 || File.Exists(options.FaultCommand), "Drills:FaultCommand", options.FaultCommand,
-            "there is no such file; name a program by its whole path.");
+            "there is no such file; give the program's full path.");
         problems.Require(
             options.Folder.Length == 0 || Directory.Exists(options.Folder), "Drills:Folder", options.Folder, "there is no such folder.");
         var schedule = new List<ScheduledDrill>();

@@ -106,7 +106,7 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
             throw new InvalidRequestException("target", $"there is no such site; the sites are {sites}.");
         var delay = Time(fields, "delay", TimeSpan.Zero, TimeSpan.FromSeconds(10));
         if (delay is null == (kind == ActiveActive.World.FaultKinds.Delay))
-            throw new InvalidRequestException("delay", "delay says by how much a fault of kind delay does it, and belongs to no other.");
+            throw new InvalidRequestException("delay", "delay is required for a fault of kind delay, and allowed for no other.");
         return new FaultStep(kind, target, Time(fields, "for", TimeSpan.FromMilliseconds(100), LongestFault), delay);
     }
 

@@ -144,12 +144,12 @@ internal sealed partial class DrillWatch(
     private TimeSpan Turn(string? lost) => TurnTime * exchange.Peers.Count(
         p => p is { Reachable: true, Report: { } report } && report.Name != lost && string.CompareOrdinal(report.Name, _name) < 0);
 
-    [LoggerMessage(4, LogLevel.Warning, "drill {Drill} ({Id}) is taken back here: {Gateway}, which ran it, is not heard any more")]
+    [LoggerMessage(4, LogLevel.Warning, "drill {Drill} ({Id}) is being restored here: {Gateway}, which ran it, has gone silent")]
     private partial void LogTakenOver(string drill, string id, string gateway);
 
     [LoggerMessage(5, LogLevel.Warning, "drill {Drill} of schedule {Schedule} did not begin: {Reason}")]
     private partial void LogNotBegun(string drill, string schedule, string reason);
 
-    [LoggerMessage(6, LogLevel.Debug, "drills are looked after later: {Reason}")]
+    [LoggerMessage(6, LogLevel.Debug, "drills will be checked again later: {Reason}")]
     private partial void LogLater(string reason);
 }
