@@ -1,4 +1,4 @@
-using ActiveActive.Gateway.Routing;
+using ActiveActive.Gateway.Requests;
 using ActiveActive.Operations;
 using ActiveActive.Transactions;
 

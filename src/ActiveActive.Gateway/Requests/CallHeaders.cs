@@ -101,3 +101,78 @@ internal sealed record CallHeaders(
         _ => throw new InvalidRequestException(AllowDuplicateHeader, $"{AllowDuplicateHeader} is 'true' or 'false'."),
     };
 }
+
+/// <summary>The headers of every response of the public listener, errors included.</summary>
+internal static class ContractHeaders
+{
+    /// <summary>Header with the site that executed the call.</summary>
+    public const string Site = "Site";
+
+    /// <summary>Header with the reason for that site.</summary>
+    public const string SiteReason = "Site-Reason";
+
+    /// <summary>Header with the session's token.</summary>
+    public const string Session = "Session";
+
+    /// <summary>Header with how stale a response may be relative to the session, in ms.</summary>
+    public const string SessionBehind = "Session-Behind";
+
+    /// <summary>Sets the headers when the response starts. Place it in front of everything that may answer.</summary>
+    /// <param name="app">The application.</param>
+    /// <param name="home">The gateway's own site.</param>
+    /// <param name="key">Signs sessions.</param>
+    /// <param name="cookie">Name of a cookie that carries the session for browsers; empty for none.</param>
+    public static IApplicationBuilder UseContractHeaders(
+        this IApplicationBuilder app, SiteId home, SessionToken.SessionKey key, string cookie) => app.Use((context, next) =>
+    {
+        var presented = context.Request.Headers[Session] is [{ } token]
+            ? token : cookie.Length > 0 ? context.Request.Cookies[cookie] : null;
+        var note = new RouteNote(home, SessionToken.ReadOrIssue(presented, key));
+        context.Features.Set(note);
+        context.Response.OnStarting(() =>
+        {
+            var headers = context.Response.Headers;
+            headers[Site] = note.Site.Value;
+            headers[SiteReason] = note.Reason;
+            var session = note.Session.ToString();
+            headers[Session] = session;
+            // A page's requests run concurrently: a read must not undo what a concurrent write recorded.
+            if (cookie.Length > 0 && (presented is null || !(HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))))
+                context.Response.Cookies.Append(
+                    cookie, session, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = context.Request.IsHttps });
+            if (note.Behind is { } behind) headers[SessionBehind] = behind.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);
+            // Every response is time-dependent; an intermediate cache would give one caller another's session.
+            if (headers.CacheControl.Count == 0) headers.CacheControl = "no-store";
+            return Task.CompletedTask;
+        });
+        return next(context);
+    });
+}
+
+/// <summary>Which site executed a request and why, and what its session knows, as its response will say.</summary>
+internal sealed class RouteNote(SiteId home, SessionToken session)
+{
+    /// <summary>Reason given when no cluster was asked: the gateway answered by itself.</summary>
+    public const string ByGateway = "gateway";
+
+    /// <summary>The site whose cluster executed the call; the gateway's own while none has.</summary>
+    public SiteId Site { get; private set; } = home;
+
+    /// <summary>Why that site.</summary>
+    public string Reason { get; private set; } = ByGateway;
+
+    /// <summary>The session of the request, with what the request added to it.</summary>
+    public SessionToken Session { get; private set; } = session;
+
+    /// <summary>Notes that a write was taken by a site, or may have been.</summary>
+    public void Pinned(WritePin pin) => Session = Session.With(pin);
+
+    /// <summary>How stale the response may be relative to the session; null if it is not.</summary>
+    public TimeSpan? Behind { get; private set; }
+
+    /// <summary>Notes what the session has seen.</summary>
+    public void Seen(SessionMarks marks, TimeSpan? behind) => (Session, Behind) = (Session with { Marks = marks }, behind);
+
+    /// <summary>Notes which site was asked.</summary>
+    public void Executed(SiteId site, string reason) => (Site, Reason) = (site, reason);
+}

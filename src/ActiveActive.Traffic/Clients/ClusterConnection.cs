@@ -18,11 +18,6 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(300);
 
-    private static readonly TimeSpan LoadPeriod = TimeSpan.FromSeconds(5);
-
-    /// <summary>Grains are spread over the gateways, so consecutive numbers probe different ones.</summary>
-    private const int Targets = 32;
-
     private readonly ClusterRegistration _registration;
     private readonly MultiClusterClientOptions _options;
     private readonly TrafficState _state;
@@ -91,8 +86,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         try
         {
             await ConnectAsync(stop).ConfigureAwait(false);
-            var client = _current!.Client;
-            await Task.WhenAll(ProbeAsync(client, stop), AskStoresAsync(client, stop), AskLoadsAsync(client, stop)).ConfigureAwait(false);
+            var probes = new ClusterProbes(Site, _index, _current!.Client, _options, _state, _silence, _connections, _time, _logger);
+            await probes.RunAsync(stop).ConfigureAwait(false);
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
@@ -156,107 +151,6 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         return builder.Build();
     }
 
-    /// <summary>
-    /// Probes at a fixed rate without waiting for the previous probe: a silent site is detected after one timeout plus a period per further
-    /// failure needed, not a timeout per failure.
-    /// </summary>
-    private async Task ProbeAsync(IClusterClient client, CancellationToken stop)
-    {
-        var health = _options.Health;
-        var underWay = new Task[(int)Math.Ceiling(health.ProbeTimeout / health.ProbePeriod) + 1];
-        Array.Fill(underWay, Task.CompletedTask);
-        using var timer = new PeriodicTimer(health.ProbePeriod, _time);
-        try
-        {
-            for (var number = 0L; ; number++)
-            {
-                var slot = number % underWay.Length;
-                await underWay[slot].ConfigureAwait(false);
-                underWay[slot] = ProbeOnceAsync(client, number, stop);
-                await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            await Task.WhenAll(underWay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    /// <summary>
-    /// Probes the cluster's silos in turn with a no-op that takes the path of a real call: to a stateless grain local to each silo, whose
-    /// enumeration extension answers for an unknown enumeration without membership, directory or store. So a probe fails exactly when a
-    /// call could not get through.
-    /// </summary>
-    private async Task ProbeOnceAsync(IClusterClient client, long number, CancellationToken stop)
-    {
-        var sentAt = _silence.Ask();
-        try
-        {
-            await AskAsync(client, number).WaitAsync(_options.Health.ProbeTimeout, _time, stop).ConfigureAwait(false);
-            _state.Observe(_index, machine => machine.ProbeSucceeded(number));
-        }
-        catch (Exception error) when (!stop.IsCancellationRequested)
-        {
-            LogProbeFailed(_logger, Site, error.Message);
-            _state.Observe(_index, machine => machine.ProbeFailed(number));
-            // Not earlier: by now, calls in flight when the site fell silent have timed out, and will not be resent over another
-            // connection.
-            if (error is TimeoutException && _silence.Until(sentAt) >= _options.AttemptTimeout)
-                _connections.GiveUp(_options.AttemptTimeout, sentAt);
-        }
-    }
-
-    private async Task AskAsync(IClusterClient client, long number)
-    {
-        var target = client.GetGrain<IManagementGrain>(number % Targets).AsReference<IAsyncEnumerableGrainExtension>();
-        // Not with the connection's token: Orleans would send the cancellation through a client that is being disposed, and throw.
-        await target.DisposeAsync(Guid.Empty, CancellationToken.None).ConfigureAwait(false);
-        // Here, not where the response is awaited: even a late response proves that the connections work.
-        _silence.Break();
-    }
-
-    /// <summary>
-    /// Asks the silos in turn whether the site's store accepts writes, which probes do not test. An inconclusive result changes nothing.
-    /// </summary>
-    private async Task AskStoresAsync(IClusterClient client, CancellationToken stop)
-    {
-        using var timer = new PeriodicTimer(_options.Health.ProbePeriod, _time);
-        for (var number = 0L; await timer.WaitForNextTickAsync(stop).ConfigureAwait(false); number++)
-        {
-            try
-            {
-                var store = await client.GetGrain<IStoreStandingGrain>(number % Targets).GetAsync()
-                    .WaitAsync(_options.Health.ProbeTimeout, _time, stop).ConfigureAwait(false);
-                _state.StoreTold(_index, store.Trouble is null
-                    ? null : new UnwellStore(store.Trouble, store.Remedy ?? "", _time.GetUtcNow() - store.Lasting) { IsReturning = store.IsReturning });
-            }
-            catch (Exception error) when (!stop.IsCancellationRequested)
-            {
-                LogStoreUnknown(_logger, Site, error.Message);
-            }
-        }
-    }
-
-    /// <summary>Asks how busy the site's machines are. An inconclusive result changes nothing.</summary>
-    private async Task AskLoadsAsync(IClusterClient client, CancellationToken stop)
-    {
-        using var timer = new PeriodicTimer(LoadPeriod, _time);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
-        {
-            double? busy = null;
-            try
-            {
-                busy = await ClusterLoad.AskAsync(client).WaitAsync(_options.AttemptTimeout, _time, stop).ConfigureAwait(false);
-            }
-            catch (Exception error) when (!stop.IsCancellationRequested)
-            {
-                LogLoadUnknown(_logger, Site, error.Message);
-            }
-
-            _state.Loaded(_index, busy);
-        }
-    }
-
     private async Task StopHostAsync()
     {
         if (Interlocked.Exchange(ref _host, null) is not { } host) return;
@@ -278,15 +172,6 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Debug, Message = "the cluster of site {Site} cannot be connected to yet: {Reason}")]
     private static partial void LogNotConnected(ILogger logger, SiteId site, string reason);
-
-    [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "a probe of site {Site} failed: {Reason}")]
-    private static partial void LogProbeFailed(ILogger logger, SiteId site, string reason);
-
-    [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "how busy site {Site} is, is not known: {Reason}")]
-    private static partial void LogLoadUnknown(ILogger logger, SiteId site, string reason);
-
-    [LoggerMessage(EventId = 6, Level = LogLevel.Debug, Message = "how the store of site {Site} is, is not known: {Reason}")]
-    private static partial void LogStoreUnknown(ILogger logger, SiteId site, string reason);
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Debug, Message = "the client of site {Site} did not stop in order: {Reason}")]
     private static partial void LogStopFailed(ILogger logger, SiteId site, string reason);
@@ -386,4 +271,42 @@ internal sealed class GatewayConnections
         /// <summary>True when no connection closed between this moment and a later one: nothing can have been sent twice.</summary>
         public bool NoneClosedUntil(Mark later) => later.Closed == Closed;
     }
+}
+
+/// <summary>
+/// How long a cluster has been silent despite repeated probes. Measured from probe to probe, so neither time without probes nor a pause of
+/// this process, during which responses were not read, counts against the cluster.
+/// </summary>
+/// <param name="period">Time between probes.</param>
+/// <param name="time">The clock.</param>
+/// <remarks>Only one caller probes at a time; all else is safe for concurrent use.</remarks>
+internal sealed class Silence(TimeSpan period, TimeProvider time)
+{
+    private readonly long _period = (long)(period.TotalSeconds * time.TimestampFrequency);
+    private long _askedAt;
+    private long _since;
+    private volatile bool _broken = true;
+
+    /// <summary>A probe is about to be sent.</summary>
+    /// <returns>The timestamp to pass to <see cref="Until"/>.</returns>
+    public long Ask()
+    {
+        var now = time.GetTimestamp();
+        if (Interlocked.Exchange(ref _broken, false)) Volatile.Write(ref _since, now);
+        else Volatile.Write(ref _since, _since + Math.Max(0, now - _askedAt - _period));
+        _askedAt = now;
+        return now;
+    }
+
+    /// <summary>
+    /// A response arrived, however late. Every successful call comes here: all cores read the same flag, and one writes it once per probe.
+    /// </summary>
+    public void Break()
+    {
+        if (!_broken) _broken = true;
+    }
+
+    /// <summary>The length of the silence when a probe was sent; zero if there has been a response since.</summary>
+    public TimeSpan Until(long asked) =>
+        _broken || asked <= Volatile.Read(ref _since) ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _since), asked);
 }

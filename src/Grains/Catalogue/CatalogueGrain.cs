@@ -4,6 +4,8 @@ using ActiveActive.Replication;
 using Orleans.Concurrency;
 using Orleans.Runtime;
 using Shop.Contracts;
+// These types and their order are the stored format: changing them needs a new schema version.
+using TextSet = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>;
 
 namespace Shop.Grains;
 

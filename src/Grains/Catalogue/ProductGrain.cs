@@ -4,6 +4,10 @@ using ActiveActive.Replication;
 using Orleans.Concurrency;
 using Orleans.Runtime;
 using Shop.Contracts;
+// These types and their order are the stored format: changing them needs a new schema version.
+using ProductFields = ActiveActive.Crdts.Fields<
+    ActiveActive.Crdts.LastWriterWinsRegister<string, ActiveActive.Crdts.TextCodec>,
+    ActiveActive.Crdts.LastWriterWinsRegister<long, ActiveActive.Crdts.Int64Codec>>;
 
 namespace Shop.Grains;
 

@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using ActiveActive.EventHubs;
 using ActiveActive.EventHubs.Checkpoints;
 using ActiveActive.EventHubs.Options;
-using ActiveActive.EventHubs.Partitioning;
 using ActiveActive.EventHubs.Reading;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging.Abstractions;
