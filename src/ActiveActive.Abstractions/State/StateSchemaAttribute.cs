@@ -29,3 +29,27 @@ public sealed class StateNotKeptException(
 /// </summary>
 [GenerateSerializer, Alias("aa.StateUnreadable")]
 public sealed class StateUnreadableException(string message) : ActiveActiveException(ErrorSlugs.Internal, CallOutcome.NotApplied, message);
+
+/// <summary>
+/// Marks a number, or a dictionary of numbers, in a replicated state class as a counter: concurrent increments and decrements in two sites
+/// add up. Without it, the later value wins.
+/// </summary>
+/// <remarks>For whole numbers and <see cref="decimal"/>.</remarks>
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field)]
+public sealed class AddsUpAttribute : Attribute;
+
+/// <summary>
+/// Marks a member or class of replicated state as a single value: the later write wins as a whole. Without it, objects merge member by
+/// member and collections entry by entry.
+/// </summary>
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Class)]
+public sealed class OneValueAttribute : Attribute;
+
+/// <summary>
+/// Declares that per-site state is intended. A grain with Orleans' own <c>[PersistentState]</c> exists in every site, each with its own
+/// independent state. A silo warns about such state at startup unless this attribute is on the grain class or the state's constructor
+/// parameter.
+/// </summary>
+/// <remarks>It only suppresses the warning. Data that all sites share belongs in replicated or strong state.</remarks>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Parameter)]
+public sealed class SiteLocalAttribute : Attribute;

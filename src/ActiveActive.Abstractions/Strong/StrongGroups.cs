@@ -80,3 +80,9 @@ public sealed class NotOwnerException(GroupId group, SiteId ownerSite, string ow
 [GenerateSerializer, Alias("aa.OwnerUnreachable")]
 public sealed class OwnerUnreachableException(string message, Exception? inner = null)
     : ActiveActiveException(ErrorSlugs.NotOwnerReachable, CallOutcome.NotApplied, message, inner);
+
+/// <summary>
+/// A grain extension for a grain's site-local data, such as its replicated state: its calls run in this site, wherever the grain's strong
+/// state is owned.
+/// </summary>
+internal interface ISiteExtension : IGrainExtension;

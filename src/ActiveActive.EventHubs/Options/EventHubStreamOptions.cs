@@ -1,6 +1,6 @@
 using System.Net;
-using ActiveActive.EventHubs.Options;
 using ActiveActive.EventHubs.InMemory;
+using ActiveActive.EventHubs.Options;
 using ActiveActive.InMemory;
 using Azure.Core;
 using Confluent.Kafka;
@@ -193,4 +193,14 @@ public enum HubProtocol
 
     /// <summary>AMQP: Azure Event Hubs, through Microsoft's own client.</summary>
     Amqp,
+}
+
+/// <summary>Where a partition without a checkpoint is read from.</summary>
+public enum StartPosition
+{
+    /// <summary>Its oldest retained event.</summary>
+    Earliest,
+
+    /// <summary>The first event written after the reader starts. Earlier events are not delivered.</summary>
+    Latest,
 }
