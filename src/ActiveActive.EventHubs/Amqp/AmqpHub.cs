@@ -33,15 +33,7 @@ internal sealed class AmqpHub
         if (options.Namespace is not null && options.Credential is null)
             throw new FormatException($"{nameof(options.Namespace)} needs a {nameof(options.Credential)}, e.g. a managed identity's");
         var entity = options.ConnectionString is { } text ? EventHubsConnectionString.Parse(text).EntityPath : null;
-        var hub = options.Hub ?? entity;
-        if (string.IsNullOrWhiteSpace(hub))
-            throw new FormatException($"set {nameof(options.Hub)}, or use a connection string with EntityPath");
-        if (entity is not null && entity != hub)
-            throw new FormatException(
-                $"it is for the hub '{entity}' (EntityPath), and {nameof(options.Hub)} is '{hub}': leave "
-                + $"{nameof(options.Hub)} out, or use a "
-                + $"connection string for '{hub}'");
-        return new AmqpHub(options, hub, entity is not null);
+        return new AmqpHub(options, HubConnection.HubOf(options, entity), entity is not null);
     }
 
     /// <summary>Creates a connection, which opens on first use and reconnects automatically.</summary>

@@ -25,12 +25,23 @@ internal sealed class HubConnection
     /// <summary>Whether a user name and a password are there, for the validator.</summary>
     public bool HasCredentials => !string.IsNullOrEmpty(_userName) && !string.IsNullOrEmpty(_password);
 
+    /// <summary>The hub's name: from the options, or the <c>EntityPath</c> of their connection string.</summary>
+    /// <exception cref="FormatException">Neither names one, or they disagree.</exception>
+    public static string HubOf(EventHubStreamOptions options, string? entity)
+    {
+        var hub = options.Hub ?? entity;
+        if (string.IsNullOrWhiteSpace(hub))
+            throw new FormatException($"set {nameof(options.Hub)}, or use a connection string with EntityPath");
+        return entity is null || entity == hub ? hub : throw new FormatException(
+            $"it is for the hub '{entity}' (EntityPath), and {nameof(options.Hub)} is '{hub}': leave {nameof(options.Hub)} out, or "
+            + $"use a connection string for '{hub}'");
+    }
+
     /// <exception cref="FormatException">The options do not say where the hub is.</exception>
     public static HubConnection From(EventHubStreamOptions options)
     {
         var azure = options.ConnectionString is { } text ? EventHubsConnectionString.Parse(text) : null;
         var servers = options.BootstrapServers ?? (azure is null ? null : $"{azure.Host}:{azure.Port}");
-        var hub = options.Hub ?? azure?.EntityPath;
         if (string.IsNullOrWhiteSpace(servers))
             throw new FormatException(
                 $"set {nameof(options.ConnectionString)} (Azure Event Hubs) or {nameof(options.BootstrapServers)} (Kafka, host:port)");
@@ -39,12 +50,7 @@ internal sealed class HubConnection
                 $"its SharedAccessSignature does not open the Kafka endpoint: set {nameof(options.Protocol)} to "
                 + $"{HubProtocol.Amqp}, or use a "
                 + $"connection string with SharedAccessKeyName and SharedAccessKey");
-        if (string.IsNullOrWhiteSpace(hub))
-            throw new FormatException($"set {nameof(options.Hub)}, or use a connection string with EntityPath");
-        if (azure?.EntityPath is { } entity && entity != hub)
-            throw new FormatException(
-                $"it is for the hub '{entity}' (EntityPath), and {nameof(options.Hub)} is '{hub}': leave {nameof(options.Hub)} out, or "
-                + $"use a connection string for '{hub}'");
+        var hub = HubOf(options, azure?.EntityPath);
         var userName = options.UserName ?? (azure is null ? null : "$ConnectionString");
         var password = options.Password ?? options.ConnectionString;
         // A CA or a certificate is useless without TLS, so setting either implies it.

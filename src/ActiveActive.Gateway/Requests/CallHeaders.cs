@@ -44,7 +44,7 @@ internal sealed record CallHeaders(
     /// <summary>Reads the headers.</summary>
     /// <exception cref="InvalidRequestException">A header is invalid.</exception>
     public static CallHeaders Read(IHeaderDictionary headers, KnownSites sites, CancellationToken aborted) => new(
-        ReadSite(Single(headers, PreferSiteHeader), sites),
+        Single(headers, PreferSiteHeader) is { } site ? sites.Read(PreferSiteHeader, site) : default,
         ReadOperation(Single(headers, IdempotencyKeyHeader)),
         ReadStaleness(Single(headers, MaxStalenessHeader)),
         ReadFlag(Single(headers, AllowDuplicateHeader)),
@@ -56,14 +56,6 @@ internal sealed record CallHeaders(
         var values = headers[name];
         if (StringValues.IsNullOrEmpty(values) && values.Count == 0) return null;
         return values.Count == 1 ? values[0] : throw new InvalidRequestException(name, $"{name} is there {values.Count} times.");
-    }
-
-    private static SiteId ReadSite(string? text, KnownSites sites)
-    {
-        if (text is null) return default;
-        return SiteId.TryParse(text, out var site) && sites.Contains(site)
-            ? site
-            : throw new InvalidRequestException(PreferSiteHeader, $"{PreferSiteHeader} is one of {sites}.");
     }
 
     private static OperationId ReadOperation(string? text)

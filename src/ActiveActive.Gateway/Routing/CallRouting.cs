@@ -147,6 +147,12 @@ internal sealed class KnownSites
     /// <summary>Whether the site belongs to this installation.</summary>
     public bool Contains(SiteId site) => All.Contains(site);
 
+    /// <summary>The site that a field of a request names.</summary>
+    /// <exception cref="InvalidRequestException">It names none of this installation.</exception>
+    public SiteId Read(string field, string? text) =>
+        SiteId.TryParse(text, out var site) && Contains(site)
+            ? site : throw new InvalidRequestException(field, $"{field} is one of {this}.");
+
     /// <summary>The ids, for error messages.</summary>
     public override string ToString() => string.Join(", ", All);
 }

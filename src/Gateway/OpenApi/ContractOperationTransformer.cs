@@ -1,5 +1,4 @@
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;

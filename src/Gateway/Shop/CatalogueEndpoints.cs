@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations;
@@ -40,7 +39,7 @@ internal static class CatalogueEndpoints
 
     private static async Task<IResult> List(string? limit, string? after, CallHeaders call, IMultiClusterClient grains)
     {
-        var size = ReadLimit(limit);
+        var size = limit is null ? PageSize : QueryValues.Integer(nameof(limit), limit, 1, PageSize);
         var from = after is null ? null : KeyRules.Check(nameof(after), after);
         var listed = await grains.GetGrain<ICatalogueGrain>(ICatalogueGrain.Key).List(call.Aborted);
         var page = listed.SkipWhile(sku => from is not null && string.CompareOrdinal(sku, from) <= 0).Take(size + 1).ToArray();
@@ -97,14 +96,6 @@ internal static class CatalogueEndpoints
             throw new InvalidRequestException(
                 "name", $"name is 1 to {ShopLimits.NameLength} characters, not all of them spaces, without control characters.");
         return new ProductDetails(name, fields.Integer("priceCents", 0, ShopLimits.PriceCents));
-    }
-
-    private static int ReadLimit(string? text)
-    {
-        if (text is null) return PageSize;
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= PageSize
-            ? limit
-            : throw new InvalidRequestException("limit", $"limit is an integer from 1 to {PageSize}.");
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Gateway.Requests;
 
 namespace ActiveActive.Gateway.Admin.Audit;
 
@@ -22,14 +23,10 @@ internal static class AuditEndpoints
         var search = new AuditSearch(ReadCount(last))
         {
             Words = text?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [], Id = id,
-            Since = ReadMoment(nameof(since), since), Until = ReadMoment(nameof(until), until), Before = ReadPlace(before),
+            Since = QueryValues.Time(nameof(since), since), Until = QueryValues.Time(nameof(until), until), Before = ReadPlace(before),
         };
         return Results.Json(search.In(log.All(), aborted), AuditJson.Default.AuditHistory);
     }
-
-    private static DateTimeOffset? ReadMoment(string name, string? text) => text is null ? null
-        : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment
-        : throw new InvalidRequestException(name, $"{name} is a time such as 2026-01-31T12:00:00Z.");
 
     private static long? ReadPlace(string? text) => text is null ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var place) ? place
@@ -40,14 +37,7 @@ internal static class AuditEndpoints
             ? text?.ToLowerInvariant()
             : throw new InvalidRequestException(name, $"{name} is the 64 hexadecimal digits that an earlier check gave.");
 
-    private static int ReadCount(string? text)
-    {
-        if (text is null) return DefaultCount;
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            && count is >= 1 and <= AuditLog.Remembered
-            ? count
-            : throw new InvalidRequestException("last", $"last is an integer from 1 to {AuditLog.Remembered}.");
-    }
+    private static int ReadCount(string? text) => text is null ? DefaultCount : QueryValues.Integer("last", text, 1, AuditLog.Remembered);
 }
 
 /// <summary>Body of <c>GET /admin/audit</c>.</summary>

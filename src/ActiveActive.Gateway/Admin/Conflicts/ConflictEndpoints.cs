@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Requests;
 
@@ -46,12 +45,8 @@ internal static class ConflictEndpoints
         return Results.Json(replayed, ConflictJson.Default.ConflictReplayed);
     }
 
-    private static DateTimeOffset? Moment(string name, string? text) => string.IsNullOrEmpty(text) ? null
-        : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment
-        : throw new InvalidRequestException(name, $"{name} is a time such as 2026-01-31T12:00:00Z.");
+    private static DateTimeOffset? Moment(string name, string? text) => string.IsNullOrEmpty(text) ? null : QueryValues.Time(name, text);
 
-    private static int Number(string? text) => string.IsNullOrEmpty(text) ? ConflictPage.MaxConflicts
-        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        && number is >= 1 and <= ConflictPage.MaxConflicts ? number
-        : throw new InvalidRequestException("most", $"most is an integer from 1 to {ConflictPage.MaxConflicts}.");
+    private static int Number(string? text) =>
+        string.IsNullOrEmpty(text) ? ConflictPage.MaxConflicts : QueryValues.Integer("most", text, 1, ConflictPage.MaxConflicts);
 }

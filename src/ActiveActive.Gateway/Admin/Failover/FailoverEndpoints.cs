@@ -89,8 +89,7 @@ internal static class FailoverEndpoints
     private static SiteId LeftSite(JsonFields fields, KnownSites sites)
     {
         var field = fields.Has("from") ? "from" : "to";
-        if (!SiteId.TryParse(fields.String(field), out var named) || !sites.Contains(named))
-            throw new InvalidRequestException(field, $"{field} is one of {sites}.");
+        var named = sites.Read(field, fields.String(field));
         if (field == "from") return named;
         return sites.All.Where(s => s != named).ToArray() is [var only] ? only
             : throw new InvalidRequestException("from", "there are several other sites: say from which one callers are to go.");

@@ -20,9 +20,7 @@ internal static class OwnershipEndpoints
     private static async Task<IResult> MoveAsync(HttpContext context, KnownSites known, OwnershipSites sites, AuditTrail audit)
     {
         var wanted = await JsonBody.ReadAsync(context.Request, MoveRequest.Read);
-        SiteId? to = wanted.To is null ? null
-            : SiteId.TryParse(wanted.To, out var site) && known.Contains(site) ? site
-            : throw new InvalidRequestException("to", $"to is one of {known}.");
+        SiteId? to = wanted.To is null ? null : known.Read("to", wanted.To);
         var target = wanted.Groups is { } groups
             ? string.Join(',', groups.Select(g => g.ToString(CultureInfo.InvariantCulture))) : "all groups";
         using var record = audit.Begin(

@@ -28,17 +28,15 @@ internal static class ReplicationEndpoints
     private static async Task<IResult> DigestAsync(
         string? site, string? partition, string? after, KnownSites known, ReplicationSites sites, CancellationToken aborted)
     {
-        var number = int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed)
-            && parsed < DigestPage.Partitions
-            ? parsed
-            : throw new InvalidRequestException("partition", $"partition is an integer from 0 to {DigestPage.Partitions - 1}.");
+        var number = QueryValues.Integer("partition", partition, 0, DigestPage.Partitions - 1);
         return Results.Json(
-            await sites.At(Find(site, known)).GetDigestsAsync(number, after ?? "").WaitAsync(aborted), ReplicationJson.Default.DigestPage);
+            await sites.At(known.Read("site", site)).GetDigestsAsync(number, after ?? "").WaitAsync(aborted),
+            ReplicationJson.Default.DigestPage);
     }
 
     private static async Task<IResult> ListAsync(
         string? site, string? after, KnownSites known, ReplicationSites sites, CancellationToken aborted) =>
-        Results.Json(await sites.At(Find(site, known)).ListParkedAsync(after ?? "", ParkedPage.MaxEvents).WaitAsync(aborted),
+        Results.Json(await sites.At(known.Read("site", site)).ListParkedAsync(after ?? "", ParkedPage.MaxEvents).WaitAsync(aborted),
             ReplicationJson.Default.ParkedPage);
 
     private static async Task<IResult> ActAsync(
@@ -46,7 +44,7 @@ internal static class ReplicationEndpoints
         Func<IReplicationGrain, int, string, Task<ParkedResult>> act)
     {
         var asked = await JsonBody.ReadAsync(context.Request, ParkedAct.Read);
-        var site = sites.At(Find(asked.Site, known));
+        var site = sites.At(known.Read("site", asked.Site));
         var target = asked.Partition is { } one
             ? string.Create(CultureInfo.InvariantCulture, $"{asked.Site}/{one}/{asked.Id}") : asked.Site;
         using var record = audit.Begin(AuditTrail.ActorOf(context), action, target, null, null, ReplicationJson.Default.ParkedResults);
@@ -77,10 +75,6 @@ internal static class ReplicationEndpoints
         else record.Failed(CallOutcome.NotApplied, "there is no such parked event");
         return Results.Json(new ParkedResults(done, next), ReplicationJson.Default.ParkedResults);
     }
-
-    private static SiteId Find(string? text, KnownSites known) =>
-        SiteId.TryParse(text, out var site) && known.Contains(site)
-        ? site : throw new InvalidRequestException("site", $"site is one of {known}.");
 }
 
 /// <summary>Queries the sites' replication status. All viewers share the combined report.</summary>
@@ -168,8 +162,7 @@ internal static class RepairEndpoint
         HttpContext context, KnownSites known, ReplicationSites sites, AuditTrail audit, TimeProvider time)
     {
         var (site, partition, from) = await JsonBody.ReadAsync(context.Request, Read);
-        if (!SiteId.TryParse(site, out var id) || !known.Contains(id))
-            throw new InvalidRequestException("site", $"site is one of {known}.");
+        var id = known.Read("site", site);
         var (grain, peers) = (sites.At(id), known.All.Where(peer => peer != id).ToArray());
         var target = partition is { } only
             ? string.Create(CultureInfo.InvariantCulture, $"{site}/{only}")

@@ -24,11 +24,9 @@ internal sealed record ExplainedCall(GrainId Grain, bool IsWrite, RouteWish Wish
         if (address is not null && !IPAddress.TryParse(address, out _))
             throw new InvalidRequestException("address", $"'{address}' is no IP address.");
         var prefer = headers.GetValueOrDefault(CallHeaders.PreferSiteHeader);
-        if (prefer is not null && (!SiteId.TryParse(prefer, out var wished) || !sites.Contains(wished)))
-            throw new InvalidRequestException(CallHeaders.PreferSiteHeader, $"{CallHeaders.PreferSiteHeader} is one of {sites}.");
         return new ExplainedCall(GrainId.Create(grain, key), isWrite, new RouteWish
         {
-            PreferSite = prefer is null ? default : SiteId.Parse(prefer),
+            PreferSite = prefer is null ? default : sites.Read(CallHeaders.PreferSiteHeader, prefer),
             Caller = new Caller
             {
                 Route = fields.Has("route") ? fields.String("route") : null,

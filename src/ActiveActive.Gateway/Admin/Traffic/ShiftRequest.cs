@@ -14,8 +14,7 @@ internal sealed record ShiftRequest(TrafficShift Shift, bool IsForced)
     /// <exception cref="InvalidRequestException">A member is invalid.</exception>
     public static ShiftRequest Read(JsonFields fields, KnownSites sites, DateTimeOffset now)
     {
-        if (!SiteId.TryParse(fields.String("to"), out var to) || !sites.Contains(to))
-            throw new InvalidRequestException("to", $"to is one of {sites}.");
+        var to = sites.Read("to", fields.String("to"));
         var match = new MatchDocument
         {
             Route = Text(fields, "route"), Grain = Text(fields, "grain"), Key = Text(fields, "key"), KeyFrom = Text(fields, "keyFrom"),
