@@ -1,30 +1,28 @@
 // Charts of the last hour or day, drawn by uPlot from /admin/history. They keep their own elements and their own pace.
 (() => {
   const PERIOD = 10_000, HEIGHT = 150, NARROWEST = 200, SHORTEST_SECONDS = 300, LISTED_MARKS = 8;
-  const figure = value => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 });
-  const duration = ms => ms < 1000 ? `${figure(ms)} ms` : ms < 90_000 ? `${figure(ms / 1000)} s` : `${figure(ms / 60_000)} min`;
+  // Finer than duration(): an axis has ticks at 0.5 ms and 1.5 s.
+  const latency = ms => ms < 1000 ? `${rate(ms)} ms` : ms < 90_000 ? `${rate(ms / 1000)} s` : `${rate(ms / 60_000)} min`;
   const DURATION_STEPS = [0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, ...[1, 2, 5, 10, 20, 60, 120, 300, 600, 1200, 3600, 7200, 21_600, 86_400]
     .map(seconds => seconds * 1000)];
   const FIGURES = [
-    { column: 'calls', title: 'Calls a second', words: figure },
-    { column: 'failures', title: 'Failed calls a second', words: figure },
-    { column: 'milliseconds', title: 'Mean latency', words: duration },
-    { column: 'lagMilliseconds', title: 'Lag of its writes', words: duration, steps: DURATION_STEPS },
-    { column: 'lost', title: 'Writes lost if it died', words: figure, isCount: true },
+    { column: 'calls', title: 'Calls a second', words: rate },
+    { column: 'failures', title: 'Failed calls a second', words: rate },
+    { column: 'milliseconds', title: 'Mean latency', words: latency },
+    { column: 'lagMilliseconds', title: 'Lag of its writes', words: latency, steps: DURATION_STEPS },
+    { column: 'lost', title: 'Writes lost if it died', words: rate, isCount: true },
   ];
   const SPANS = [['1h', 'Last hour'], ['24h', 'Last day']];
   const MARK_COLOURS = { fault: '--down', 'fail-over': '--down', drill: '--warn' };
 
-  const section = document.getElementById('charts');
+  const section = $('charts');
   const colour = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
   const time = (seconds, options) => new Date(seconds * 1000).toLocaleTimeString('en-GB', options);
-  const siteName = site => `Site ${site.site.toUpperCase()}`;
   let span = '1h', history = null, asked = 0, charts = [];
 
   const buttons = SPANS.map(([value, label]) => h('button', { type: 'button', class: 'small', 'data-span': value }, label));
-  const note = h('p', { class: 'empty' }), grid = h('div', { class: 'charts' }), marks = h('ul', { class: 'chart-marks' });
-  section.append(
-    h('div', { class: 'head' }, h('h2', { id: 'charts-title' }, 'Charts'), h('span', { class: 'spring' }), buttons), note, grid, marks);
+  const notice = note(), grid = h('div', { class: 'charts' }), marks = h('ul', { class: 'chart-marks' });
+  section.append(heading('charts', 'Charts', spring(), buttons), notice, grid, marks);
 
   // ---- what a chart says in words ----
   function marksAt(index) {
@@ -37,7 +35,8 @@
     const pointed = chart.plot.cursor.idx, index = Math.min(pointed ?? Infinity, history.at.length - 1);
     const value = site => site[chart.column][index] === null ? '—' : chart.words(site[chart.column][index]);
     chart.values.replaceChildren(
-      ...history.sites.map((site, i) => h('span', { class: `series-${i % 2}` }, `${siteName(site)} `, h('strong', null, value(site)), ' ')),
+      ...history.sites.map((site, i) =>
+        h('span', { class: `series-${i % 2}` }, `${siteTitle(site.site)} `, h('strong', null, value(site)), ' ')),
       h('span', { class: 'muted' }, [time(history.at[index]), ...marksAt(index).map(mark => `${mark.kind}: ${mark.text}`)].join(' · ')));
     chart.area.setAttribute('aria-valuemax', history.at.length - 1);
     chart.area.setAttribute('aria-valuenow', index);
@@ -74,7 +73,7 @@
     const minutes = { hour: '2-digit', minute: '2-digit' };
     // The second site is dashed: colour alone tells neither everybody, nor two lines that are the same.
     const series = (site, i) => ({
-      label: siteName(site), stroke: () => colour(i % 2 ? '--b' : '--a'), width: 1.75, dash: i % 2 ? [6, 4] : undefined,
+      label: siteTitle(site.site), stroke: () => colour(i % 2 ? '--b' : '--a'), width: 1.75, dash: i % 2 ? [6, 4] : undefined,
       points: { show: false, size: 4, fill: () => colour(i % 2 ? '--b' : '--a'), filter: alone } });
     return {
       ...sizeOf(chart), padding: [10, 16, 0, 0], legend: { show: false },
@@ -119,8 +118,8 @@
 
   function draw() {
     const isEmpty = history.at.length === 0;
-    note.textContent = 'Nothing yet: this gateway takes a sample every ten seconds.';
-    note.hidden = !isEmpty;
+    notice.textContent = 'Nothing yet: this gateway takes a sample every ten seconds.';
+    notice.hidden = !isEmpty;
     grid.hidden = isEmpty;
     marks.hidden = history.marks.length === 0;
     if (isEmpty) return;
@@ -144,8 +143,8 @@
       if (mine !== asked) return;
       history = { ...answer, marks: answer.marks.map(inSeconds) };
     } catch (error) {
-      note.textContent = `The figures are not known: ${reasonOf(error)}`;
-      note.hidden = false;
+      notice.textContent = `The figures are not known: ${reasonOf(error)}`;
+      notice.hidden = false;
       return;
     }
     draw();
