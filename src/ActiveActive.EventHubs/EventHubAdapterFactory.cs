@@ -85,7 +85,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
 
     public IQueueAdapterCache GetQueueAdapterCache() => this;
 
-    public IStreamQueueMapper GetStreamQueueMapper() => _mapper ?? throw new InvalidOperationException("the adapter comes first");
+    public IStreamQueueMapper GetStreamQueueMapper() => _mapper ?? throw new InvalidOperationException("create the adapter first");
 
     public Task<IStreamFailureHandler> GetDeliveryFailureHandler(QueueId queueId)
     {
@@ -137,7 +137,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
         catch (HubUnavailableException failure)
         {
             throw new OrleansConfigurationException(
-                $"Event Hub streams '{_name}': the partitions of {_transport} could not be learned: "
+                $"Event Hub streams '{_name}': the partitions of {_transport} could not be determined: "
                 + $"{failure.Message}. Create the hub, check "
                 + $"servers and credentials, or set {nameof(_options.PartitionCount)} so that the silo starts without the hub.");
         }
@@ -172,7 +172,7 @@ internal sealed class EventHubAdapter(
             throw new InvalidOperationException(
                 $"Stream provider {name} is {options.Direction}: set {nameof(options.Direction)} to ReadWrite or WriteOnly.");
         if (token is not null)
-            throw new ArgumentException("The hub gives events their place: produce without a token.", nameof(token));
+            throw new ArgumentException("The hub assigns positions: produce without a token.", nameof(token));
         var encoding = typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) ? EventEncoding.Raw : EventEncoding.Orleans;
         var messages = events.Select(single => new HubMessage(streamId, encoding, Payload(single))).ToList();
         return messages.Count == 0 ? Task.CompletedTask : producer.SendAsync(partitions.PartitionOf(streamId), messages);
@@ -212,7 +212,7 @@ internal sealed class PartitionQueueMapper : IConsistentRingStreamQueueMapper
         return (uint)partition < (uint)_queues.Length
             ? partition
             : throw new InvalidOperationException(
-                $"{_partitioner.GetType().Name} answered partition {partition} for {stream}; the hub has {_queues.Length}.");
+                $"{_partitioner.GetType().Name} returned partition {partition} for {stream}; the hub has {_queues.Length}.");
     }
 
     public IEnumerable<QueueId> GetAllQueues() => _queues;

@@ -70,7 +70,7 @@ public readonly record struct OperationId
     /// <exception cref="FormatException">The text is not a valid operation id; the message gives the rules.</exception>
     public static OperationId Parse(string text) => TryParse(text, out var id)
         ? id
-        : throw new FormatException($"an operation id is 1 to {MaxBytes} bytes of UTF-8 without control characters.");
+        : throw new FormatException($"an operation id must be 1 to {MaxBytes} bytes of UTF-8 without control characters.");
 
     /// <summary>Parses an id; returns false and the default value if the text is invalid.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out OperationId id)

@@ -13,7 +13,7 @@ public sealed class StateSchemaAttribute(int version) : Attribute
     /// <summary>The version.</summary>
     public int Version { get; } = version is >= 1 and <= ushort.MaxValue
         ? version
-        : throw new ArgumentOutOfRangeException(nameof(version), version, $"a schema version is 1 to {ushort.MaxValue}.");
+        : throw new ArgumentOutOfRangeException(nameof(version), version, $"a schema version must be 1 to {ushort.MaxValue}.");
 }
 
 /// <summary>

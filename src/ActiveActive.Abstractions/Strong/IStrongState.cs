@@ -113,7 +113,7 @@ public static class StrongStateChanges
             },
             operation.Id, cancellationToken);
         return written.Arguments == operation.Digest
-            ? written.Result : throw new ConflictException($"operation '{operation.Id}' was used for another change.");
+            ? written.Result : throw new ConflictException($"operation '{operation.Id}' was already used for a different change.");
     }
 
     /// <summary>The response to a retry. Stored: do not change names or types.</summary>

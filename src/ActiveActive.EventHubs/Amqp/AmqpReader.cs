@@ -186,7 +186,7 @@ internal sealed partial class AmqpReader : IHubReader
                 var former = _readings.Values.Where(reading => reading.Hub != now).ToList();
                 if (former.Count == 0) continue;
                 lock (_gate) _identity = null;
-                foreach (var reading in former) reading.Buffer.Fail("the hub was made anew");
+                foreach (var reading in former) reading.Buffer.Fail("the hub was recreated");
             }
             catch (Exception)
             {

@@ -50,8 +50,8 @@ internal sealed class AmqpSender : IHubSender
             Interlocked.Add(ref _waitingBytes, -held);
             _metrics.ProduceFailed(CallOutcome.NotApplied, messages.Count);
             throw new OverloadedException(
-                $"{_hub}: {_options.ProducerQueueBytes} bytes wait to be sent; the hub is slower than its "
-                + $"producers or out of reach.", RetryAfter);
+                $"{_hub}: {_options.ProducerQueueBytes} bytes are queued; the hub is slower than its "
+                + $"producers, or unreachable.", RetryAfter);
         }
 
         try
@@ -90,7 +90,7 @@ internal sealed class AmqpSender : IHubSender
     };
 
     private InvalidRequestException TooLarge(Exception failure) =>
-        new("event", $"{_hub}: an event is larger than the hub takes: {failure.Message}");
+        new("event", $"{_hub}: an event exceeds the hub's size limit: {failure.Message}");
 
     /// <summary>The events that wait for one partition.</summary>
     private sealed class Lane(int partition, AmqpSender sender)
@@ -167,7 +167,7 @@ internal sealed class AmqpSender : IHubSender
                     if (next.Call.Failure is null && sender._time.GetElapsedTime(next.Call.Since) < sender._options.ProduceTimeout)
                         return true;
                     _waiting.Dequeue();
-                    next.Call.Fail(new TimeoutException("the hub did not take them in time"), possiblyStored: false);
+                    next.Call.Fail(new TimeoutException("the hub did not accept them in time"), possiblyStored: false);
                 }
 
                 return false;

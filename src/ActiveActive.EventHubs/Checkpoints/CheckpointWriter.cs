@@ -105,6 +105,6 @@ internal sealed partial class CheckpointWriter : IAsyncDisposable
     }
 
     [LoggerMessage(LogLevel.Warning,
-        "{Partition}: the checkpoint {Offset} could not be stored; it is tried again, and until then a restart repeats events")]
+        "{Partition}: the checkpoint {Offset} could not be stored; retrying. Until then a restart redelivers events")]
     private static partial void WriteFailed(ILogger logger, Exception failure, HubPartition partition, long offset);
 }

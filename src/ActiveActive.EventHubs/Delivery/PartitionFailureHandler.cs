@@ -67,7 +67,7 @@ internal sealed partial class PartitionFailureHandler(
     }
 
     [LoggerMessage(LogLevel.Warning,
-        "{Provider} {Stream}: events {First} to {Last} of {Partition} are refused together; they are delivered one by one")]
+        "{Provider} {Stream}: events {First} to {Last} of {Partition} failed as a batch; delivering them one by one")]
     private static partial void TakenApart(ILogger logger, string provider, StreamId stream, HubPartition partition, long first, long last);
 
     [LoggerMessage(LogLevel.Error,
@@ -85,7 +85,7 @@ internal sealed partial class PartitionFailureHandler(
         ILogger logger, Exception failure, string provider, StreamId stream, HubPartition partition, long offset);
 
     [LoggerMessage(LogLevel.Error,
-        "{Provider} {Stream}: subscription {Subscription} could not be set up; it is tried again with the stream's next events")]
+        "{Provider} {Stream}: subscription {Subscription} could not be set up; retrying with the stream's next events")]
     private static partial void SubscriptionFailed(ILogger logger, string provider, StreamId stream, Guid subscription);
 }
 

@@ -80,9 +80,9 @@ internal sealed class VolatileHub
             lock (_gate)
             {
                 Require();
-                if (of.Hub != _identity) throw new HubUnavailableException("the hub was made anew.");
+                if (of.Hub != _identity) throw new HubUnavailableException("the hub was recreated.");
                 var log = _partitions[of.Partition];
-                if (offset < log.Start) throw new HubUnavailableException($"event {offset} is no longer kept.");
+                if (offset < log.Start) throw new HubUnavailableException($"event {offset} is no longer retained.");
                 if (log.From(offset) is { Count: > 0 } events) return events;
                 changed = _changed.Task;
             }
@@ -109,7 +109,7 @@ internal sealed class VolatileHub
 
     private void Require()
     {
-        if (_isAway) throw new HubUnavailableException("the hub is away.");
+        if (_isAway) throw new HubUnavailableException("the hub is unavailable.");
     }
 
     private void Change(Action change)

@@ -47,7 +47,7 @@ internal sealed class HubConnection
                 $"set {nameof(options.ConnectionString)} (Azure Event Hubs) or {nameof(options.BootstrapServers)} (Kafka, host:port)");
         if (azure is { IsToken: true })
             throw new FormatException(
-                $"its SharedAccessSignature does not open the Kafka endpoint: set {nameof(options.Protocol)} to "
+                $"its SharedAccessSignature is not accepted by the Kafka endpoint: set {nameof(options.Protocol)} to "
                 + $"{HubProtocol.Amqp}, or use a "
                 + $"connection string with SharedAccessKeyName and SharedAccessKey");
         var hub = HubOf(options, azure?.EntityPath);
@@ -114,7 +114,7 @@ internal sealed record EventHubsConnectionString(string Host, int Port, string? 
             .Select(part => part.Split('=', 2))
             .GroupBy(part => part[0], part => part.ElementAtOrDefault(1) ?? "", StringComparer.OrdinalIgnoreCase).ToArray();
         if (groups.FirstOrDefault(g => g.Distinct().Count() > 1) is { } twice)
-            throw new FormatException($"{twice.Key} is there twice, with different values: it is one connection string, for one hub");
+            throw new FormatException($"{twice.Key} appears twice with different values: give one connection string, for one hub");
         var parts = groups.ToDictionary(group => group.Key, group => group.Last(), StringComparer.OrdinalIgnoreCase);
         if (!Uri.TryCreate(parts.GetValueOrDefault("Endpoint"), UriKind.Absolute, out var endpoint) || endpoint.Scheme != "sb"
             || endpoint.Host.Length == 0)

@@ -107,8 +107,8 @@ internal sealed partial class HubProducer(
     {
         ErrorCode.Local_QueueFull when outcome == CallOutcome.NotApplied =>
             new OverloadedException(
-                $"{connection}: {options.ProducerQueueBytes} bytes wait to be sent; the hub is slower than its "
-                + $"producers or out of reach.", RetryAfter),
+                $"{connection}: {options.ProducerQueueBytes} bytes are queued; the hub is slower than its "
+                + $"producers, or unreachable.", RetryAfter),
         ErrorCode.MsgSizeTooLarge when outcome == CallOutcome.NotApplied => TooLarge(),
         ErrorCode.MsgSizeTooLarge => new OutcomeUnknownException($"{connection}: not all of {events} events were stored.", TooLarge()),
         _ when outcome == CallOutcome.NotApplied =>
@@ -255,10 +255,10 @@ internal sealed partial class HubProducer(
     private static partial void ClientFailed(ILogger logger, string hub, ErrorCode code, string reason);
 
     [LoggerMessage(LogLevel.Warning,
-        "{Hub}: the hub takes less than {MaxEventBytes} bytes at once: events are sent one by one from now on, which is slower. Raise its "
+        "{Hub}: the hub rejects batches below {MaxEventBytes} bytes; sending events one by one from now on, which is slower. Raise its "
         + "max.message.bytes")]
     private static partial void TakesLess(ILogger logger, string hub, int maxEventBytes);
 
-    [LoggerMessage(LogLevel.Error, "{Hub}: the producer failed for good and is replaced; what was in flight is unknown: {Reason}")]
+    [LoggerMessage(LogLevel.Error, "{Hub}: replacing the producer after a fatal error; the outcome of sends in flight is unknown: {Reason}")]
     private static partial void Replaced(ILogger logger, string hub, string reason);
 }

@@ -241,6 +241,6 @@ internal sealed partial class HubConsumer : IHubReader
     [LoggerMessage(LogLevel.Warning, "{Hub}: consumer: {Code}: {Reason}")]
     private static partial void ClientFailed(ILogger logger, string hub, ErrorCode code, string reason);
 
-    [LoggerMessage(LogLevel.Error, "{Hub}: reading failed; every partition starts again")]
+    [LoggerMessage(LogLevel.Error, "{Hub}: reading failed; restarting all partitions")]
     private static partial void ReadFailed(ILogger logger, Exception failure, string hub);
 }

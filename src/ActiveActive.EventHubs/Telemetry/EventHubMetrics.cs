@@ -44,7 +44,7 @@ internal sealed class EventHubMetrics : IDisposable
         _fetchedBytes = _meter.CreateCounter<long>("activeactive.hub.fetched.bytes", "By", "Payload bytes read from the hub.");
         _undeliverable = new RareEvents(
             _meter, "activeactive.hub.undeliverable", "{event}", "Times an event was refused for the whole delivery time.");
-        _gaps = _meter.CreateCounter<long>("activeactive.hub.gaps", "{gap}", "Times wanted events were no longer in the hub.");
+        _gaps = _meter.CreateCounter<long>("activeactive.hub.gaps", "{gap}", "Times the next events to read were no longer in the hub.");
         _readFailures = new RareEvents(_meter, "activeactive.hub.read.failures", "{failure}", "Times a partition could not be read.");
         _meter.CreateObservableGauge(
             "activeactive.hub.lag.events", () => Observe(figures => figures.Lag), "{event}", "Events in the hub that are not consumed.");
@@ -52,7 +52,7 @@ internal sealed class EventHubMetrics : IDisposable
             "activeactive.hub.cache.bytes", () => Observe(figures => figures.Cache.Bytes), "By", "Bytes fetched and not consumed.");
         _meter.CreateObservableGauge(
             "activeactive.hub.cache.fill", () => Observe(figures => figures.Cache.Fill), "1",
-            "These bytes as a share of the most that may be cached of a partition; above 1 reading pauses.");
+            "Cached bytes as a fraction of a partition's limit; above 1, reading pauses.");
     }
 
     /// <summary>The partitions that are read here.</summary>

@@ -19,7 +19,7 @@ public static class ActiveActiveScopes
     {
         ArgumentNullException.ThrowIfNull(anyOf);
         if (anyOf.Length == 0 || anyOf.Any(scope => string.IsNullOrEmpty(scope) || scope.Contains(' ', StringComparison.Ordinal)))
-            throw new ArgumentException("name at least one scope, each as an argument of its own.", nameof(anyOf));
+            throw new ArgumentException("name at least one scope, each as a separate argument.", nameof(anyOf));
         endpoints.WithMetadata(new NeededScopes(anyOf));
         // Wrap the finished endpoint, so this applies to every kind, wherever authentication is in the pipeline.
         endpoints.Finally(endpoint =>

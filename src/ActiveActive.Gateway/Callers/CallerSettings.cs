@@ -59,14 +59,14 @@ internal sealed record CallerSettings(
         try
         {
             var keys = new JsonWebKeySet(File.ReadAllText(path)).GetSigningKeys();
-            problems.Require(keys.Count > 0, "Gateway:TokenKeysFile", path, "has no key that signs.");
+            problems.Require(keys.Count > 0, "Gateway:TokenKeysFile", path, "has no signing key.");
             return keys;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             problems.AddSecret("Gateway:TokenKeysFile", path, error switch
             {
-                ArgumentException => "is no set of keys (JWKS): {\"keys\": [ … ]}.",
+                ArgumentException => "is not a key set (JWKS): {\"keys\": [ … ]}.",
                 UnauthorizedAccessException => "this process may not read it.",
                 _ => "there is no such file, or it cannot be read.",
             });
@@ -79,10 +79,10 @@ internal sealed record CallerSettings(
         [Description("address of the OpenID Connect issuer of callers' tokens")]
         public string Issuer { get; set; } = "";
 
-        [Description("audience that callers' tokens have to name")]
+        [Description("required audience of callers' tokens")]
         public string Audience { get; set; } = "";
 
-        [Description("PEM file of the authority of the issuer's certificate; by default the machine's")]
+        [Description("PEM file of the CA of the issuer's certificate; default: the machine's trust store")]
         public string AuthorityFile { get; set; } = "";
 
         public Dictionary<string, KeyOptions> Keys { get; set; } = [];
@@ -92,7 +92,7 @@ internal sealed record CallerSettings(
 
     private sealed class KeyOptions
     {
-        [Description("file with the key of a program that calls; emptying it revokes the key")]
+        [Description("file with the key of a calling program; emptying it revokes the key")]
         public string File { get; set; } = "";
 
         [Description("its scopes, separated by spaces")]

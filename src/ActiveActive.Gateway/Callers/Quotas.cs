@@ -60,10 +60,10 @@ internal sealed class Quotas : IDisposable
 /// <summary>Section <c>Callers:Quota</c>.</summary>
 internal sealed class QuotaOptions
 {
-    [Description("requests of one subject or key in a period; 0: any number")]
+    [Description("requests per subject or key in a period; 0: unlimited")]
     public int PerCaller { get; set; }
 
-    [Description("requests from one address in a period; 0: any number. Behind a proxy it needs Gateway:TrustedProxies")]
+    [Description("requests per address in a period; 0: unlimited. Behind a proxy it needs Gateway:TrustedProxies")]
     public int PerAddress { get; set; }
 
     [Description("the period of both quotas")]

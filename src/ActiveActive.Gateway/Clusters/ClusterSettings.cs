@@ -10,11 +10,11 @@ namespace ActiveActive.Gateway.Clusters;
 public sealed class ClusterOptions
 {
     /// <summary>Orleans cluster of that site. By default <c>{ServiceId}-{site}</c>, as its silos have it.</summary>
-    [Description("Orleans cluster of that site; by default {ServiceId}-{site}, as its silos have it")]
+    [Description("Orleans cluster of that site; by default {ServiceId}-{site}, as in its silos")]
     public string ClusterId { get; set; } = "";
 
     /// <summary>Whether its silos are called without TLS despite a certificate, while sites switch over one at a time.</summary>
-    [Description("call this site's silos without TLS although Tls is set: while sites change over one at a time")]
+    [Description("call this site's silos without TLS although Tls is set; for moving to TLS one site at a time")]
     public bool PlainText { get; set; }
 
     /// <summary>Where the cluster lists its silos.</summary>
@@ -60,7 +60,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
             var isSite = SiteId.TryParse(section.Key.ToLowerInvariant(), out var site);
             names.Add(isSite ? site.Value : section.Key);
             if (problems.Require(
-                isSite, $"Clusters:{section.Key}", section.Key, $"the part behind 'Clusters:' is a site id: {SiteRule}"))
+                isSite, $"Clusters:{section.Key}", section.Key, $"the part after 'Clusters:' is a site id: {SiteRule}"))
                 clusters[site] = Read(site, options, gateway.ServiceId, areListed, problems).Secure($"Clusters:{site}", options, tls);
         }
 

@@ -10,11 +10,11 @@ namespace ActiveActive.Gateway.Dns;
 public sealed class DnsOptions
 {
     /// <summary>Listener for the name server; empty switches it off.</summary>
-    [Description("listener for PowerDNS' remote back end (HTTP); empty switches it off. Keep it on loopback: it asks for no key")]
+    [Description("listener for PowerDNS' remote back end (HTTP); empty disables it. Keep it on loopback: it is unauthenticated")]
     public string Url { get; set; } = "";
 
     /// <summary>The zone, e.g. <c>shop.example</c>: this name resolves to the sites' addresses.</summary>
-    [Description("the zone, e.g. shop.example; its own name leads to the sites")]
+    [Description("the zone, e.g. shop.example; its apex resolves to the sites")]
     public string Zone { get; set; } = "";
 
     /// <summary>
@@ -25,7 +25,7 @@ public sealed class DnsOptions
     public string NameServer { get; set; } = "";
 
     /// <summary>How long resolvers may cache an answer; 1 s to 1 h.</summary>
-    [Description("how long resolvers may keep an answer: the time until a shift has reached everybody")]
+    [Description("how long resolvers may cache an answer, and so how long a shift takes to reach everybody")]
     public TimeSpan Ttl { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Public addresses of each site's gateways, IPv4 and IPv6, separated by commas.</summary>
@@ -64,7 +64,7 @@ internal sealed record DnsSettings(
         {
             if (!problems.Require(
                 SiteId.TryParse(name.ToLowerInvariant(), out var site) && sites?.Contains(site) != false, $"Dns:Addresses:{name}", name,
-                $"the part behind 'Addresses:' is one of the sites {sites}.")) continue;
+                $"the part after 'Addresses:' is one of the sites {sites}.")) continue;
             var parts = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             var parsed = parts.Select(p => IPAddress.TryParse(p, out var address) ? address : null).ToArray();
             if (problems.Require(
@@ -88,7 +88,7 @@ internal sealed record DnsSettings(
         // Names inside the zone are resolved here: a resolver that finds no address has nowhere else to ask.
         var isInside = name.EndsWith($".{zone}", StringComparison.Ordinal);
         problems.Require(isInside || given.Length == 0, Key, text.Trim(),
-            $"is outside the zone {zone}, which cannot say where it is: leave the address out.");
+            $"is outside the zone {zone}, which cannot hold its address: omit the address.");
         return new NameServer(
             name, !isInside ? [] : given.Length > 0 ? [.. given.OfType<IPAddress>()] : [.. sites.Values.SelectMany(site => site)]);
     }

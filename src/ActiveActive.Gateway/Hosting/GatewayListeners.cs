@@ -72,11 +72,11 @@ internal static class ListenFailure
     {
         for (var cause = error; cause is not null; cause = cause.InnerException)
         {
-            if (cause is AddressInUseException) return "another process listens there; choose another port.";
+            if (cause is AddressInUseException) return "another process is listening there; choose another port.";
             if (cause is SocketException socket)
                 return socket.SocketErrorCode switch
                 {
-                    SocketError.AddressAlreadyInUse => "another process listens there; choose another port.",
+                    SocketError.AddressAlreadyInUse => "another process is listening there; choose another port.",
                     SocketError.AddressNotAvailable => "is not an address of this machine.",
                     SocketError.AccessDenied => "this process may not listen there; ports below 1024 are usually reserved.",
                     _ => null,

@@ -6,7 +6,7 @@ namespace ActiveActive.Gateway.Hosting;
 public sealed class GatewayOptions
 {
     /// <summary>Id of the local site. Required.</summary>
-    [Description("id of the own site, e.g. a")]
+    [Description("id of this gateway's site, e.g. a")]
     public string Site { get; set; } = "";
 
     /// <summary>Name of the gateway, unique in the installation. Required.</summary>
@@ -22,7 +22,7 @@ public sealed class GatewayOptions
     public string PublicUrl { get; set; } = "http://127.0.0.1:8080";
 
     /// <summary>PEM certificate of an <c>https</c> <see cref="PublicUrl"/>; empty for the one in section <c>Tls</c>.</summary>
-    [Description("PEM file of the certificate that callers are shown; by default Tls:CertificateFile")]
+    [Description("PEM file of the certificate presented to callers; by default Tls:CertificateFile")]
     public string PublicCertificateFile { get; set; } = "";
 
     /// <summary>Its private key; empty when it is in the same file.</summary>
@@ -38,11 +38,11 @@ public sealed class GatewayOptions
     public string AdminUrl { get; set; } = "http://127.0.0.1:8090";
 
     /// <summary>Listener of the dashboard of this site's cluster; empty switches it off.</summary>
-    [Description("listener of this site's Orleans dashboard; empty switches it off")]
+    [Description("listener of this site's Orleans dashboard; empty disables it")]
     public string DashboardUrl { get; set; } = "";
 
     /// <summary>File with the admin key; created if missing. Required: the admin listener never works without a key.</summary>
-    [Description("file with the admin key; made, readable by its owner only, when it does not exist")]
+    [Description("file with the admin key; created if missing, readable only by its owner")]
     public string AdminKeyFile { get; set; } = "";
 
     /// <summary>Folder for the traffic policy and the audit log. Required.</summary>
@@ -54,15 +54,15 @@ public sealed class GatewayOptions
     public Dictionary<string, string> Peers { get; set; } = [];
 
     /// <summary>Concurrent requests; 1 to 100,000. A higher value absorbs bursts, but lets a slow site tie up more memory.</summary>
-    [Description("requests in work at once; more wait")]
+    [Description("maximum concurrent requests; more are queued")]
     public int MaxConcurrentRequests { get; set; } = 1024;
 
     /// <summary>Requests queued beyond the concurrent ones; 0 to 100,000. Further requests get a 429.</summary>
-    [Description("requests waiting beyond those in work; a request beyond them is answered 429")]
+    [Description("maximum queued requests; more get a 429")]
     public int MaxQueuedRequests { get; set; } = 1024;
 
     /// <summary>Open connections of each listener; 1 to 100,000.</summary>
-    [Description("open connections of each listener")]
+    [Description("maximum open connections per listener")]
     public int MaxConnections { get; set; } = 10_000;
 
     /// <summary>
@@ -76,27 +76,27 @@ public sealed class GatewayOptions
     /// Timeout of a grain call across all attempts; from <see cref="AttemptTimeout"/> to 5 min. Keep it longer than detecting and
     /// recovering from a lost silo takes, or recoverable calls fail.
     /// </summary>
-    [Description("how long a grain call may go on with all its attempts")]
+    [Description("how long a grain call may take, including retries")]
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Probe timeout; 50 ms to 60 s. A few consecutive timeouts mark the site down. A lower value detects a frozen site sooner, but
     /// mistakes a busy site for a frozen one.
     /// </summary>
-    [Description("how long a site may take to answer a probe of its health")]
+    [Description("how long a site may take to answer a health probe")]
     public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// CPU utilization of a site's machines above which some of its calls spill over to other sites; 0.1 to 1, where 1 means never. If the
     /// sites share machines, moving calls frees nothing.
     /// </summary>
-    [Description("how busy a site's machines may be before other sites take a part of its calls; 1: never")]
+    [Description("how busy a site's machines may be before some of its calls spill over to other sites; 1: never")]
     public double BusyLimit { get; set; } = 0.9;
 
     /// <summary>
     /// How long a stopping gateway keeps serving after it reports not ready; 0 to 5 min. Set it longer than load balancers need to notice.
     /// </summary>
-    [Description("how long a gateway that is told to stop says 'not ready' and serves on, so that load balancers notice")]
+    [Description("how long a stopping gateway reports 'not ready' but keeps serving, so that load balancers notice")]
     public TimeSpan LeaveTime { get; set; }
 
     /// <summary>Name of a cookie that carries the session for browsers, which do not echo headers; empty for none.</summary>
@@ -104,7 +104,7 @@ public sealed class GatewayOptions
     public string SessionCookie { get; set; } = "";
 
     /// <summary>Networks of the proxies whose <c>X-Forwarded-For</c> is trusted, separated by commas.</summary>
-    [Description("networks of proxies in front, e.g. 10.0.0.0/8: their X-Forwarded-For says where callers are")]
+    [Description("networks of trusted proxies, e.g. 10.0.0.0/8: their X-Forwarded-For gives the caller's address")]
     public string TrustedProxies { get; set; } = "";
 
     /// <summary>File with the public keys (JWKS) of the issuer of callers' tokens; empty: no claims are known.</summary>
@@ -112,10 +112,10 @@ public sealed class GatewayOptions
     public string TokenKeysFile { get; set; } = "";
 
     /// <summary>The audience that tokens must have; empty: any.</summary>
-    [Description("audience that callers' tokens have to name; empty takes any")]
+    [Description("required audience of callers' tokens; empty accepts any")]
     public string TokenAudience { get; set; } = "";
 
     /// <summary>How long a graceful shutdown waits for requests in flight; 1 s to 5 min.</summary>
-    [Description("how long a graceful shutdown waits for requests in work")]
+    [Description("how long a graceful shutdown waits for requests in progress")]
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(10);
 }

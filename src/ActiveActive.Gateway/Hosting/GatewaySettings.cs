@@ -141,9 +141,9 @@ internal static class GatewaySettingsValidator
             "letters, digits, '-' and '_'.");
         var listeners = ValidateListeners(gateway, problems);
         problems.Require(gateway.AdminKeyFile.Length > 0, "Gateway:AdminKeyFile", gateway.AdminKeyFile,
-            "the admin listener never works without a key: name a file, it is made when it does not exist.");
+            "the admin listener never works without a key: name a file, which is created if missing.");
         problems.Require(gateway.DataFolder.Length > 0, "Gateway:DataFolder", gateway.DataFolder,
-            "the traffic policy and the audit log have to survive a restart: name a folder, it is made when it does not exist.");
+            "the traffic policy and the audit log have to survive a restart: name a folder, which is created if missing.");
         var peers = ValidatePeers(gateway.Peers, problems);
         // Replicas of a gateway all get the same list.
         peers.Remove(gateway.Name);
@@ -184,7 +184,7 @@ internal static class GatewaySettingsValidator
         var open = Parse("Gateway:PublicUrl", gateway.PublicUrl);
         var admin = Parse("Gateway:AdminUrl", gateway.AdminUrl);
         var dashboard = gateway.DashboardUrl.Length > 0 ? Parse("Gateway:DashboardUrl", gateway.DashboardUrl) : null;
-        const string Remedy = "has the port of another listener; they are kept apart by port, so give each its own.";
+        const string Remedy = "has the port of another listener; give each its own port.";
         if (open is not null && admin is not null) problems.Require(!admin.Collides(open), "Gateway:AdminUrl", gateway.AdminUrl, Remedy);
         if (dashboard is not null)
             problems.Require(
@@ -215,7 +215,7 @@ internal static class GatewaySettingsValidator
             TryParseUrl(world.ControlUrl, out var control), "World:ControlUrl", world.ControlUrl, "http://HOST:PORT without a path.");
         problems.Require(
             world.ControlKeyFile.Length > 0, "World:ControlKeyFile", world.ControlKeyFile,
-            "World:ControlUrl is set and asks for a key: name its file.");
+            "World:ControlUrl is set and requires a key: name its file.");
         return control;
     }
 

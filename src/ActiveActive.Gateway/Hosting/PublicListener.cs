@@ -106,6 +106,6 @@ internal sealed partial class Leaving(TimeSpan lasts, TimeProvider time, ILogger
     /// <inheritdoc/>
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    [LoggerMessage(1, LogLevel.Information, "asked to stop: not ready from now on, and serving for another {Time}")]
+    [LoggerMessage(1, LogLevel.Information, "stopping: reporting not ready, and serving for another {Time}")]
     private partial void LogLeaving(TimeSpan time);
 }

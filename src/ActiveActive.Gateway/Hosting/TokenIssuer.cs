@@ -32,7 +32,7 @@ internal sealed record TokenIssuer(string Url, string Audience, WatchedFiles<Tls
             $"{section}:Issuer", url, "the https address of an OpenID Connect issuer; http only on loopback.");
         problems.Require(
             audience.Length > 0, $"{section}:Audience", audience,
-            "name it, or the issuer's tokens for any other application would hold here.");
+            "name it, or the issuer's tokens for any other application would be accepted here.");
         return new TokenIssuer(url, audience, authorityFile.Length == 0 ? null : TlsSettings.Open(
             $"{section}:AuthorityFile", authorityFile, problems, () => TlsCredentials.Follow(null, null, authorityFile)));
     }

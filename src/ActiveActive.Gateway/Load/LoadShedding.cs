@@ -21,7 +21,7 @@ internal sealed class LoadShedding : IDisposable
 
     public LoadShedding(string listener, int concurrent, int queued, IMeterFactory meters)
     {
-        _refusal = ProblemMap.Of(ErrorSlugs.Overloaded, $"The gateway has {concurrent} requests in work and {queued} waiting.") with
+        _refusal = ProblemMap.Of(ErrorSlugs.Overloaded, $"The gateway has {concurrent} requests in progress and {queued} queued.") with
         {
             RetryAfterSeconds = RetryAfterSeconds,
         };
@@ -38,11 +38,11 @@ internal sealed class LoadShedding : IDisposable
         meter.CreateObservableUpDownCounter(
             "aspnetcore.rate_limiting.active_request_leases",
             () => new Measurement<long>(concurrent - _limiter.GetStatistics()!.CurrentAvailablePermits, tag), "{request}",
-            "Requests in work");
+            "Requests in progress");
         meter.CreateObservableUpDownCounter(
             "aspnetcore.rate_limiting.queued_requests",
-            () => new Measurement<long>(_limiter.GetStatistics()!.CurrentQueuedCount, tag), "{request}", "Requests that wait");
-        meter.CreateObservableCounter("aspnetcore.rate_limiting.requests", () => Results(tag), "{request}", "Requests let in, and refused");
+            () => new Measurement<long>(_limiter.GetStatistics()!.CurrentQueuedCount, tag), "{request}", "Queued requests");
+        meter.CreateObservableCounter("aspnetcore.rate_limiting.requests", () => Results(tag), "{request}", "Requests admitted and rejected");
     }
 
     /// <summary>Lets a request in, or refuses it.</summary>

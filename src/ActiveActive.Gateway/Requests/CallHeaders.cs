@@ -55,7 +55,7 @@ internal sealed record CallHeaders(
     {
         var values = headers[name];
         if (StringValues.IsNullOrEmpty(values) && values.Count == 0) return null;
-        return values.Count == 1 ? values[0] : throw new InvalidRequestException(name, $"{name} is there {values.Count} times.");
+        return values.Count == 1 ? values[0] : throw new InvalidRequestException(name, $"{name} appears {values.Count} times.");
     }
 
     private static OperationId ReadOperation(string? text)
@@ -64,7 +64,7 @@ internal sealed record CallHeaders(
         return OperationId.TryParse(text, out var operation)
             ? operation
             : throw new InvalidRequestException(
-                IdempotencyKeyHeader, $"{IdempotencyKeyHeader} is 1 to {OperationId.MaxBytes} bytes without control characters.");
+                IdempotencyKeyHeader, $"{IdempotencyKeyHeader} must be 1 to {OperationId.MaxBytes} bytes without control characters.");
     }
 
     private static TimeSpan? ReadStaleness(string? text)
@@ -74,7 +74,7 @@ internal sealed record CallHeaders(
             && milliseconds <= MaxStalenessMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new InvalidRequestException(
-                MaxStalenessHeader, $"{MaxStalenessHeader} is a number of milliseconds from 0 to {MaxStalenessMilliseconds}.");
+                MaxStalenessHeader, $"{MaxStalenessHeader} must be a number of milliseconds from 0 to {MaxStalenessMilliseconds}.");
     }
 
     private static WhenBehind ReadWhenBehind(string? text) => text?.Trim().ToLowerInvariant() switch
@@ -82,7 +82,7 @@ internal sealed record CallHeaders(
         null or "wait" => WhenBehind.WaitAndForward,
         "forward" => WhenBehind.Forward,
         "answer" => WhenBehind.Answer,
-        _ => throw new InvalidRequestException(WhenBehindHeader, $"{WhenBehindHeader} is 'wait', 'forward' or 'answer'."),
+        _ => throw new InvalidRequestException(WhenBehindHeader, $"{WhenBehindHeader} must be 'wait', 'forward' or 'answer'."),
     };
 
     private static bool? ReadFlag(string? text) => text switch
@@ -90,7 +90,7 @@ internal sealed record CallHeaders(
         null => null,
         "false" => false,
         "true" => true,
-        _ => throw new InvalidRequestException(AllowDuplicateHeader, $"{AllowDuplicateHeader} is 'true' or 'false'."),
+        _ => throw new InvalidRequestException(AllowDuplicateHeader, $"{AllowDuplicateHeader} must be 'true' or 'false'."),
     };
 }
 

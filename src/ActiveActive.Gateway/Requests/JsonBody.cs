@@ -55,7 +55,7 @@ internal static class JsonBody
         var isJson = MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
             && string.Equals(type.MediaType, "application/json", StringComparison.OrdinalIgnoreCase)
             && (type.CharSet is null || string.Equals(type.CharSet.Trim('"'), "utf-8", StringComparison.OrdinalIgnoreCase));
-        if (!isJson) throw new InvalidRequestException("Content-Type", "the body has to be sent as application/json in UTF-8.");
+        if (!isJson) throw new InvalidRequestException("Content-Type", "the body must be sent as application/json in UTF-8.");
     }
 
     private static async Task<byte[]> ReadBytesAsync(HttpRequest request, int maxBytes)
@@ -91,7 +91,7 @@ internal static class JsonBody
         catch (JsonException error)
         {
             throw new InvalidRequestException(Field,
-                $"the body is not JSON: line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1} of it cannot be read.");
+                $"the body is not JSON: line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1} is invalid.");
         }
     }
 }
@@ -110,7 +110,7 @@ internal sealed class JsonFields
         foreach (var member in value.EnumerateObject())
         {
             var name = Text(JsonBody.Field, () => member.Name);
-            if (!_members.TryAdd(name, member.Value)) throw new InvalidRequestException(Shown(name), "the member is there twice.");
+            if (!_members.TryAdd(name, member.Value)) throw new InvalidRequestException(Shown(name), "the member appears twice.");
         }
     }
 
@@ -141,7 +141,7 @@ internal sealed class JsonFields
         var value = Take(name, JsonValueKind.Number, "an integer");
         if (!value.TryGetInt64(out var number) || number < least || number > most)
             throw new InvalidRequestException(
-                name, $"{name} has to be an integer from {least} to {most}, written without fraction or exponent.");
+                name, $"{name} must be an integer from {least} to {most}, written without fraction or exponent.");
         return number;
     }
 
@@ -168,7 +168,7 @@ internal sealed class JsonFields
         var value = Take(name, JsonValueKind.Number, "a number");
         return value.TryGetDouble(out var number) && number >= least && number <= most
             ? number
-            : throw new InvalidRequestException(name, $"{name} has to be a number from {least} to {most}.");
+            : throw new InvalidRequestException(name, $"{name} must be a number from {least} to {most}.");
     }
 
     /// <summary>Takes a member of any kind; null when it is missing.</summary>
@@ -204,7 +204,7 @@ internal sealed class JsonFields
     public void RequireNothingElse()
     {
         foreach (var name in _members.Keys)
-            throw new InvalidRequestException(Shown(name), $"no such member is known here.{NearestName.Ask(name, _absent ?? [])}");
+            throw new InvalidRequestException(Shown(name), $"unknown member.{NearestName.Ask(name, _absent ?? [])}");
     }
 
     private bool Absent(string name)

@@ -115,11 +115,11 @@ internal static class QueryValues
     /// <exception cref="InvalidRequestException">It is missing, has anything but digits, or is out of range.</exception>
     public static int Integer(string name, string? text, int least, int most) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most
-            ? number : throw new InvalidRequestException(name, $"{name} is an integer from {least} to {most}.");
+            ? number : throw new InvalidRequestException(name, $"{name} must be an integer from {least} to {most}.");
 
     /// <summary>A time, in UTC unless it has an offset; null if it is missing.</summary>
     /// <exception cref="InvalidRequestException">It is not a time.</exception>
     public static DateTimeOffset? Time(string name, string? text) => text is null ? null
         : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time
-        : throw new InvalidRequestException(name, $"{name} is a time such as 2026-01-31T12:00:00Z.");
+        : throw new InvalidRequestException(name, $"{name} must be a time such as 2026-01-31T12:00:00Z.");
 }

@@ -121,8 +121,8 @@ internal static class ReplicatedWrites
     /// The error when the pinned site does not take the write: this attempt was not applied, an earlier one may have been.
     /// </summary>
     public static OutcomeUnknownException NotTaken(SiteId pin, SiteUnavailableException error) => new(
-        $"the write stays in site '{pin}', which may have taken an earlier attempt and does not take this one: {error.Message} "
-        + $"Repeat it when the site is back, or say {CallHeaders.AllowDuplicateHeader}: true to have it made elsewhere, possibly twice.");
+        $"the write is pinned to site '{pin}', which may have applied an earlier attempt and is unavailable now: {error.Message} "
+        + $"Retry when the site is back, or send {CallHeaders.AllowDuplicateHeader}: true to apply it elsewhere, possibly twice.");
 
     private sealed class Metadata;
 }
@@ -151,7 +151,7 @@ internal sealed class KnownSites
     /// <exception cref="InvalidRequestException">It names none of this installation.</exception>
     public SiteId Read(string field, string? text) =>
         SiteId.TryParse(text, out var site) && Contains(site)
-            ? site : throw new InvalidRequestException(field, $"{field} is one of {this}.");
+            ? site : throw new InvalidRequestException(field, $"{field} must be one of {this}.");
 
     /// <summary>The ids, for error messages.</summary>
     public override string ToString() => string.Join(", ", All);

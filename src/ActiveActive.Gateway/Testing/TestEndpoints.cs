@@ -15,10 +15,10 @@ internal static class TestEndpoints
     {
         var test = endpoints.MapGroup("/test/replicated").RouteCalls().WithTags("Testing");
         test.Shed();
-        test.MapGet("/set/{key}", GetSet).WithName("GetTestSet").WithSummary("A replicated set of texts; an unknown one is empty")
+        test.MapGet("/set/{key}", GetSet).WithName("GetTestSet").WithSummary("A replicated set of strings; an unknown one is empty")
             .Produces<ReplicatedSet>();
         test.MapPost("/set/{key}", ChangeSet).WithName("ChangeTestSet")
-            .WithSummary("Adds one element, or removes one as far as the site has seen its additions")
+            .WithSummary("Adds one element, or removes the additions of one that the site has seen")
             .Accepts<SetChange>("application/json").Produces<ReplicatedSet>().Replicated();
         test.MapGet("/counter/{key}", GetCounter).WithName("GetTestCounter").WithSummary("A replicated counter; an unknown one is 0")
             .Produces<ReplicatedCounter>();
@@ -32,7 +32,7 @@ internal static class TestEndpoints
         strong.MapPut("", SetRegister).WithName("SetTestRegister").WithSummary("Writes the register")
             .Accepts<RegisterValue>("application/json").Produces<StrongRegister>();
         strong.MapPost("/cas", ChangeRegister).WithName("ChangeTestRegister")
-            .WithSummary("Writes the register if it holds what is expected; a conflict otherwise")
+            .WithSummary("Compare-and-set: writes the register if it holds the expected value, or fails with a conflict")
             .Accepts<RegisterChange>("application/json").Produces<StrongRegister>();
 
         var transaction = endpoints.MapGroup("/test/transaction").RouteCalls().WithTags("Testing");
@@ -44,8 +44,8 @@ internal static class TestEndpoints
         var plain = endpoints.MapGroup("/test/plain/{key}").RouteCalls().WithTags("Testing");
         plain.Shed();
         plain.MapGet("", GetPlain).WithName("GetTestPlain").WithSummary(
-            "A register of an ordinary grain in the gateway's own site, which no other site knows").Produces<PlainRegister>().AtHome();
-        plain.MapPut("", SetPlain).WithName("SetTestPlain").WithSummary("Writes it; a repeated write is another one")
+            "A register of an ordinary grain in the gateway's own site, not shared with other sites").Produces<PlainRegister>().AtHome();
+        plain.MapPut("", SetPlain).WithName("SetTestPlain").WithSummary("Writes it; not idempotent")
             .Accepts<RegisterValue>("application/json").Produces<PlainRegister>().AtHome();
     }
 
@@ -141,7 +141,7 @@ internal static class TransactionEndpoint
                 key, writes.TryGetValue(key, out var value) ? value : null, adds.TryGetValue(key, out var delta) ? delta : null)),
         ];
         if (steps.Length > MostKeys)
-            throw new InvalidRequestException(JsonBody.Field, $"{steps.Length} keys are named; {MostKeys} may be.");
+            throw new InvalidRequestException(JsonBody.Field, $"{steps.Length} keys are named; the limit is {MostKeys}.");
         var any = (uint)request.HttpContext.TraceIdentifier.GetHashCode(StringComparison.Ordinal) % Grains;
         var before = await grains.GetGrain<IRegisterTransactionsGrain>(any).Run(steps, call.Operation, call.Aborted);
         return Results.Ok(new RegisterValues(
@@ -153,13 +153,13 @@ internal static class TransactionEndpoint
         null or { ValueKind: JsonValueKind.Null } => null,
         { ValueKind: JsonValueKind.Array } keys when keys.EnumerateArray().All(key => key.ValueKind == JsonValueKind.String) =>
             [.. keys.EnumerateArray().Select(key => KeyRules.Check(name, key.GetString()!))],
-        _ => throw new InvalidRequestException(name, $"{name} has to be an array of keys."),
+        _ => throw new InvalidRequestException(name, $"{name} must be an array of keys."),
     };
 
     private static Dictionary<string, long>? Numbers(JsonFields fields, string name)
     {
         if (fields.Any(name) is not { ValueKind: not JsonValueKind.Null } numbers) return null;
-        if (numbers.ValueKind != JsonValueKind.Object) throw new InvalidRequestException(name, $"{name} has to be an object of integers.");
+        if (numbers.ValueKind != JsonValueKind.Object) throw new InvalidRequestException(name, $"{name} must be an object of integers.");
         var members = new JsonFields(numbers);
         return numbers.EnumerateObject().ToDictionary(
             member => KeyRules.Check(name, member.Name), member => members.Integer(member.Name, long.MinValue, long.MaxValue));

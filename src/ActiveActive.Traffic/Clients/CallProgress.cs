@@ -119,8 +119,8 @@ internal static class CallVerdict
                 + $"with the same operation id.", call.Last);
         if (why == GivenUp.Shed)
             return new OverloadedException(
-                $"the call to {grain} was shed and not applied: every site has all it can take ({options.MaxInFlightPerSite} "
-                + $"calls under way from here).", options.RetryAfter);
+                $"the call to {grain} was shed and not applied: every site is at its limit ({options.MaxInFlightPerSite} "
+                + $"calls in flight from this client).", options.RetryAfter);
         if (call.Last is OwnerUnreachableException or ArbiterUnreachableException) return call.Last;
         if (call.Last is NotOwnerException owner)
             return new OwnerUnreachableException(
@@ -145,10 +145,10 @@ internal static class CallVerdict
 
     private static string Reason(GivenUp why, in CallProgress call, MultiClusterClientOptions options) => why switch
     {
-        GivenUp.NotRepeatable => "It was not repeated, because nothing says that a repeat does no harm.",
+        GivenUp.NotRepeatable => "It was not retried, because it is not known to be idempotent.",
         GivenUp.Attempts => $"It was tried {options.MaxAttempts} times ({call.Attempts} of them sent).",
-        GivenUp.Deadline => $"No further attempt fits into {options.CallTimeout.TotalSeconds:0.#} s.",
-        GivenUp.Budget => "Retries of all calls together have reached their limit.",
+        GivenUp.Deadline => $"No further attempt fits within {options.CallTimeout.TotalSeconds:0.#} s.",
+        GivenUp.Budget => "The retry budget is exhausted.",
         _ => string.Empty,
     };
 }

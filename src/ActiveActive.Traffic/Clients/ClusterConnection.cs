@@ -170,10 +170,10 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "connected to the cluster of site {Site}")]
     private static partial void LogConnected(ILogger logger, SiteId site);
 
-    [LoggerMessage(EventId = 2, Level = LogLevel.Debug, Message = "the cluster of site {Site} cannot be connected to yet: {Reason}")]
+    [LoggerMessage(EventId = 2, Level = LogLevel.Debug, Message = "cannot connect to the cluster of site {Site} yet: {Reason}")]
     private static partial void LogNotConnected(ILogger logger, SiteId site, string reason);
 
-    [LoggerMessage(EventId = 4, Level = LogLevel.Debug, Message = "the client of site {Site} did not stop in order: {Reason}")]
+    [LoggerMessage(EventId = 4, Level = LogLevel.Debug, Message = "the client of site {Site} did not stop cleanly: {Reason}")]
     private static partial void LogStopFailed(ILogger logger, SiteId site, string reason);
 }
 

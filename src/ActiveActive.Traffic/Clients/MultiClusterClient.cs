@@ -81,7 +81,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         var cluster = Array.Find(_clusters, c => c.Site == site)
             ?? throw new InvalidRequestException(
                 "site", $"there is no site '{site}'; the sites are {string.Join(", ", _clusters.Select(c => c.Site))}.");
-        return cluster.Client ?? throw new SiteUnavailableException($"the cluster of site '{site}' has not been connected to yet.");
+        return cluster.Client ?? throw new SiteUnavailableException($"the cluster of site '{site}' is not connected yet.");
     }
 
     public TGrainInterface GetGrain<TGrainInterface>(
@@ -185,7 +185,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
 
         throw unknown is not null
             ? unknown : new SiteUnavailableException(
-                "no cluster has been connected to yet, so it is not known which grain serves an interface. Retry.");
+                "no cluster is connected yet, so the grain class of an interface cannot be resolved. Retry.");
     }
 
     private static IHost BuildCarrier(ClusterRegistration home, ILoggerFactory loggers)

@@ -31,10 +31,10 @@ internal sealed class TrafficMetrics : IDisposable
         _failures = new RareEvents(
             _meter, "activeactive.traffic.failures", "{call}", "Calls given up, by the site tried last, reason and outcome.");
         _refused = new RareEvents(
-            _meter, "activeactive.traffic.refusals", "{attempt}", "Attempts not made because too many calls were under way to the site.");
+            _meter, "activeactive.traffic.refusals", "{attempt}", "Attempts not made because too many calls were in flight to the site.");
         _failovers = new RareEvents(
             _meter, "activeactive.traffic.failovers", "{call}",
-            "Calls that reached a site and went on to another one, by the site they left and reason.");
+            "Calls that reached a site and failed over to another, by the site they left and reason.");
     }
 
     /// <summary>Why a call failed over from a site it had reached.</summary>
@@ -70,10 +70,10 @@ internal sealed class TrafficMetrics : IDisposable
 
         _meter.CreateObservableGauge(
             "activeactive.traffic.in_flight", () => clusters.Select(c => new Measurement<long>(c.InFlight.Count, c.Tag)), "{call}",
-            "Calls under way, by site.");
+            "Calls in flight, by site.");
         _meter.CreateObservableGauge(
             "activeactive.traffic.fill", () => clusters.Select(c => new Measurement<double>(c.InFlight.Fill, c.Tag)), "1",
-            "Calls under way as a share of the most there may be, by site.");
+            "Calls in flight as a fraction of the limit, by site.");
         _meter.CreateObservableGauge("activeactive.traffic.site.up",
             () => state.Snapshot.Sites.Select(
                 s => new Measurement<int>(

@@ -55,12 +55,12 @@ internal static class FailoverDecision
         FailoverPhase.Lost when seen.Missing is { } missing => missing,
         FailoverPhase.Lost when policy.Mode == FailoverMode.Manual || site.IsHeld => "an operator gives its callers back: client failover back",
         FailoverPhase.Lost => Text(
-            $"it has been whole for {seen.WholeFor.TotalSeconds:0} s of {policy.BackAfterLosses(site.Losses).TotalSeconds:0} s"),
+            $"it has been healthy for {seen.WholeFor.TotalSeconds:0} s of {policy.BackAfterLosses(site.Losses).TotalSeconds:0} s"),
         FailoverPhase.Returning => Text($"it has {site.Share} % of its callers"),
         _ when policy.Mode is FailoverMode.Off => null,
-        _ when seen.IsHeard is null => "the arbiter cannot be asked about it: if it is lost, nobody decides that",
-        _ when seen is { IsReached: false, IsHeard: true } => "gateways do not reach it, and it lives: the arbiter hears its silos",
-        _ when seen is { IsReached: true, IsHeard: false } => "the arbiter hears none of its silos, and gateways reach it",
+        _ when seen.IsHeard is null => "the arbiter is unreachable, so it cannot be declared lost",
+        _ when seen is { IsReached: false, IsHeard: true } => "gateways do not reach it, but it is alive: the arbiter hears its silos",
+        _ when seen is { IsReached: true, IsHeard: false } => "the arbiter hears none of its silos, but gateways reach it",
         _ when seen is { IsReached: false, IsHeard: false, CanOthersServe: false } => "it seems to be lost, and no other site takes calls",
         _ when seen is { IsReached: false, IsHeard: false } => policy.Mode == FailoverMode.Manual
             ? "it seems to be lost: an operator decides, with client failover to" : Text($"it seems to be lost, for {seen.GoneFor.TotalSeconds:0} s"),
@@ -79,7 +79,7 @@ internal static class FailoverDecision
             {
                 Phase = FailoverPhase.Serving,
                 Since = now,
-                Why = policy.Mode == FailoverMode.Manual ? "operators decide by themselves now" : "it answers again, and nobody had approved",
+                Why = policy.Mode == FailoverMode.Manual ? "failover is manual now" : "it answers again, and nobody had approved",
             };
         return policy.Mode == FailoverMode.Automatic && Loss(policy, seen) is { } loss ? site.Lose(loss, now) : site;
     }
@@ -88,14 +88,14 @@ internal static class FailoverDecision
     {
         if (policy.Mode == FailoverMode.Manual || site.IsHeld || seen.Missing is not null
             || seen.WholeFor < policy.BackAfterLosses(site.Losses)) return site;
-        var why = Text($"it has everything again, and has been whole for {seen.WholeFor.TotalSeconds:0} s");
+        var why = Text($"it has caught up, and has been healthy for {seen.WholeFor.TotalSeconds:0} s");
         return policy.Mode == FailoverMode.Automatic ? site.GiveBack(policy, why, now)
             : site with { Phase = FailoverPhase.ReturnProposed, Since = now, Why = why };
     }
 
     private static SiteFailover WhenReturnProposed(FailoverPolicy policy, SiteFailover site, in FailoverSight seen, DateTimeOffset now) =>
         seen.Missing is { } missing ? site with { Phase = FailoverPhase.Lost, Since = now, Why = missing }
-        : policy.Mode == FailoverMode.Manual ? site with { Phase = FailoverPhase.Lost, Since = now, Why = "operators decide by themselves now" }
+        : policy.Mode == FailoverMode.Manual ? site with { Phase = FailoverPhase.Lost, Since = now, Why = "failover is manual now" }
         : policy.Mode == FailoverMode.Automatic ? site.GiveBack(policy, site.Why ?? "", now) : site;
 
     private static SiteFailover WhenReturning(FailoverPolicy policy, SiteFailover site, in FailoverSight seen, DateTimeOffset now)
@@ -116,7 +116,7 @@ internal static class FailoverDecision
                 IsHeld = false,
                 Return = null,
             },
-            _ => site with { Return = next, Why = Text($"its calls go well: it gets {next.Share} % of its callers") },
+            _ => site with { Return = next, Why = Text($"its calls succeed: it gets {next.Share} % of its callers") },
         };
     }
 

@@ -45,7 +45,7 @@ internal sealed record FailoverDocument
         BackAfterAtMost = ShiftDocument.Seconds(BackAfterAtMostSeconds), Steps = [.. Share], Every = ShiftDocument.Seconds(EverySeconds),
         Limits = ShiftDocument.ToLimits(MaxFailedPercent, MaxMilliseconds, MaxLagSeconds),
         Sites = [.. Sites.Select((site, i) => site?.ToSite($"failover.sites[{i}]")
-            ?? throw new InvalidRequestException($"failover.sites[{i}]", "a site is an object."))],
+            ?? throw new InvalidRequestException($"failover.sites[{i}]", "a site must be an object."))],
     };
 }
 
@@ -80,7 +80,7 @@ internal sealed record SiteFailoverDocument
     /// <exception cref="InvalidRequestException">A value is invalid.</exception>
     public SiteFailover ToSite(string field) => new()
     {
-        Site = SiteId.TryParse(Site, out var site) ? site : throw new InvalidRequestException(field, "it names something that is no site id."),
+        Site = SiteId.TryParse(Site, out var site) ? site : throw new InvalidRequestException(field, "it contains an invalid site id."),
         Phase = Phase, Since = Since, Why = Why, Losses = Math.Max(0, Losses), LostAt = LostAt, IsHeld = Held, HandsOver = HandsOver,
         Return = Return?.ToShift(),
     };

@@ -122,7 +122,7 @@ internal static class CallWords
         ActiveActiveException => error.Message,
         TimeoutException or OperationCanceledException => "no answer came in time",
         Orleans.Serialization.SerializerException or Orleans.Serialization.UnavailableExceptionFallbackException =>
-            "a silo failed in a way that only its own log tells",
+            "a silo failed; see its log",
         Orleans.Runtime.OrleansException => "no silo could take the call, or the connection to it was lost",
         _ => "the call failed; the logs of the silos may say why",
     };

@@ -123,10 +123,10 @@ internal sealed partial class ClusterProbes(
     [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "a probe of site {Site} failed: {Reason}")]
     private static partial void LogProbeFailed(ILogger logger, SiteId site, string reason);
 
-    [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "how busy site {Site} is, is not known: {Reason}")]
+    [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "the load of site {Site} is unknown: {Reason}")]
     private static partial void LogLoadUnknown(ILogger logger, SiteId site, string reason);
 
-    [LoggerMessage(EventId = 6, Level = LogLevel.Debug, Message = "how the store of site {Site} is, is not known: {Reason}")]
+    [LoggerMessage(EventId = 6, Level = LogLevel.Debug, Message = "the status of site {Site}'s store is unknown: {Reason}")]
     private static partial void LogStoreUnknown(ILogger logger, SiteId site, string reason);
 }
 

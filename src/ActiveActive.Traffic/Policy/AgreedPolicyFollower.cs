@@ -38,7 +38,7 @@ internal sealed partial class AgreedPolicyFollower(
         {
             if (await agreed.ReadAsync(stop).ConfigureAwait(false) is not { } agreement) return agreed.Trouble;
             if (agreement.Revision == 0) return null;
-            if (agreement.Policy?.ToPolicy() is not { } policy) return "it has something that this program does not know: build it with the newer version";
+            if (agreement.Policy?.ToPolicy() is not { } policy) return "it uses a feature that this program does not know: build it with the newer version";
             state.TryApply(policy);
             return null;
         }
@@ -48,6 +48,6 @@ internal sealed partial class AgreedPolicyFollower(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "going on with the traffic policy known here, that of the sites is not taken over: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "keeping the local traffic policy, since the sites' policy cannot be adopted: {Reason}")]
     private static partial void LogNotFollowed(ILogger logger, string reason);
 }

@@ -56,7 +56,7 @@ internal sealed record PolicyDocument
     /// <summary>Reads rules.</summary>
     /// <exception cref="InvalidRequestException">One has an invalid value.</exception>
     public static ImmutableArray<TrafficRule> ReadRules(IReadOnlyList<RuleDocument> rules) => [.. rules.Select((rule, i) =>
-        rule is null ? throw new InvalidRequestException($"rules[{i}]", "a rule is an object.") : rule.ToRule($"rules[{i}]"))];
+        rule is null ? throw new InvalidRequestException($"rules[{i}]", "a rule must be an object.") : rule.ToRule($"rules[{i}]"))];
 
     /// <summary>Throws if the policy is too large for the arbiter.</summary>
     /// <exception cref="InvalidRequestException">It is.</exception>
@@ -64,7 +64,7 @@ internal sealed record PolicyDocument
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(From(policy), PolicyJson.Default.PolicyDocument).Length;
         if (bytes > IAgreedDocumentGrain.MaxBytes)
-            throw new InvalidRequestException("rules", $"the policy has {bytes} bytes; at most {IAgreedDocumentGrain.MaxBytes} are taken.");
+            throw new InvalidRequestException("rules", $"the policy has {bytes} bytes; at most {IAgreedDocumentGrain.MaxBytes} are allowed.");
     }
 
     /// <summary>The policy in a document; null when it is not a valid one.</summary>

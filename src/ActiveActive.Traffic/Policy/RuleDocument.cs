@@ -43,7 +43,7 @@ internal sealed record RuleDocument
     public TrafficRule ToRule(string field)
     {
         if (Forbid is not null && !string.Equals(Forbid, Writes, StringComparison.OrdinalIgnoreCase))
-            throw new InvalidRequestException($"{field}.forbid", $"forbid is '{Writes}' or is left out.");
+            throw new InvalidRequestException($"{field}.forbid", $"forbid must be '{Writes}', or omitted.");
         return new TrafficRule
         {
             Name = Name,
@@ -59,13 +59,13 @@ internal sealed record RuleDocument
     {
         var shares = ImmutableSortedDictionary.CreateBuilder<SiteId, int>();
         foreach (var (name, share) in Shares ?? [])
-            if (!shares.TryAdd(ReadSite(field, name), share)) throw new InvalidRequestException(field, $"site '{name}' is there twice.");
+            if (!shares.TryAdd(ReadSite(field, name), share)) throw new InvalidRequestException(field, $"site '{name}' appears twice.");
         return shares.ToImmutable();
     }
 
     private static SiteId ReadSite(string field, string text) =>
         SiteId.TryParse(text.Trim().ToLowerInvariant(), out var site)
-        ? site : throw new InvalidRequestException(field, $"{field} names something that is no site id.");
+        ? site : throw new InvalidRequestException(field, $"{field} contains an invalid site id.");
 }
 
 /// <summary>The conditions of a rule as they are written.</summary>
@@ -131,7 +131,7 @@ internal sealed record MatchDocument
     public RuleMatch ToMatch(string field)
     {
         if (Key is not null && (KeyFrom ?? KeyTo) is not null)
-            throw new InvalidRequestException($"{field}.key", "say either key, or keyFrom and keyTo.");
+            throw new InvalidRequestException($"{field}.key", "give either key, or keyFrom and keyTo.");
         var match = new RuleMatch
         {
             Route = Route,
@@ -154,7 +154,7 @@ internal sealed record MatchDocument
         foreach (var (name, value) in texts)
         {
             if (value is null) throw new InvalidRequestException(field, $"'{name}' has no value.");
-            if (!read.TryAdd(name, value)) throw new InvalidRequestException(field, $"'{name}' is there twice.");
+            if (!read.TryAdd(name, value)) throw new InvalidRequestException(field, $"'{name}' appears twice.");
         }
 
         return read.ToImmutable();
@@ -169,6 +169,6 @@ internal sealed record MatchDocument
         if (IPNetwork.TryParse(text, out var network)) return network;
         return IPAddress.TryParse(text, out var address)
             ? new IPNetwork(address, address.GetAddressBytes().Length * 8)
-            : throw new InvalidRequestException(field, $"'{text}' is no network, as 10.1.0.0/16.");
+            : throw new InvalidRequestException(field, $"'{text}' is not a network such as 10.1.0.0/16.");
     }
 }

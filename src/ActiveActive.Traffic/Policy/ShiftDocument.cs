@@ -47,7 +47,7 @@ internal sealed record ShiftDocument
     public TrafficShift ToShift() => new()
     {
         Id = Id,
-        To = SiteId.TryParse(To, out var to) ? to : throw new InvalidRequestException("shift.to", "it names something that is no site id."),
+        To = SiteId.TryParse(To, out var to) ? to : throw new InvalidRequestException("shift.to", "it contains an invalid site id."),
         Match = Match?.ToMatch("shift.match") ?? new(),
         Steps = [.. Share],
         Every = Seconds(EverySeconds),
@@ -70,5 +70,5 @@ internal sealed record ShiftDocument
 
     /// <summary>The serializer reads "NaN" and "Infinity" but cannot write them: such a policy could be neither stored nor shown.</summary>
     private static double Finite(double number) =>
-        double.IsFinite(number) ? number : throw new InvalidRequestException("policy", "a time or a limit is no finite number.");
+        double.IsFinite(number) ? number : throw new InvalidRequestException("policy", "a time or a limit is not a finite number.");
 }

@@ -46,7 +46,7 @@ public sealed record TrafficPolicy
         ArgumentNullException.ThrowIfNull(sites);
         if (ProblemOfWeights(sites) is { } weights) return new PolicyProblem("weights", weights);
         if (ProblemOfDrains(sites) is { } drains) return new PolicyProblem("drained", drains);
-        if (Rules.Length > MaxRules) return new PolicyProblem("rules", $"there are {Rules.Length} rules; at most {MaxRules} are taken.");
+        if (Rules.Length > MaxRules) return new PolicyProblem("rules", $"there are {Rules.Length} rules; at most {MaxRules} are allowed.");
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var i = 0; i < Rules.Length; i++)
         {
@@ -72,7 +72,7 @@ public sealed record TrafficPolicy
         foreach (var (site, weight) in Weights)
         {
             if (!sites.Contains(site)) return $"weights name site '{site}', which does not exist; the sites are {known}.";
-            if (weight is < 0 or > MaxWeight) return $"the weight of site '{site}' is {weight}; it is 0 to {MaxWeight}.";
+            if (weight is < 0 or > MaxWeight) return $"the weight of site '{site}' is {weight}; it must be 0 to {MaxWeight}.";
         }
 
         return Weights.Count > 0 && Weights.Values.All(w => w == 0) ? "all weights are 0; give at least one site a share." : null;

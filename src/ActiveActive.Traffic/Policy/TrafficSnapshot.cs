@@ -237,11 +237,11 @@ internal sealed partial class TrafficState : ITrafficControl
     private static partial void LogHealth(ILogger logger, LogLevel level, SiteId site, SiteHealth after, SiteHealth before);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Warning,
-        Message = "site {Site} is reached and does not serve calls, which other sites take ({Reason}): {Detail}")]
+        Message = "site {Site} is reachable but does not serve calls, which other sites take ({Reason}): {Detail}")]
     private static partial void LogTrouble(ILogger logger, SiteId site, string reason, string detail);
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
-        Message = "site {Site} gives way to the others: its store {Trouble}. To do: {Remedy}")]
+        Message = "site {Site} is bypassed: its store {Trouble}. Remedy: {Remedy}")]
     private static partial void LogStoreUnwell(ILogger logger, SiteId site, string trouble, string remedy);
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "site {Site} gets its callers back: its store takes writes again")]

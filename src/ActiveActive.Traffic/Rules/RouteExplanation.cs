@@ -60,7 +60,7 @@ public sealed record RouteExplanation
             RouteReason.Drain => $"the site that would serve it is drained, and site {site} is next",
             _ => $"the site that would serve it is down, has a store that takes no writes, or is not given its callers back yet, and site {site} is next",
         };
-        if (isStrong && owner < 0) because += ", which sends it on to the owner of its strong state";
+        if (isStrong && owner < 0) because += ", which forwards it to the owner of its strong state";
         return new()
         {
             Site = site,

@@ -53,14 +53,14 @@ public sealed record RuleMatch
     internal PolicyProblem? Problem()
     {
         if (Route is not null && (!Route.StartsWith('/') || IsTooLong(Route)))
-            return new("route", $"a route is a path of at most {MaxTextLength} characters and begins with '/', as /shop/carts.");
+            return new("route", $"a route must be a path of at most {MaxTextLength} characters that begins with '/', e.g. /shop/carts.");
         foreach (var (field, text) in new[] { ("grain", Grain), ("keyFrom", KeyFrom), ("keyTo", KeyTo), ("tenant", Tenant) })
             if (text is { Length: 0 } || (text is not null && IsTooLong(text)))
-                return new(field, $"{field} has 1 to {MaxTextLength} characters; leave it out for any.");
+                return new(field, $"{field} must have 1 to {MaxTextLength} characters; omit it to match any.");
         if (KeyFrom is not null && KeyTo is not null && string.CompareOrdinal(KeyFrom, KeyTo) >= 0)
-            return new("keyTo", $"no key is from '{KeyFrom}' on and before '{KeyTo}'.");
+            return new("keyTo", $"the key range from '{KeyFrom}' to '{KeyTo}' is empty.");
         if (PercentFrom < 0 || PercentTo > 100 || PercentFrom >= PercentTo)
-            return new("percentTo", $"{PercentFrom} to {PercentTo} % are no share of the keys: 0 <= percentFrom < percentTo <= 100.");
+            return new("percentTo", $"{PercentFrom} to {PercentTo} % is not a valid range: 0 <= percentFrom < percentTo <= 100.");
         if (Math.Max(Headers.Count, Math.Max(Claims.Count, Networks.Length)) > MaxItems)
             return new("", $"at most {MaxItems} headers, claims and networks each.");
         foreach (var (field, items) in new[] { ("headers", Headers), ("claims", Claims) })

@@ -39,8 +39,8 @@ public sealed record TrafficRule
         if (Name is not { Length: > 0 and <= MaxNameLength } || Name.Any(c => char.IsControl(c) || char.IsWhiteSpace(c)))
             return new("name", $"a rule has a name of 1 to {MaxNameLength} characters without spaces.");
         var effects = (Site.IsNone ? 0 : 1) + (Shares.IsEmpty ? 0 : 1) + (ForbidsWrites ? 1 : 0);
-        if (effects != 1) return new("", $"rule '{Name}' says {effects} things; it says one of site, shares and forbid.");
-        if (Only && Site.IsNone) return new("only", $"rule '{Name}' says only without a site.");
+        if (effects != 1) return new("", $"rule '{Name}' has {effects} effects; give exactly one of site, shares and forbid.");
+        if (Only && Site.IsNone) return new("only", $"rule '{Name}' sets only without a site.");
         if (!Site.IsNone && !sites.Contains(Site)) return new("site", Unknown(Site, sites));
         if (Only && drained.Contains(Site))
             return new("site", $"rule '{Name}' allows no site but '{Site}', which is drained: its calls would have none.");
@@ -48,7 +48,7 @@ public sealed record TrafficRule
         {
             if (!sites.Contains(site)) return new("shares", Unknown(site, sites));
             if (share is < 0 or > TrafficPolicy.MaxWeight)
-                return new("shares", $"the share of site '{site}' in rule '{Name}' is {share}; it is 0 to {TrafficPolicy.MaxWeight}.");
+                return new("shares", $"the share of site '{site}' in rule '{Name}' is {share}; it must be 0 to {TrafficPolicy.MaxWeight}.");
         }
 
         if (!Shares.IsEmpty && Shares.Values.All(s => s == 0))

@@ -107,7 +107,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         if (router.IsStrong(reference))
             return await router.InvokeAsync<T>(reference, request, methodOptions, session).ConfigureAwait(false);
         var (wish, bound) = (outer.Wish, outer.Wish.MaxStaleness!.Value);
-        if (bound < TimeSpan.Zero) throw new InvalidRequestException("MaxStaleness", "MaxStaleness is not below 0.");
+        if (bound < TimeSpan.Zero) throw new InvalidRequestException("MaxStaleness", "MaxStaleness must not be negative.");
         var next = router.FirstSite(reference, wish, isWrite: false, session);
         await _settled.WaitAsync(next, began, bound, BoundedWait.ForItsSite, BoundedWait.ForAny).ConfigureAwait(false);
         var ages = _settled.Ages(began);
@@ -144,8 +144,8 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
 
     private SiteUnavailableException TooOld(int site, TimeSpan age, TimeSpan bound) => new(
         $"site {clusters[site].Site} may lack what other sites acknowledged "
-        + (age == TimeSpan.MaxValue ? "lately: they do not say what it has. " : $"in the last {age.TotalMilliseconds:0} ms. ")
-        + $"The call asked for at most {bound.TotalMilliseconds:0} ms: repeat it, or allow more.");
+        + (age == TimeSpan.MaxValue ? "recently: they have not reported their progress. " : $"in the last {age.TotalMilliseconds:0} ms. ")
+        + $"The call asked for at most {bound.TotalMilliseconds:0} ms: retry, or allow more.");
 }
 
 /// <summary>

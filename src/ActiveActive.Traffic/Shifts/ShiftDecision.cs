@@ -58,7 +58,7 @@ public static class ShiftDecision
         var coming = now + (share * others.Sum(o => o ?? 0));
         return coming <= limit ? null : string.Create(
             CultureInfo.InvariantCulture,
-            $"the site is {now:P0} busy and would be {coming:P0}, above {limit:P0}: move less, or say --force.");
+            $"the site is {now:P0} busy and would be {coming:P0}, above {limit:P0}: move less, or use --force.");
     }
 
     /// <summary>Why it must roll back at once.</summary>
@@ -85,7 +85,7 @@ public static class ShiftDecision
 
     /// <summary>Why this lag between the sites rules out more traffic; null if it does not.</summary>
     internal static string? Behind(TimeSpan? lag, ShiftLimits limits) => lag is not { } behind
-        ? "how far the sites are behind each other is not known"
+        ? "the lag between the sites is unknown"
         : behind <= limits.Lag ? null : string.Create(
             CultureInfo.InvariantCulture,
             $"the sites are {behind.TotalSeconds:0} s behind each other, more than {limits.Lag.TotalSeconds:0} s");

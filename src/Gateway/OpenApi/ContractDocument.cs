@@ -57,8 +57,8 @@ internal sealed class ContractDocumentTransformer : IOpenApiDocumentTransformer
             "The shop as every gateway serves it. Errors are problem documents (RFC 9457) whose type is a relative reference "
             + "equal to a stable slug. "
                 + $"Bodies are strict: unknown or repeated members, other media types and more than "
-                + $"{Requests.JsonBody.MaxBytes / 1024} KiB are answered 400. "
-                + "HEAD is answered wherever GET is. Headers are UTF-8. "
+                + $"{Requests.JsonBody.MaxBytes / 1024} KiB get a 400. "
+                + "HEAD works wherever GET does. Headers are UTF-8. "
                 + "Keys are 1 to 200 bytes of UTF-8 without control characters; in a path they are percent-encoded, a slash as %2F.",
         };
         // The address by which a caller reached the document is not part of the contract.
@@ -72,17 +72,17 @@ internal sealed class ContractDocumentTransformer : IOpenApiDocumentTransformer
     private static OpenApiSchema Schema() => new()
     {
         Type = JsonSchemaType.Object,
-        Description = "What went wrong, and what became of the call.",
+        Description = "What went wrong, and the outcome of the call.",
         Required = new HashSet<string> { "type", "title", "status", "outcome" },
         Properties = new Dictionary<string, IOpenApiSchema>
         {
-            ["type"] = Text("Stable kind of the problem.", [.. ProblemMap.All.Select(k => k.Slug)]),
-            ["title"] = Text("The kind in words."),
+            ["type"] = Text("Stable identifier of the problem type.", [.. ProblemMap.All.Select(k => k.Slug)]),
+            ["title"] = Text("Short summary of the problem type."),
             ["status"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "HTTP status." },
-            ["detail"] = Text("What happened this time, for people."),
+            ["detail"] = Text("Human-readable explanation of this occurrence."),
             ["field"] = Text("The offending member, parameter or header of an invalid request."),
             ["outcome"] = Text(
-                "What became of the call: not-applied is safe to retry, unknown only with "
+                "Outcome of the call: not-applied is safe to retry, unknown only with "
                 + "the same Idempotency-Key.", "not-applied", "unknown", "applied"),
         },
     };

@@ -31,41 +31,41 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
         if (parameter is not OpenApiParameter { Schema: OpenApiSchema schema } concrete) return;
         if (concrete.Name == "limit")
         {
-            concrete.Description = "Most products in the answer.";
+            concrete.Description = "Maximum number of products to return.";
             schema.Type = JsonSchemaType.Integer;
             (schema.Minimum, schema.Maximum) = ("1", "1000");
             schema.Default = 1000;
             return;
         }
 
-        concrete.Description = concrete.Name == "after" ? "SKU behind which the answer begins: next of the page before." : "A key.";
+        concrete.Description = concrete.Name == "after" ? "Return products after this SKU: the previous page's next." : "A key.";
         (schema.MinLength, schema.MaxLength) = (1, ShopLimits.KeyBytes);
     }
 
     private static void AddHeaders(OpenApiOperation operation, bool isRead)
     {
         operation.Parameters ??= [];
-        Add(ContractHeaders.Session, "Token of an earlier answer. A token that is not legal is replaced.", Text());
-        Add(CallHeaders.PreferSiteHeader, "Site the caller would like, honoured while it is healthy and not drained.",
+        Add(ContractHeaders.Session, "Session token from an earlier response. An invalid one is replaced.", Text());
+        Add(CallHeaders.PreferSiteHeader, "Preferred site, honoured while it is healthy and not drained.",
             Text(SiteId.MaxLength));
         Add(CallHeaders.WhenBehindHeader,
-            "What to do at a site that may lack something Session knows: wait (for a moment, then forward), "
-            + "forward, or answer all the same "
-            + "(Session-Behind says how old the answer may be).",
+            "What to do if the site may lack the session's writes: wait (briefly, then forward), "
+            + "forward, or answer anyway "
+            + "(Session-Behind says how stale the response may be).",
             new OpenApiSchema { Type = JsonSchemaType.String, Enum = ["wait", "forward", "answer"] });
         if (isRead)
         {
-            Add(CallHeaders.MaxStalenessHeader, "Oldest replicated state the caller takes, in milliseconds; 503 when no site can show it.",
+            Add(CallHeaders.MaxStalenessHeader, "Maximum staleness of replicated state, in milliseconds; 503 if no site can meet it.",
                 new OpenApiSchema { Type = JsonSchemaType.Integer, Minimum = "0", Maximum = $"{CallHeaders.MaxStalenessMilliseconds}" });
             return;
         }
 
         Add(CallHeaders.IdempotencyKeyHeader,
-            "Names the intended change: the same key with the same body takes effect once "
+            "Identifies the change: the same key with the same body takes effect once "
             + "within a site, for 24 h.", Text(OperationId.MaxBytes));
         Add(CallHeaders.AllowDuplicateHeader,
             "For replicated state with an Idempotency-Key. true: any site may take the write, and a retry may count twice. "
-            + "false: only the site of Prefer-Site takes it. Not given: a retry goes to the site that Session remembers for it.",
+            + "false: only the site of Prefer-Site takes it. Omitted: a retry goes to the site that Session remembers for it.",
             new OpenApiSchema { Type = JsonSchemaType.Boolean });
 
         void Add(string name, string description, OpenApiSchema schema) => operation.Parameters.Add(new OpenApiParameter
@@ -114,9 +114,9 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
         Add(ContractHeaders.Site, "Id of the site whose cluster executed the call; the gateway's own when none did.");
         Add(ContractHeaders.SiteReason,
             "Why that site: home, policy, owner, session, load, failover, drain, preferred, pinned, or gateway when no cluster was asked.");
-        Add(ContractHeaders.Session, "Token of the session, to be sent back.");
+        Add(ContractHeaders.Session, "Session token, to send with the next request.");
         if (status[0] == '2')
-            Add(ContractHeaders.SessionBehind, "How old the answer may be against what Session knows, in ms; not there when it is not.");
+            Add(ContractHeaders.SessionBehind, "How stale the response may be relative to the session, in ms; absent if it is not stale.");
         if (status is "201" || (status is "200" && operation == "PlaceOrder")) Add("Location", "Path of the resource.");
         if (status is "429" or "503") Add("Retry-After", "Seconds to wait before trying again.");
 

@@ -24,14 +24,14 @@ internal static class CatalogueEndpoints
         var staff = access.Staff(products);
         staff.MapPut("/{sku}", Put).WithName("PutProduct").WithSummary("Creates the product or replaces its details")
             .Accepts<ProductDetails>("application/json").Produces<Product>().Replicated();
-        staff.MapDelete("/{sku}", Remove).WithName("RemoveProduct").WithSummary("Takes the product out of the catalogue, in both sites")
+        staff.MapDelete("/{sku}", Remove).WithName("RemoveProduct").WithSummary("Removes the product from the catalogue, in both sites")
             .WithDescription(
-                "Its stock and views stay, and so does it in carts; an order of it is refused. A change that another site made without "
-                + "having seen the removal keeps the product.")
+                "Its stock, views and cart lines remain; orders for it are rejected. A concurrent change in another site "
+                + "keeps the product.")
             .Produces<RemovedProduct>().Replicated();
         shop.MapGet("/bestsellers", GetBestSellers).WithTags("Catalogue").WithName("GetBestSellers")
-            .WithSummary("The ten products of which most were sold today (UTC), in the orders of all sites").Produces<BestSellers>();
-        products.MapGet("/{sku}/views", GetViews).WithName("GetViews").WithSummary("How often the product was looked at")
+            .WithSummary("Today's (UTC) ten best-selling products, across all sites").Produces<BestSellers>();
+        products.MapGet("/{sku}/views", GetViews).WithName("GetViews").WithSummary("How often the product was viewed")
             .Produces<ProductViews>();
         products.MapPost("/{sku}/views", AddView).WithName("AddView").WithSummary("Counts one view; takes no body").Produces<ProductViews>()
             .Replicated();
@@ -94,7 +94,7 @@ internal static class CatalogueEndpoints
         var name = fields.String("name");
         if (string.IsNullOrWhiteSpace(name) || name.Length > ShopLimits.NameLength || name.Any(char.IsControl))
             throw new InvalidRequestException(
-                "name", $"name is 1 to {ShopLimits.NameLength} characters, not all of them spaces, without control characters.");
+                "name", $"name must be 1 to {ShopLimits.NameLength} characters, not all of them spaces, without control characters.");
         return new ProductDetails(name, fields.Integer("priceCents", 0, ShopLimits.PriceCents));
     }
 }

@@ -87,6 +87,6 @@ internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites si
     }
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
-        Message = "cart {Cart} was not emptied of order {Order} here and will be from where the order is: {Reason}")]
+        Message = "cart {Cart} was not cleared of order {Order} here; the order's site will clear it: {Reason}")]
     private static partial void LogNotEmptied(ILogger logger, string cart, string order, string reason);
 }

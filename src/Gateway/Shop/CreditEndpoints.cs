@@ -14,7 +14,7 @@ internal static class CreditEndpoints
     private const int TransferGrains = 32;
 
     private static readonly IResult NotYourCredit =
-        ProblemMap.Of(ErrorSlugs.Forbidden, "A customer's credit is the one that has the subject of their token as its id.").ToResult();
+        ProblemMap.Of(ErrorSlugs.Forbidden, "Customers may only use the credit whose id is their token's subject.").ToResult();
 
     public static void MapCredit(this RouteGroupBuilder shop, ShopAccess access)
     {
@@ -24,11 +24,11 @@ internal static class CreditEndpoints
         var customers = access.Customers(credit);
         customers.MapGet("/{customer}", Get).WithName("GetCredit").WithSummary("A customer's store credit").Produces<Credit>();
         customers.MapPost("/transfers", Transfer).WithName("TransferCredit")
-            .WithSummary("Moves credit between two customers, at both or not at all; the same transfer again answers as the first time")
+            .WithSummary("Atomically moves credit between two customers; idempotent by transfer id")
             .IdempotentById().Accepts<TransferRequest>("application/json").Produces<CreditTransfer>(StatusCodes.Status201Created)
             .Produces<CreditTransfer>();
-        customers.MapGet("/transfers/{transferId}", Settle).WithName("GetTransfer").WithSummary("A transfer of the last 24 hours")
-            .WithDescription("When staff get a 404, no attempt that had begun takes effect. A customer makes sure by repeating it.")
+        customers.MapGet("/transfers/{transferId}", Settle).WithName("GetTransfer").WithSummary("A transfer from the last 24 hours")
+            .WithDescription("For staff, a 404 is final: no attempt in progress takes effect. Customers retry to be sure.")
             .IdempotentById().Produces<CreditTransfer>();
     }
 

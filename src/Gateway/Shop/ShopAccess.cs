@@ -16,7 +16,7 @@ internal sealed partial class ShopAccess(GatewaySettings settings, ILogger<ShopA
 
     /// <summary>The answer to somebody who names another customer's cart.</summary>
     public static IResult NotYourCart { get; } =
-        ProblemMap.Of(ErrorSlugs.Forbidden, "A customer's cart is the one that has the subject of their token as its id.").ToResult();
+        ProblemMap.Of(ErrorSlugs.Forbidden, "Customers may only use the cart whose id is their token's subject.").ToResult();
 
     /// <summary>Routes of a group that only staff may call.</summary>
     public RouteGroupBuilder Staff(RouteGroupBuilder routes) =>

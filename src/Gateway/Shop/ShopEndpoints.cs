@@ -39,11 +39,11 @@ internal static class CartEndpoints
         carts.MapGet("", Get).WithName("GetCart").WithSummary("The cart; an unknown cart is an empty one").Produces<Cart>();
         carts.MapPost("/items", Add).WithName("AddToCart").WithSummary("Adds a quantity of one SKU and returns the cart")
             .WithDescription(
-                "Any SKU is taken, also one that is no product here: another site may have put it up for sale a moment ago. The order "
-                + "says whether it can be had.")
+                "Any SKU is accepted, even one that is not a product here: another site may have just added it. The order "
+                + "reports whether it is available.")
             .Accepts<CartLine>("application/json").Produces<Cart>().Replicated();
         carts.MapDelete("/items/{sku}", Remove).WithName("RemoveFromCart")
-            .WithSummary("Removes one SKU and returns the cart; removing what is not there changes nothing").Produces<Cart>().Replicated();
+            .WithSummary("Removes one SKU and returns the cart; removing an absent SKU changes nothing").Produces<Cart>().Replicated();
     }
 
     private static async Task<IResult> Get(string cart, CallHeaders call, IMultiClusterClient grains) =>
@@ -71,9 +71,9 @@ internal static class OrderEndpoints
     {
         var orders = shop.MapGroup("/orders").WithTags("Orders");
         orders.MapPost("", Place).WithName("PlaceOrder")
-            .WithSummary("Checks a cart out, all or nothing; the same order again answers as the first time")
+            .WithSummary("Checks out a cart, all or nothing; idempotent by order id")
             .WithDescription(
-                "A SKU without stock rejects the order, which names it. One that has stock and is a product in no site costs nothing.")
+                "An out-of-stock SKU rejects the order, which names it. A SKU with stock but no product in any site is free.")
             .IdempotentById().Accepts<OrderRequest>("application/json").Produces<Order>(StatusCodes.Status201Created).Produces<Order>();
         orders.MapGet("/{orderId}", Get).WithName("GetOrder").WithSummary("One order").Produces<Order>();
     }

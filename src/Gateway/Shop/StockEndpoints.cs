@@ -17,11 +17,11 @@ internal static class StockEndpoints
         staff.MapPut("", Set).WithName("SetStock").WithSummary("Sets the quantity on hand")
             .Accepts<StockQuantity>("application/json").Produces<StockLevel>();
         staff.MapPost("/reservations", Reserve).WithName("Reserve")
-            .WithSummary("Reserves a quantity; the same reservation again answers as the first time")
-            .WithDescription("It is given back by itself after `seconds`: a day unless they are named, and 30 days at most.")
+            .WithSummary("Reserves a quantity; idempotent by reservation id")
+            .WithDescription("It expires after `seconds`: one day by default, 30 days at most.")
             .IdempotentById().Accepts<ReservationRequest>("application/json").Produces<ReservationResult>(StatusCodes.Status201Created)
             .Produces<ReservationResult>();
-        staff.MapDelete("/reservations/{id}", Release).WithName("Release").WithSummary("Gives a reservation back and returns the stock")
+        staff.MapDelete("/reservations/{id}", Release).WithName("Release").WithSummary("Releases a reservation and returns the stock")
             .IdempotentById().Produces<StockLevel>();
     }
 

@@ -51,7 +51,7 @@ internal sealed class CartGrain([ReplicatedState("cart")] IReplicatedState<CartL
         }
         catch (FormatException error)
         {
-            throw new InvalidRequestException("observation", $"observation is none: {error.Message}");
+            throw new InvalidRequestException("observation", $"observation is invalid: {error.Message}");
         }
     }
 

@@ -51,7 +51,7 @@ internal sealed partial class OrderGrain(
         {
             LogUndecided(OrderId, error.Message);
             throw new OutcomeUnknownException(
-                $"order '{OrderId}' is placed and not decided yet. Place it again to learn what became of it.");
+                $"order '{OrderId}' is placed but not decided yet. Place it again to get the outcome.");
         }
 
         var decided = order.Value;
@@ -79,7 +79,7 @@ internal sealed partial class OrderGrain(
     {
         KeyText.Check("cart", placement?.Cart);
         if (placement!.Observed?.Cart?.Items is not { } items || placement.Observed.Observation is null || placement.UnitPrices is null)
-            throw new InvalidRequestException("observed", "what was seen in the cart is missing.");
+            throw new InvalidRequestException("observed", "the cart's observation is missing.");
         if (items.Count > 2 * ShopLimits.CartLines)
             throw new ConflictException($"cart '{placement.Cart}' holds {items.Count} SKUs; {2 * ShopLimits.CartLines} is the limit.");
         foreach (var item in items) KeyText.Check("sku", item.Sku);
@@ -265,7 +265,7 @@ internal sealed partial class OrderGrain(
     [LoggerMessage(1, LogLevel.Debug, "Order {Order} is {Status} and nothing is left to do")]
     private partial void LogFinal(string order, OrderStatus status);
 
-    [LoggerMessage(2, LogLevel.Warning, "Order {Order} is decided and not finished, which its reminder sees to: {Reason}")]
+    [LoggerMessage(2, LogLevel.Warning, "Order {Order} is decided but not finished; its reminder will finish it: {Reason}")]
     private partial void LogNotFinished(string order, string reason);
 
     [LoggerMessage(3, LogLevel.Warning, "Order {Order} is pending, and its reminder resumes it: {Reason}")]
@@ -275,14 +275,14 @@ internal sealed partial class OrderGrain(
     private partial void LogResumed(string order, OrderStatus status);
 
     [LoggerMessage(5, LogLevel.Warning,
-        "Order {Order} is confirmed, and somebody had given back its {Quantity} of {Sku}: they are reserved again")]
+        "Order {Order} is confirmed, but its {Quantity} of {Sku} had been released: they are reserved again")]
     private partial void LogTakenAgain(string order, long quantity, string sku);
 
     [LoggerMessage(6, LogLevel.Error,
-        "Order {Order} is confirmed, somebody had given back its {Quantity} of {Sku}, and they cannot be had again: {Reason} Raise the "
+        "Order {Order} is confirmed, but its {Quantity} of {Sku} had been released and cannot be reserved again: {Reason} Raise the "
         + "stock for it, or tell the customer")]
     private partial void LogMissing(string order, long quantity, string sku, string reason);
 
-    [LoggerMessage(7, LogLevel.Warning, "Order {Order} is missing among the best sellers: {Reason}")]
+    [LoggerMessage(7, LogLevel.Warning, "Order {Order} is missing from the best sellers: {Reason}")]
     private partial void LogNotTold(string order, string reason);
 }

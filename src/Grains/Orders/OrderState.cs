@@ -72,11 +72,11 @@ internal sealed record OrderState
     {
         var (cart, observed) = (placement.Cart, placement.Observed.Cart);
         if (Cart is not null)
-            return Cart == cart ? this : throw new ConflictException($"the order was placed for another cart than '{cart}'.");
+            return Cart == cart ? this : throw new ConflictException($"the order was placed for a different cart than '{cart}'.");
         if (observed.Items.Count == 0) throw new ConflictException($"cart '{cart}' is empty.");
         if (placement.Removed is { Count: > 0 } removed)
             throw new ConflictException(
-                $"cart '{cart}' holds what is not sold any more: {string.Join(", ", removed.Take(ReasonsTold))}. Take it out of the cart.");
+                $"cart '{cart}' holds products that are no longer sold: {string.Join(", ", removed.Take(ReasonsTold))}. Remove them from the cart.");
         // Each site enforces the limit on its own view; together they may exceed it.
         if (observed.Items.FirstOrDefault(i => i.Quantity > ShopLimits.Quantity) is { } over)
             throw new ConflictException($"cart '{cart}' holds {over.Quantity} of {over.Sku}; {ShopLimits.Quantity} is the limit.");
@@ -100,7 +100,7 @@ internal sealed record OrderState
         : this with
         {
             Reason = string.Join(" ", refusals.Take(ReasonsTold))
-            + (refusals.Count > ReasonsTold ? $" And {refusals.Count - ReasonsTold} lines more." : "")
+            + (refusals.Count > ReasonsTold ? $" And {refusals.Count - ReasonsTold} more lines." : "")
         };
 
     /// <summary>All reservations are released.</summary>

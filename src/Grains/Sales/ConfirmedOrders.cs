@@ -51,7 +51,7 @@ internal sealed class ConfirmedOrders(ShopStreams streams, IServiceProvider serv
                 reason = error.Message;
             }
 
-        throw new SiteUnavailableException($"no hub took the news of order '{orderId}': {reason}");
+        throw new SiteUnavailableException($"no hub accepted the event for order '{orderId}': {reason}");
     }
 
     private static string KeyOf(int share) => share.ToString("00", CultureInfo.InvariantCulture);

@@ -23,10 +23,10 @@ internal sealed class ShopMetrics : IDisposable
         _meter = meters.Create(MeterName);
         _released = _meter.CreateCounter<long>(
             "shop.orders.released", "{line}",
-            "Lines of confirmed orders whose reservation somebody had given back, by outcome: taken-again, missing "
+            "Lines of confirmed orders whose reservation had been released, by outcome: taken-again, missing "
             + "(nothing is reserved for them).");
         _notTold = _meter.CreateCounter<long>(
-            "shop.orders.not-told", "{order}", "Confirmed orders that no hub took the news of: they are missing among the best sellers.");
+            "shop.orders.not-told", "{order}", "Confirmed orders whose event no hub accepted: they are missing from the best sellers.");
         _notTold.Add(0);
         foreach (var outcome in (string[])[TakenAgain, Missing]) OrderReleased(outcome, 0);
     }

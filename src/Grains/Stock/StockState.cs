@@ -137,7 +137,7 @@ internal sealed record StockState
         return force || Expiries?.ContainsKey(ReservationDigest.TagOf(key)) == true
             ? Release(ReservationDigest.FromKey(key))
             : throw new ConflictException(
-                $"'{handle}' has no expiry and may belong to an order under way. If it is still listed in a minute, use --force.");
+                $"'{handle}' has no expiry and may belong to a pending order. If it is still listed in a minute, use --force.");
     }
 
     /// <summary>Releases a reservation and blocks its id.</summary>
@@ -174,7 +174,7 @@ internal sealed record StockState
         if (Reservations.ContainsKey(digest.Key))
             return this with { Reservations = Reservations.Remove(digest.Key), Ended = Ended.With(digest, ReservationEnd.Settled) };
         return Ended.TryGet(digest, out var end) && end != ReservationEnd.Settled
-            ? throw new ConflictException("the reservation was given back.") : this;
+            ? throw new ConflictException("the reservation was released.") : this;
     }
 }
 

@@ -41,7 +41,7 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
     [InlineData("check", """{ "name": "x", "steps": [ { "wiat": "1s" } ] }""", "Did you mean wait instead of 'wiat'?")]
     [InlineData("check", """{ "name": "x", "step": [] }""", "Did you mean steps instead of 'step'?")]
     [InlineData("check", """{ "nmae": "x" }""", "name is missing. Did you mean name instead of 'nmae'?")]
-    [InlineData("check", """{ "name": "x", "steps": [ { "until": "whole", "witin": "1m" } ] }""", "steps[0].witin: no such member is known here. Did you mean within?")]
+    [InlineData("check", """{ "name": "x", "steps": [ { "until": "whole", "witin": "1m" } ] }""", "steps[0].witin: unknown member. Did you mean within?")]
     [InlineData("check", """{ "name": "x", "steps": [ { "wait": 30 } ] }""", "such as 30s or 5m, from 0s to 4h.")]
     [InlineData("check", """{ "name": "x", "steps": [ { "fault": "kill", "target": "a-1" } ] }""", "steps[0].target: nobody can make faults here")]
     public async Task File_ThatCannotWork_IsRefusedInItsOwnWords(string command, string drill, string expected) => Assert.Contains(

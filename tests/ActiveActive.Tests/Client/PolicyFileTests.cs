@@ -7,19 +7,19 @@ namespace ActiveActive.Tests.Client;
 public sealed class PolicyFileTests(ShopGateway shop) : ClientTests
 {
     [Theory]
-    [InlineData("""{"name":"x","stie":"b"}""", "rules[1].stie: no such member is known here. Did you mean site?")]
-    [InlineData("""{"name":"x","site":"b","match":{"tennant":"t"}}""", "rules[1].match.tennant: no such member is known here. Did you mean tenant?")]
+    [InlineData("""{"name":"x","stie":"b"}""", "rules[1].stie: unknown member. Did you mean site?")]
+    [InlineData("""{"name":"x","site":"b","match":{"tennant":"t"}}""", "rules[1].match.tennant: unknown member. Did you mean tenant?")]
     [InlineData("""{"site":"b"}""", "rules[1]: name is missing.")]
-    [InlineData("""{"name":null,"site":"b"}""", "rules[1].name: name is a text in quotes.")]
-    [InlineData("""{"name":"x","site":2}""", "rules[1].site: site is a text in quotes.")]
-    [InlineData("""{"name":"x","site":"b","site":"a"}""", "rules[1].site: the member is there twice.")]
-    [InlineData("""{"name":"x","site":"b","only":"yes"}""", "rules[1].only: only is true or false.")]
-    [InlineData("""{"name":"x","shares":{"a":0.5}}""", "rules[1].shares: shares is an object of a whole number for each site")]
-    [InlineData("""{"name":"x","site":"b","match":{"percentTo":"half"}}""", "rules[1].match.percentTo: percentTo is a whole number")]
-    [InlineData("""{"name":"x","site":"b","match":{"networks":"10.0.0.0/8"}}""", "rules[1].match.networks: networks is an array")]
-    [InlineData("""{"name":"x","site":"b","match":{"headers":{"A":1}}}""", "rules[1].match.headers: headers is an object")]
-    [InlineData("""{"name":"x","site":"b","match":[]}""", "rules[1].match: match is an object")]
-    [InlineData("""7""", "rules[1]: a rule is an object")]
+    [InlineData("""{"name":null,"site":"b"}""", "rules[1].name: name must be a string.")]
+    [InlineData("""{"name":"x","site":2}""", "rules[1].site: site must be a string.")]
+    [InlineData("""{"name":"x","site":"b","site":"a"}""", "rules[1].site: the member appears twice.")]
+    [InlineData("""{"name":"x","site":"b","only":"yes"}""", "rules[1].only: only must be true or false.")]
+    [InlineData("""{"name":"x","shares":{"a":0.5}}""", "rules[1].shares: shares must be an object with an integer for each site")]
+    [InlineData("""{"name":"x","site":"b","match":{"percentTo":"half"}}""", "rules[1].match.percentTo: percentTo must be a whole number")]
+    [InlineData("""{"name":"x","site":"b","match":{"networks":"10.0.0.0/8"}}""", "rules[1].match.networks: networks must be an array")]
+    [InlineData("""{"name":"x","site":"b","match":{"headers":{"A":1}}}""", "rules[1].match.headers: headers must be an object")]
+    [InlineData("""{"name":"x","site":"b","match":[]}""", "rules[1].match: match must be an object")]
+    [InlineData("""7""", "rules[1]: a rule must be an object")]
     public async Task Rule_ThatCannotBeRead_IsRefusedWithLineAndField(string rule, string expected)
     {
         var file = Write(rule);
@@ -60,7 +60,7 @@ public sealed class PolicyFileTests(ShopGateway shop) : ClientTests
     [Theory]
     [InlineData("\"weights\": {\"a\": 1, \"c\": 1}", "weights: weights name site 'c'")]
     [InlineData("\"drained\": [\"a\", \"b\"]", "drained: every site would be drained")]
-    [InlineData("\"rulse\": []", "rulse: no such member is known here. Did you mean rules?")]
+    [InlineData("\"rulse\": []", "rulse: unknown member. Did you mean rules?")]
     public async Task Policy_WithAMistakeBesideItsRules_IsRefusedWithItsLine(string member, string expected)
     {
         var file = Path.Combine(Folder, "policy.json");

@@ -57,7 +57,7 @@ public sealed class TrafficCommandTests(ShopGateway shop) : ClientTests
 
         var refused = await FailAsync(ClientProgram.Failed, ["traffic", "check", file, .. at]);
         Assert.Contains(
-            $"{file}:7: rules[1].match.keyTo: rule 'vips': no key is from 'v' on and before 'u'", refused, StringComparison.Ordinal);
+            $"{file}:7: rules[1].match.keyTo: rule 'vips': the key range from 'v' to 'u' is empty", refused, StringComparison.Ordinal);
         await File.WriteAllTextAsync(
             file, Policy.Replace("\"u\"", "\"w\"", StringComparison.Ordinal), TestContext.Current.CancellationToken);
         await OkAsync(["traffic", "check", file, .. at]);

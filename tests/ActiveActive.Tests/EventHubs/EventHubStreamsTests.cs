@@ -32,7 +32,7 @@ public sealed class AmqpStreamsTests() : HubStreamsConformance(HubProtocol.Amqp)
 
         var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() => HubSilos.StartAsync(HubProtocol.Amqp, broker: broker));
 
-        Assert.Contains("is geo-replicated, and cannot be read on after a restart", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("is geo-replicated, so reading cannot resume after a restart", refused.Message, StringComparison.Ordinal);
     }
 }
 

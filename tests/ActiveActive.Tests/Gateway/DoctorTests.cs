@@ -33,7 +33,7 @@ public sealed class DoctorTests
             ["site b's store does not answer: store-b is down",
                 "b-1 is down", "1 of 2 groups of strong state have no live owner, and take no calls",
                 "the store of site b lacks 1 group of strong state, which another loss would stop",
-                "site b does not say how replication stands: it does not answer"],
+                "site b does not report its replication status: it does not answer"],
             finding.Follows);
     }
 
@@ -49,7 +49,7 @@ public sealed class DoctorTests
 
         var finding = Assert.Single(Diagnosis.Of(found));
 
-        Assert.Equal((Now.AddMinutes(-3), "it ends by itself, or with: client heal f1"), (finding.Since, finding.Remedy));
+        Assert.Equal((Now.AddMinutes(-3), "it ends automatically, or with: client heal f1"), (finding.Since, finding.Remedy));
         Assert.Equal(["hub-a is paused", "site a cannot send its writes: 7 writes would be lost if a died now"], finding.Follows);
     }
 
@@ -91,7 +91,7 @@ public sealed class DoctorTests
         });
 
         Assert.Equal(["site b seems to be lost: nobody hears it", "no gateway reaches site b"], findings.Select(f => f.What));
-        Assert.Equal("have the others take its place: client failover approve", findings[0].Remedy);
+        Assert.Equal("fail over to the other sites: client failover approve", findings[0].Remedy);
     }
 
     /// <summary>An installation without strong or without replicated state lacks nothing.</summary>
@@ -150,7 +150,7 @@ public sealed class DoctorTests
         var findings = Diagnosis.Of(found);
 
         Assert.Equal(
-            ["the arbiter cannot be asked: no member answers", "site b could not apply 3 events, and differs by that"],
+            ["the arbiter is unreachable: no member answers", "site b could not apply 3 events, so the sites differ"],
             findings.Select(f => f.What));
         Assert.Single(findings[0].Follows);
     }
@@ -171,8 +171,8 @@ public sealed class DoctorTests
     [Theory]
     [InlineData("unanswered", 2, null)]
     [InlineData("unanswered", 1200, "site a answered 1,200 calls too late, which others took")]
-    [InlineData("overloaded", 1, "site a had too much to do for 1 call, which others took")]
-    [InlineData("unavailable", 2, "site a is reached and did not serve 2 calls, which others took: told so")]
+    [InlineData("overloaded", 1, "site a was overloaded for 1 call, which others took")]
+    [InlineData("unavailable", 2, "site a is reachable but did not serve 2 calls, which others took: told so")]
     public void CallsThatOthersTook_AreNothingOrWhatTheyAre(string reason, int calls, string? expected) =>
         Assert.Equal(expected, Diagnosis.Of(Troubled(new SiteTrouble(reason, "told so", Now, Now, calls))).SingleOrDefault()?.What);
 
@@ -200,7 +200,7 @@ public sealed class DoctorTests
         });
 
         Assert.Equal(["no gateway reaches site b", "b-1 is down (given up: ended 9 times)"], findings.Select(f => f.What));
-        Assert.Equal((Now.AddMinutes(-5), "mend what its log says (logs/b-1.log), then: client start b-1"),
+        Assert.Equal((Now.AddMinutes(-5), "fix the error in its log (logs/b-1.log), then: client start b-1"),
             (findings[1].Since, findings[1].Remedy));
         Assert.Equal(["no space left"], findings[1].LastWords);
     }

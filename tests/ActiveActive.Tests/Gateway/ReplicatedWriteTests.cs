@@ -40,7 +40,7 @@ public sealed class ReplicatedWriteTests(ShopGateway gateway)
         var back = await Send(second, "POST", items, Line, "Idempotency-Key: k", session);
 
         Assert.Equal((504, "outcome-unknown", "unknown"), (away.Status, away.Text("type"), away.Text("outcome")));
-        Assert.Contains("stays in site 'a'", away.Text("detail"), StringComparison.Ordinal);
+        Assert.Contains("pinned to site 'a'", away.Text("detail"), StringComparison.Ordinal);
         Assert.StartsWith($"Session: {away.Header("Session")}", session, StringComparison.Ordinal); // what was seen is signed with another key
         Assert.Equal((200, "b"), (other.Status, other.Header("Site")));
         Assert.Equal((200, "b"), (stranger.Status, stranger.Header("Site")));

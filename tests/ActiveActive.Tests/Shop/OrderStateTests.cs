@@ -64,7 +64,7 @@ public sealed class OrderStateTests
         var refused = Placed.Decide([.. Enumerable.Range(1, 7).Select(i => $"sku-{i}: none left.")]);
 
         Assert.Equal((OrderStatus.Pending, null), (refused.ToOrder("o1")!.Status, refused.ToOrder("o1")!.Reason));
-        Assert.EndsWith("sku-5: none left. And 2 lines more.", refused.Reject().ToOrder("o1")!.Reason, StringComparison.Ordinal);
+        Assert.EndsWith("sku-5: none left. And 2 more lines.", refused.Reject().ToOrder("o1")!.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

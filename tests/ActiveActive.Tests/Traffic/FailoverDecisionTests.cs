@@ -64,7 +64,7 @@ public sealed class FailoverDecisionTests
         }
 
         Assert.Equal((100, 100), (seenFromA.Share, seenFromB.Share));
-        Assert.Equal("gateways do not reach it, and it lives: the arbiter hears its silos",
+        Assert.Equal("gateways do not reach it, but it is alive: the arbiter hears its silos",
             FailoverDecision.Waits(Automatic, seenFromA, Well with { IsReached = false }));
     }
 

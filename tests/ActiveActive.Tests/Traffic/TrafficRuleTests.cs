@@ -117,13 +117,13 @@ public sealed class TrafficRuleTests
 
     public static TheoryData<TrafficRule, string, string> Wrong => new()
     {
-        { new() { Name = "x" }, "rules[0]", "says 0 things" },
-        { new() { Name = "x", Site = B, ForbidsWrites = true }, "rules[0]", "says 2 things" },
+        { new() { Name = "x" }, "rules[0]", "has 0 effects" },
+        { new() { Name = "x", Site = B, ForbidsWrites = true }, "rules[0]", "has 2 effects" },
         { new() { Name = "a b", Site = B }, "rules[0].name", "without spaces" },
         { new() { Name = "x", Site = SiteId.Parse("c") }, "rules[0].site", "the sites are a, b" },
         { new() { Name = "x", ForbidsWrites = true, Only = true }, "rules[0].only", "without a site" },
-        { new() { Name = "x", Site = B, Match = new() { KeyFrom = "b", KeyTo = "a" } }, "rules[0].match.keyTo", "no key" },
-        { new() { Name = "x", Site = B, Match = new() { PercentFrom = 5, PercentTo = 5 } }, "rules[0].match.percentTo", "no share" },
+        { new() { Name = "x", Site = B, Match = new() { KeyFrom = "b", KeyTo = "a" } }, "rules[0].match.keyTo", "is empty" },
+        { new() { Name = "x", Site = B, Match = new() { PercentFrom = 5, PercentTo = 5 } }, "rules[0].match.percentTo", "not a valid range" },
         { new() { Name = "x", Site = B, Match = new() { Route = "shop" } }, "rules[0].match.route", "begins with '/'" },
     };
 

@@ -183,7 +183,7 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
         clock.Age(TimeSpan.FromSeconds(5));
 
         var error = await calling;
-        Assert.Contains("fits into 5 s", error.Message, StringComparison.Ordinal);
+        Assert.Contains("fits within 5 s", error.Message, StringComparison.Ordinal);
         Assert.InRange(scope.Attempts, 3, 99);
     }
 

@@ -31,7 +31,7 @@ public sealed partial class OperatorDeskTests(EmbeddedWorld world) : WorldTests(
                 var (code, text) = await RunAsync(args, leaveAt: args[0] == "drill" ? " s  wait" : null);
                 Assert.True(code != ClientProgram.Usage, $"{line}: {text}");
                 // Both sites share the processors with whatever else runs here.
-                if (text.Contains("say --force", StringComparison.Ordinal)) args = [.. args, "--force"];
+                if (text.Contains("use --force", StringComparison.Ordinal)) args = [.. args, "--force"];
                 var isDone = args[0] switch
                 {
                     "drill" => code == ClientProgram.Ok || text.Contains("the drill goes on", StringComparison.Ordinal),

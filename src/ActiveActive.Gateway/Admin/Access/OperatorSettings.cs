@@ -52,19 +52,19 @@ internal sealed class OperatorOptions
     [Description("address of the OpenID Connect issuer of operators' tokens")]
     public string Issuer { get; set; } = "";
 
-    [Description("PEM file of the authority of the issuer's certificate; by default the machine's")]
+    [Description("PEM file of the CA of the issuer's certificate; default: the machine's trust store")]
     public string AuthorityFile { get; set; } = "";
 
-    [Description("audience that operators' tokens have to name; by default Operators:ClientId")]
+    [Description("required audience of operators' tokens; by default Operators:ClientId")]
     public string Audience { get; set; } = "";
 
-    [Description("the console's client id at the issuer; switches single sign-on on")]
+    [Description("the console's client id at the issuer; enables single sign-on")]
     public string ClientId { get; set; } = "";
 
     [Description("file with the console's client secret, if it has one")]
     public string ClientSecretFile { get; set; } = "";
 
-    [Description("address of the console as browsers see it, where a proxy is in front")]
+    [Description("address of the console as browsers see it, if behind a proxy")]
     public string ConsoleUrl { get; set; } = "";
 
     [Description("claim that names an operator in the audit log")]
@@ -73,13 +73,13 @@ internal sealed class OperatorOptions
     [Description("claim with an operator's roles or groups")]
     public string RoleClaim { get; set; } = "roles";
 
-    [Description("its value that gives the role look")]
+    [Description("claim value that grants the role look")]
     public string Look { get; set; } = "look";
 
-    [Description("its value that gives the role operate")]
+    [Description("claim value that grants the role operate")]
     public string Operate { get; set; } = "operate";
 
-    [Description("its value that gives the role break")]
+    [Description("claim value that grants the role break")]
     public string Break { get; set; } = "break";
 }
 

@@ -42,7 +42,7 @@ internal static class SessionEndpoints
     {
         // The cookie of the key presented: a key being retired must not obtain its successor's cookie.
         if (OperationsKeyMiddleware.BearerOf(request) is not { } key || !access.Keys.Any(known => known.Key.Matches(key)))
-            throw new InvalidRequestException("Authorization", "signing in takes a key, and no token.");
+            throw new InvalidRequestException("Authorization", "signing in requires a key, not a token.");
         var name = await JsonBody.ReadAsync(request, fields => fields.Has("name") ? fields.String("name").Trim() : "");
         if (!IsName(name)) throw new InvalidRequestException("name", $"a name is up to {LongestName} letters, digits, spaces and . - _ '");
         var (cookies, options) = (request.HttpContext.Response.Cookies, OperationsKeyMiddleware.CookieOptionsFor(request));

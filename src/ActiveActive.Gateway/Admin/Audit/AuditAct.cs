@@ -45,7 +45,7 @@ internal sealed class AuditAct(AuditTrail trail, AuditEntry intent) : IDisposabl
     });
 
     /// <inheritdoc/>
-    public void Dispose() => Failed(CallOutcome.Unknown, "it ended in an error that is in the log of the gateway.");
+    public void Dispose() => Failed(CallOutcome.Unknown, "it failed; see the gateway's log.");
 
     private void End(AuditEntry entry)
     {

@@ -30,12 +30,12 @@ internal static class AuditEndpoints
 
     private static long? ReadPlace(string? text) => text is null ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var place) ? place
-        : throw new InvalidRequestException("before", "before is the 'next' of an earlier answer.");
+        : throw new InvalidRequestException("before", "before must be the 'next' of an earlier response.");
 
     private static string? ReadHead(string name, string? text) =>
         text is null || (text.Length == AuditChain.Beginning.Length && text.All(char.IsAsciiHexDigit))
             ? text?.ToLowerInvariant()
-            : throw new InvalidRequestException(name, $"{name} is the 64 hexadecimal digits that an earlier check gave.");
+            : throw new InvalidRequestException(name, $"{name} must be the 64 hexadecimal digits from an earlier check.");
 
     private static int ReadCount(string? text) => text is null ? DefaultCount : QueryValues.Integer("last", text, 1, AuditLog.Remembered);
 }

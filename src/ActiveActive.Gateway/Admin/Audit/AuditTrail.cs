@@ -84,7 +84,7 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
     [LoggerMessage(1, LogLevel.Information, "{Action} {Target} by {Actor}: {Outcome} {Detail}")]
     private partial void LogChange(string action, string target, string actor, AuditOutcome outcome, string? detail);
 
-    [LoggerMessage(2, LogLevel.Error, "{Action} {Target} by {Actor} was begun and is {Outcome}, which could not be recorded")]
+    [LoggerMessage(2, LogLevel.Error, "{Action} {Target} by {Actor} ended as {Outcome}, which could not be recorded")]
     private partial void LogNotRecorded(Exception error, string action, string target, string actor, AuditOutcome outcome);
 
     // Logs shipped elsewhere thus keep the heads out of reach of anyone who can write the audit files.
@@ -95,5 +95,5 @@ internal sealed partial class AuditTrail(AuditLog log, string gateway, TimeProvi
 /// <summary>The audit log cannot be written, so the change was not made. Safe to retry.</summary>
 internal sealed class AuditUnavailableException(string path, Exception inner) : ActiveActiveException(
     ErrorSlugs.SiteUnavailable, CallOutcome.NotApplied,
-    $"nothing was changed: the audit log {path} cannot be written ({inner.Message}). Make room, or give the "
-    + $"gateway the right to write it.", inner);
+    $"nothing was changed: the audit log {path} cannot be written ({inner.Message}). Free disk space, or give the "
+    + $"gateway write access.", inner);

@@ -41,7 +41,7 @@ internal static class ConflictEndpoints
             record.Done(replayed, ConflictJson.Default.ConflictReplayed);
         else record.Failed(
             CallOutcome.NotApplied,
-            replayed.Fate == ConflictReplayFate.NotFound ? "no such conflict is on record" : "there is nothing to write again");
+            replayed.Fate == ConflictReplayFate.NotFound ? "no such conflict is recorded" : "there is nothing to replay");
         return Results.Json(replayed, ConflictJson.Default.ConflictReplayed);
     }
 

@@ -74,7 +74,7 @@ internal sealed class ConflictSites(IMultiClusterClient clusters, KnownSites sit
         {
             if (part.Split('=', 2) is not [var name, var place] || !SiteId.TryParse(name, out var site) || !sites.Contains(site)
                 || !places.TryAdd(site, Uri.UnescapeDataString(place)))
-                throw new InvalidRequestException("after", "this is no place that a page ended at.");
+                throw new InvalidRequestException("after", "this is not the end of an earlier page.");
         }
 
         return places;

@@ -98,7 +98,7 @@ internal static class Diagnosis
     private static IEnumerable<Symptom> Injected(Examination found) => found.Faults.Where(f => f.State == "active").Select(
         f => new Symptom(
             Sign.Injected, "", $"a fault is injected: {f.Kind} {f.Target}, until {f.Until.ToLocalTime():HH:mm:ss}",
-            $"it ends by itself, or with: client heal {f.Id}")
+            $"it ends automatically, or with: client heal {f.Id}")
         { Since = f.Since, Targets = [f.Target, .. f.Processes] });
 
     private static IEnumerable<Symptom> Sites(Examination found)
@@ -110,14 +110,14 @@ internal static class Diagnosis
             if (site.All(v => v.Health == "down"))
                 yield return new(
                     Sign.SiteDown, site.Key, $"no gateway reaches site {site.Key}{(others.Length > 0 ? $"; {others}" : "")}",
-                    "find out whether the site or only its network is gone; it catches up by itself when it is back");
+                    "find out whether the site or only its network is gone; it catches up automatically when it is back");
             else if (site.Any(v => v.Health == "down"))
                 yield return new(
                     Sign.SiteUnreached, site.Key, $"some gateways do not reach site {site.Key}, and others do",
-                    "a path is cut: look at the network between them");
+                    "a link is down: check the network between them");
             else if (site.All(v => v.Health == "unknown"))
                 yield return new(
-                    Sign.SiteUnreached, site.Key, $"no gateway has heard of site {site.Key} yet", "wait for a moment, then look at its silos");
+                    Sign.SiteUnreached, site.Key, $"no gateway has heard of site {site.Key} yet", "wait a moment, then check its silos");
             if (site.Select(v => v.Trouble).FirstOrDefault(t => t is { Remedy: not null }) is { } store)
                 yield return new(
                     Sign.StoreUnwell, site.Key,
@@ -130,8 +130,8 @@ internal static class Diagnosis
 
         if (found.ArbiterTrouble is { } arbiter)
             yield return new(
-                Sign.ArbiterAway, "", $"the arbiter cannot be asked: {arbiter}",
-                "bring back a majority of its members: owners of strong state go on until their lease ends");
+                Sign.ArbiterAway, "", $"the arbiter is unreachable: {arbiter}",
+                "bring back a majority of its members: owners of strong state keep serving until their lease expires");
     }
 
     /// <summary>Calls that reached a site and were served by another one, as all gateways have counted them.</summary>
@@ -144,9 +144,9 @@ internal static class Diagnosis
         {
             null => ($"answered {Count(calls, "call")} too late, which others took", "see how busy it is: client traffic show"),
             { Reason: "overloaded" } =>
-                ($"had too much to do for {Count(calls, "call")}, which others took", "add silos, or move traffic: client traffic shift"),
-            _ => ($"is reached and did not serve {Count(calls, "call")}, which others took: {told.Detail}",
-                "look at the log of its silos, and at its store"),
+                ($"was overloaded for {Count(calls, "call")}, which others took", "add silos, or move traffic: client traffic shift"),
+            _ => ($"is reachable but did not serve {Count(calls, "call")}, which others took: {told.Detail}",
+                "check its silos' logs and its store"),
         };
         return new(Sign.NotServing, site, $"site {site} {what}", remedy) { Since = troubles.Min(t => t.Since) };
     }
@@ -158,8 +158,8 @@ internal static class Diagnosis
         {
             var (sign, what, remedy) = site.Phase switch
             {
-                FailoverPhase.LossProposed => (Sign.Asked, "seems to be lost", "have the others take its place: client failover approve"),
-                FailoverPhase.ReturnProposed => (Sign.Asked, "is whole again and gets no callers yet", "give them back: client failover approve"),
+                FailoverPhase.LossProposed => (Sign.Asked, "seems to be lost", "fail over to the other sites: client failover approve"),
+                FailoverPhase.ReturnProposed => (Sign.Asked, "has recovered but gets no callers yet", "fail back: client failover approve"),
                 FailoverPhase.Lost => (Sign.SiteLost, "was lost and gets no callers", "see what it waits for: client failover"),
                 _ => default,
             };
@@ -172,7 +172,7 @@ internal static class Diagnosis
         foreach (var (gateway, error) in found.SilentGateways())
             yield return new(
                 Sign.GatewayDown, found.World?.Gateways.FirstOrDefault(g => g.Name == gateway)?.Site ?? "",
-                $"{gateway} does not answer the other gateway: {error}", "see why in its log, and start it again")
+                $"{gateway} does not answer the other gateway: {error}", "check its log, and restart it")
             { Process = gateway };
         if (found.World is not { } world) yield break;
         foreach (var (sign, processes) in new[]
@@ -184,7 +184,7 @@ internal static class Diagnosis
                 var store = sign == Sign.StoreDown && process.Kind != "postgres" ? $"site {process.Site}'s store does not answer: " : "";
                 yield return WithItsEnd(
                     new(sign, process.Site, $"{store}{process.Name} is {process.Status}",
-                        process.Status == WorldStatus.Starting ? "wait for a moment" : "see why in its log, and start it again")
+                        process.Status == WorldStatus.Starting ? "wait a moment" : "check its log, and restart it")
                     { Process = process.Name }, found);
             }
 
@@ -193,7 +193,7 @@ internal static class Diagnosis
             yield return WithItsEnd(
                 new(Sign.ArbitersDown, "", $"{arbiters.Length} of {world.Arbiters.Count} members of the arbiter "
                     + $"{(arbiters.Length == 1 ? "is" : "are")} missing: {string.Join(", ", arbiters.Select(m => m.Name))}",
-                    "start them again: without a majority strong state stops")
+                    "restart them: without a majority strong state stops")
                 { Process = arbiters[0].Name }, found);
     }
 
@@ -206,17 +206,17 @@ internal static class Diagnosis
             LastWords = ended.LastWords,
             NeedsAHand = ended.IsGivenUp,
             Remedy = ended.IsGivenUp
-                ? $"mend what its log says ({ended.Log}), then: client start {ended.Name}"
-                : $"it is started again by itself; its log is {ended.Log}",
+                ? $"fix the error in its log ({ended.Log}), then: client start {ended.Name}"
+                : $"it restarts automatically; its log is {ended.Log}",
         };
 
     private static IEnumerable<Symptom> Unknown(Examination found) =>
     [
         .. found.Unanswered.Select(u => new Symptom(
-            Sign.NotReported, "", $"nobody says {u.What}: {u.Error}", "ask again, and look at the gateway's log")),
+            Sign.NotReported, "", $"nobody says {u.What}: {u.Error}", "retry, and check the gateway's log")),
         .. (found.Ownership?.Unknown ?? []).Select(u => new Symptom(
             Sign.NotReported, found.Views().Select(v => v.Site).FirstOrDefault(s => u.StartsWith($"site {s}:", StringComparison.Ordinal)) ?? "",
-            $"not all is known of strong state: {u}", "look at that site's silos")),
+            $"the status of strong state is incomplete: {u}", "check that site's silos")),
     ];
 
     private static IEnumerable<Symptom> Owned(Examination found)
@@ -228,13 +228,13 @@ internal static class Diagnosis
                 Sign.GroupsUnowned, "", $"{unowned} of {ownership.Groups.Count} groups of strong state have no live owner, and take no calls",
                 found.Traffic?.Policy.Failover is { Mode: FailoverMode.Manual or FailoverMode.Assisted }
                     ? "if their site is lost, have another one take them over: client failover to"
-                    : "another silo takes them over within seconds; when it does not, see: client ownership show");
+                    : "another silo takes them over within seconds; if not, see: client ownership show");
         string[] sites = [.. ownership.Groups.SelectMany(g => g.InSync).Concat(found.Views().Select(v => v.Site)).Distinct()];
         foreach (var site in sites)
             if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)
                 yield return new(
                     Sign.GroupsAlone, site, $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
-                    "bring back that store, or the site link; it is filled by itself");
+                    "bring back that store, or the site link; it is refilled automatically");
     }
 
     private static IEnumerable<Symptom> Replicated(Examination found)
@@ -246,33 +246,33 @@ internal static class Diagnosis
             {
                 // A site without replication has nothing to report.
                 if (unknown?.Contains("runs without replicated state", StringComparison.Ordinal) != true)
-                    yield return new(Sign.NotReported, site, $"site {site} does not say how replication stands: {unknown}", "look at its silos");
+                    yield return new(Sign.NotReported, site, $"site {site} does not report its replication status: {unknown}", "check its silos");
                 continue;
             }
 
             if (report.Outbox.OldestMilliseconds > PatientMilliseconds)
                 yield return new(
                     Sign.WritesWait, site, $"site {site} cannot send its writes: {found.LossWith(site)}",
-                    "look at its hub, and at the log of its silos for the hub's answer")
+                    "check its hub, and its silos' logs for the hub's error")
                 { Since = report.At.AddMilliseconds(-report.Outbox.OldestMilliseconds) };
             if (report.Parked.Events > 0)
                 yield return new(
-                    Sign.EventsParked, site, $"site {site} could not apply {Count(report.Parked.Events, "event")}, and differs by that",
-                    "see why with: client replication parked, and then try again: client replication replay");
+                    Sign.EventsParked, site, $"site {site} could not apply {Count(report.Parked.Events, "event")}, so the sites differ",
+                    "see why with: client replication parked, then retry: client replication replay");
             if (report.SilentGrains.Count > 0)
                 yield return new(
                     Sign.GrainsSilent, site,
                     $"grains of site {site} are active and do not answer, such as {report.SilentGrains[0]}; what the other site writes is "
                     + "stored without them",
-                    "look at what their code waits for: a blocked thread, a lock, a service that hangs");
+                    "check what their code waits for: a blocked thread, a lock, a hung service");
             foreach (var received in report.Received.Where(r => r.StatePending > 0))
                 yield return new(
                     Sign.StateMissing, site,
-                    $"site {site} still fetches what it lacks of site {received.Origin}: {Count(received.StatePending, "partition")}",
-                    "wait; if the number does not fall, look at the site link");
+                    $"site {site} is still fetching missing state from site {received.Origin}: {Count(received.StatePending, "partition")}",
+                    "wait; if the number does not fall, check the site link");
             if (!report.Store.IsPowerSafe)
                 yield return new(
-                    Sign.NotPowerSafe, site, $"the store of site {site} acknowledges before it flushes: a loss of power takes writes",
+                    Sign.NotPowerSafe, site, $"the store of site {site} acknowledges before it flushes: a power failure loses writes",
                     "set appendfsync always (Redis), or have Garnet wait for commits");
         }
     }

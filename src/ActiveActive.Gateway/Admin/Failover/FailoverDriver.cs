@@ -116,7 +116,7 @@ internal sealed partial class FailoverDriver(
             }
         }
 
-        throw new SiteUnavailableException($"silos could not be told whether they take strong state over from other sites: {trouble}");
+        throw new SiteUnavailableException($"the silos' takeover setting for strong state could not be updated: {trouble}");
     }
 
     [LoggerMessage(1, LogLevel.Warning, "failover: site {Site} is {Phase} and gets {Share} % of its callers: {Why}")]
@@ -139,12 +139,12 @@ internal sealed class FailoverMetrics
         var meter = meters.Create("ActiveActive.Traffic");
         _decisions = new RareEvents(
             meter, "activeactive.failover.decisions", "{decision}",
-            "Decisions of this gateway about lost sites, by site and what it came to.");
+            "This gateway's failover decisions, by site and result.");
         foreach (var site in control.Snapshot.Sites)
             foreach (var phase in Enum.GetValues<FailoverPhase>()) _decisions.Expect(Tags(site.Site, phase));
         meter.CreateObservableGauge(
             "activeactive.failover.share", () => control.Snapshot.Sites.Select(s => new Measurement<int>(s.Share, Site(s.Site))), "%",
-            "Part of its callers that a site gets: 0 after it was lost, and more in steps when it is back.");
+            "Share of its callers that a site gets: 0 after it was lost, rising in steps during failback.");
     }
 
     /// <summary>A decision was made here.</summary>

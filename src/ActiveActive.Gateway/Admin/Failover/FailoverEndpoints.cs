@@ -66,7 +66,7 @@ internal static class FailoverEndpoints
         if (lost.Length == 0) throw new ConflictException("no site is lost: all get their callers.");
         foreach (var site in lost)
             if (!isForced && Missing(driver, site.Site) is { } missing)
-                throw new ConflictException($"site '{site.Site}' is not ready for its callers: {missing}. Wait, or say --force.");
+                throw new ConflictException($"site '{site.Site}' is not ready for its callers: {missing}. Wait, or use --force.");
         foreach (var site in lost)
             await DecideAsync(context, driver, failover, site, site.GiveBack(failover, "an operator gives its callers back", now));
         return Answer(policies, driver, sites);
@@ -76,7 +76,7 @@ internal static class FailoverEndpoints
         HttpContext context, FailoverDriver driver, FailoverPolicy failover, SiteFailover before, SiteFailover next)
     {
         if (!await driver.DecideAsync(AuditTrail.ActorOf(context), failover.Mode, before, next, needsArbiter: false, context.RequestAborted))
-            throw new ConflictException($"something else was decided about site '{next.Site}' meanwhile: look again, with client failover.");
+            throw new ConflictException($"the state of site '{next.Site}' has changed meanwhile: check it with client failover.");
     }
 
     private static string? Missing(FailoverDriver driver, SiteId site) =>
@@ -92,7 +92,7 @@ internal static class FailoverEndpoints
         var named = sites.Read(field, fields.String(field));
         if (field == "from") return named;
         return sites.All.Where(s => s != named).ToArray() is [var only] ? only
-            : throw new InvalidRequestException("from", "there are several other sites: say from which one callers are to go.");
+            : throw new InvalidRequestException("from", "there are several other sites: name the one to fail over from.");
     }
 
     private static IResult Answer(PolicyKeeper policies, FailoverDriver driver, KnownSites sites)
@@ -120,7 +120,7 @@ internal sealed record FailoverSettings(FailoverMode? Mode, Func<FailoverPolicy,
             "manual" => FailoverMode.Manual,
             "assisted" => FailoverMode.Assisted,
             "automatic" => FailoverMode.Automatic,
-            _ => throw new InvalidRequestException("mode", "mode is off, manual, assisted or automatic."),
+            _ => throw new InvalidRequestException("mode", "mode must be off, manual, assisted or automatic."),
         };
         var (lost, back, most, every) = (
             Time(fields, "lostAfterSeconds", 3_600), Time(fields, "backAfterSeconds", 86_400), Time(fields, "backAfterAtMostSeconds", 86_400),

@@ -42,7 +42,7 @@ internal sealed class FailoverWatch(
             var isOut = policy.Of(site).Phase is not (FailoverPhase.Serving or FailoverPhase.LossProposed);
             var lag = isOut && isReached == true ? await LagAsync(policy, site, stop) : null;
             // This observation stays the latest briefly after the site is lost, and must not claim then that it lacks nothing.
-            var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop) : "it was not looked at since it was lost";
+            var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop) : "it has not been checked since it was lost";
             var now = time.GetElapsedTime(_began);
             seen[site] = new FailoverSight
             {
@@ -80,7 +80,7 @@ internal sealed class FailoverWatch(
             return $"its store lacks {lacking} of {groups.Count} groups of strong state";
         var report = (await replication.ReadAsync(stop)).Sites.FirstOrDefault(s => s.Site == site)?.Report;
         if (report?.Received.Sum(r => r.StatePending) is > 0 and var partitions)
-            return $"it still fetches {partitions} partitions of replicated state";
+            return $"it is still fetching {partitions} partitions of replicated state";
         return ShiftDecision.Behind(lag, policy.Limits);
     }
 

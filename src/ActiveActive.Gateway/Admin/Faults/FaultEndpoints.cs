@@ -20,7 +20,7 @@ internal static class FaultEndpoints
         if (control is null)
         {
             admin.Map("/faults/{**rest}", () => ProblemMap.Of(ErrorSlugs.NotYetAvailable,
-                "Faults are injected by the local world, and this gateway was not told of one: World:ControlUrl is not set.").ToResult());
+                "Only a local world injects faults, and this gateway has none: World:ControlUrl is not set.").ToResult());
             return;
         }
 
@@ -51,7 +51,7 @@ internal static class FaultEndpoints
     {
         if (control is null)
             return ProblemMap.Of(
-                ErrorSlugs.NotYetAvailable, "Only a local world is told to start a process: ask whatever runs yours.").ToResult();
+                ErrorSlugs.NotYetAvailable, "Only a local world can start a process this way: use your own supervisor.").ToResult();
         var key = PathKeys.Read(nameof(name), name);
         using var act = audit.Begin(AuditTrail.ActorOf(context), "process.start", key, null, null, WorldJson.Default.FaultStatus);
         return Pass(await CarryOutAsync(act, control, HttpMethod.Post, $"processes/{PathKeys.Escape(key)}/start"));
@@ -108,7 +108,7 @@ internal static class FaultEndpoints
         if (answer.IsSuccess && answer.Body.Length == 0) return Results.StatusCode((int)answer.Status);
         if (answer.IsSuccess || answer.MediaType == Problem.MediaType) return new PassedAnswer(answer);
         return answer.Status == System.Net.HttpStatusCode.Unauthorized
-            ? ProblemMap.Of(ErrorSlugs.SiteUnavailable, "the control endpoint does not take the key of World:ControlKeyFile.").ToResult()
+            ? ProblemMap.Of(ErrorSlugs.SiteUnavailable, "the control endpoint rejects the key in World:ControlKeyFile.").ToResult()
             : ProblemMap.Of(ErrorSlugs.OutcomeUnknown,
                 string.Create(CultureInfo.InvariantCulture, $"the control endpoint answered {(int)answer.Status}.")).ToResult();
     }

@@ -8,7 +8,7 @@ internal static class HistoryEndpoint
     public static void MapHistory(this IEndpointRouteBuilder admin) => admin.MapGet("/history", (string? last, HistoryRecorder history) =>
         Duration.TryParse(last ?? "1h", out var span) && span >= TimeSpan.FromMinutes(1) && span <= Sample.Kept
             ? Results.Json(history.Read(span), HistoryJson.Default.HistoryDocument)
-            : throw new InvalidRequestException("last", "last is a duration from 1m to 24h, such as 1h."));
+            : throw new InvalidRequestException("last", "last must be a duration from 1m to 24h, such as 1h."));
 }
 
 /// <summary>Body of <c>GET /admin/history</c>: columns of equal length, as a chart takes them.</summary>

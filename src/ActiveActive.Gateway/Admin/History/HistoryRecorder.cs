@@ -120,7 +120,7 @@ internal sealed partial class HistoryRecorder(
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "The console's charts will not outlast this process, because {File} cannot be used: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "The console's charts will not survive a restart, because {File} cannot be used: {Reason}")]
     private partial void LogNotKept(string file, string reason);
 
     [LoggerMessage(2, LogLevel.Warning, "A sample for the console's charts could not be taken")]

@@ -58,21 +58,21 @@ internal sealed record MoveRequest(IReadOnlyList<int>? Groups, string? To)
         {
             null or { ValueKind: JsonValueKind.False } => false,
             { ValueKind: JsonValueKind.True } when !fields.Has("to") => true,
-            _ => throw new InvalidRequestException("back", "back is true, and then there is no site to go to."),
+            _ => throw new InvalidRequestException("back", "back cannot be combined with a target site."),
         };
         var to = isBack ? null : fields.String("to");
         var (all, groups) = (fields.Any("all"), fields.Any("groups"));
         if (isBack && (all, groups) is (null, null)) return new MoveRequest(null, null);
         if (all is { ValueKind: JsonValueKind.True } && groups is null) return new MoveRequest(null, to);
         if (all is { ValueKind: not JsonValueKind.False })
-            throw new InvalidRequestException("all", "all is true, and then there are no groups.");
+            throw new InvalidRequestException("all", "all cannot be combined with groups.");
         if (groups is not { ValueKind: JsonValueKind.Array } listed || listed.GetArrayLength() is 0 or > StrongGroups.Max)
-            throw new InvalidRequestException("groups", "name one or more groups by number, or say \"all\": true.");
+            throw new InvalidRequestException("groups", "name one or more groups by number, or send \"all\": true.");
         return new MoveRequest([.. listed.EnumerateArray().Select(Number).Distinct()], to);
     }
 
     private static int Number(JsonElement element) =>
         element.ValueKind == JsonValueKind.Number && element.TryGetInt32(out var number) && number is >= 0 and < StrongGroups.Max
         ? number
-        : throw new InvalidRequestException("groups", $"a group is an integer from 0 to {StrongGroups.Max - 1}.");
+        : throw new InvalidRequestException("groups", $"a group must be an integer from 0 to {StrongGroups.Max - 1}.");
 }

@@ -49,6 +49,6 @@ internal sealed partial class TakeOverAudit(
     }
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
-        Message = "forced take-overs could not be brought into the audit log and are looked for again")]
+        Message = "forced takeovers could not be copied to the audit log; retrying")]
     private partial void LogFailed(Exception error);
 }

@@ -140,7 +140,7 @@ internal sealed record ParkedAct(string Site, int? Partition, string? Id, string
         }
 
         if (one.Value.ValueKind != System.Text.Json.JsonValueKind.Number || !one.Value.TryGetInt32(out var partition))
-            throw new InvalidRequestException("partition", $"partition is an integer from 0 to {DigestPage.Partitions - 1}.");
+            throw new InvalidRequestException("partition", $"partition must be an integer from 0 to {DigestPage.Partitions - 1}.");
         return new ParkedAct(site, partition, fields.Key("id"), "");
     }
 

@@ -28,7 +28,7 @@ internal static class SiteEndpoints
         Func<IReplicationGrain, SiteId, string, string, Task<IReadOnlyList<RegisteredSite>>> act)
     {
         var asked = await JsonBody.ReadAsync(context.Request, SiteAct.Read);
-        if (!SiteId.TryParse(asked.Site, out var site)) throw new InvalidRequestException("site", "site is the id of a site.");
+        if (!SiteId.TryParse(asked.Site, out var site)) throw new InvalidRequestException("site", "site must be a site id.");
         // A site that is removed does not have to answer, and does not remove itself.
         var isRemoval = action.EndsWith("remove", StringComparison.Ordinal);
         SiteId[] at = [.. known.All.Where(s => !isRemoval || s != site)];
@@ -66,6 +66,6 @@ internal sealed record SiteAct(string Site, string Reason)
     {
         var act = new SiteAct(fields.String("site"), fields.String("reason").Trim());
         return act.Reason.Length is > 0 and <= LongestReason
-            ? act : throw new InvalidRequestException("reason", $"say why, in 1 to {LongestReason} characters.");
+            ? act : throw new InvalidRequestException("reason", $"give a reason of 1 to {LongestReason} characters.");
     }
 }

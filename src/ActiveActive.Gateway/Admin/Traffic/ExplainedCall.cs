@@ -22,7 +22,7 @@ internal sealed record ExplainedCall(GrainId Grain, bool IsWrite, RouteWish Wish
         var (headers, claims) = (Texts(fields, "headers"), Texts(fields, "claims"));
         var address = fields.Has("address") ? fields.String("address") : null;
         if (address is not null && !IPAddress.TryParse(address, out _))
-            throw new InvalidRequestException("address", $"'{address}' is no IP address.");
+            throw new InvalidRequestException("address", $"'{address}' is not an IP address.");
         var prefer = headers.GetValueOrDefault(CallHeaders.PreferSiteHeader);
         return new ExplainedCall(GrainId.Create(grain, key), isWrite, new RouteWish
         {
@@ -42,11 +42,11 @@ internal sealed record ExplainedCall(GrainId Grain, bool IsWrite, RouteWish Wish
     {
         var texts = ImmutableDictionary.CreateBuilder<string, string>(StringComparer.OrdinalIgnoreCase);
         if (fields.Any(name) is not { } value) return texts.ToImmutable();
-        if (value.ValueKind != JsonValueKind.Object) throw new InvalidRequestException(name, $"{name} is an object of texts.");
+        if (value.ValueKind != JsonValueKind.Object) throw new InvalidRequestException(name, $"{name} must be an object of strings.");
         foreach (var member in value.EnumerateObject())
             texts[member.Name] = member.Value.ValueKind == JsonValueKind.String
                 ? member.Value.GetString()!
-                : throw new InvalidRequestException(name, $"{name} is an object of texts.");
+                : throw new InvalidRequestException(name, $"{name} must be an object of strings.");
         return texts.ToImmutable();
     }
 }

@@ -61,7 +61,7 @@ internal sealed record PolicyChange(
     private static ImmutableArray<TrafficRule>? ReadRules(JsonElement? value)
     {
         if (value is not { } element) return null;
-        if (element.ValueKind != JsonValueKind.Array) throw new InvalidRequestException("rules", "rules is an array of rules.");
+        if (element.ValueKind != JsonValueKind.Array) throw new InvalidRequestException("rules", "rules must be an array of rules.");
         try
         {
             return PolicyDocument.ReadRules(element.Deserialize(TrafficJson.Default.IReadOnlyListRuleDocument)!);
@@ -71,7 +71,7 @@ internal sealed record PolicyChange(
             // Its path begins with '$' for the array.
             throw RuleShape.Mistake(element)
                 ?? new InvalidRequestException(
-                    $"rules{error.Path?.TrimStart('$')}", "this is there twice, or is nothing that a rule takes.");
+                    $"rules{error.Path?.TrimStart('$')}", "this member is a duplicate, or not valid in a rule.");
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed record PolicyChange(
     {
         if (value is not { } element) return null;
         if (element.ValueKind != JsonValueKind.Object)
-            throw new InvalidRequestException("version", "version is an object of counter and origin.");
+            throw new InvalidRequestException("version", "version must be an object with counter and origin.");
         var fields = new JsonFields(element);
         var version = new PolicyVersion(fields.Integer("counter", 0, long.MaxValue), fields.String("origin"));
         fields.RequireNothingElse();
@@ -90,7 +90,7 @@ internal sealed record PolicyChange(
     {
         if (value is not { } element) return null;
         if (element.ValueKind != JsonValueKind.Object)
-            throw new InvalidRequestException("weights", "weights is an object of a number for each site.");
+            throw new InvalidRequestException("weights", "weights must be an object with a number for each site.");
         var weights = ImmutableSortedDictionary.CreateBuilder<SiteId, int>();
         foreach (var member in element.EnumerateObject())
         {
@@ -98,8 +98,8 @@ internal sealed record PolicyChange(
             if (member.Value.ValueKind != JsonValueKind.Number || !member.Value.TryGetInt32(out var weight)
                 || weight is < 0 or > TrafficPolicy.MaxWeight)
                 throw new InvalidRequestException(
-                    "weights", $"the weight of site '{site}' has to be an integer from 0 to {TrafficPolicy.MaxWeight}.");
-            if (!weights.TryAdd(site, weight)) throw new InvalidRequestException("weights", $"site '{site}' is there twice.");
+                    "weights", $"the weight of site '{site}' must be an integer from 0 to {TrafficPolicy.MaxWeight}.");
+            if (!weights.TryAdd(site, weight)) throw new InvalidRequestException("weights", $"site '{site}' appears twice.");
         }
 
         return weights.ToImmutable();
@@ -108,12 +108,12 @@ internal sealed record PolicyChange(
     private static ImmutableSortedSet<SiteId>? ReadDrained(JsonElement? value)
     {
         if (value is not { } element) return null;
-        if (element.ValueKind != JsonValueKind.Array) throw new InvalidRequestException("drained", "drained is an array of site ids.");
+        if (element.ValueKind != JsonValueKind.Array) throw new InvalidRequestException("drained", "drained must be an array of site ids.");
         return [.. element.EnumerateArray().Select(
             item => Site("drained", item.ValueKind == JsonValueKind.String ? item.GetString() : null))];
     }
 
     private static SiteId Site(string field, string? text) =>
         SiteId.TryParse(text, out var site)
-        ? site : throw new InvalidRequestException(field, $"{field} names something that is no site id.");
+        ? site : throw new InvalidRequestException(field, $"{field} contains an invalid site id.");
 }

@@ -41,7 +41,7 @@ internal sealed partial class PolicyKeeper(
         {
             if (file.Read() is not { } document) return;
             if (document.ToPolicy() is { } policy) control.TryApply(policy);
-            else LogUnusable("it is no policy");
+            else LogUnusable("it is not a policy");
         }
         catch (Exception error) when (error is JsonException or IOException or UnauthorizedAccessException or InvalidRequestException)
         {
@@ -68,7 +68,7 @@ internal sealed partial class PolicyKeeper(
         {
             for (var attempt = 1; !await TryChangeAsync(actor, action, target, change, needsArbiter, stop); attempt++)
                 if (attempt == Attempts)
-                    throw new ConflictException("others change the traffic policy all the time; nothing was changed. Try again.");
+                    throw new ConflictException("the traffic policy kept changing concurrently; nothing was changed. Try again.");
         }
         finally
         {
@@ -95,7 +95,7 @@ internal sealed partial class PolicyKeeper(
     /// <exception cref="InvalidRequestException">The policy is invalid for the sites known here; nothing changed.</exception>
     public void Adopt(string peer, PolicyDocument document)
     {
-        var policy = document.ToPolicy() ?? throw new InvalidRequestException("policy", "it is no policy.");
+        var policy = document.ToPolicy() ?? throw new InvalidRequestException("policy", "it is not a policy.");
         lock (_lock)
         {
             var before = control.Policy;
@@ -134,8 +134,8 @@ internal sealed partial class PolicyKeeper(
         if (isAgreed is null && needsArbiter)
         {
             // If it was applied anyway, this gateway adopts it with the policy.
-            act.Failed(CallOutcome.Unknown, "the arbiter did not tell whether it took it");
-            throw new OutcomeUnknownException("the arbiter did not tell whether it took the decision.");
+            act.Failed(CallOutcome.Unknown, "the arbiter did not confirm it");
+            throw new OutcomeUnknownException("the arbiter did not confirm the decision; it may have been applied.");
         }
 
         lock (_lock) Keep(wanted, act, isKeptElsewhere: agreement is not null);
@@ -157,7 +157,7 @@ internal sealed partial class PolicyKeeper(
             if (!isKeptElsewhere)
             {
                 act.Failed(CallOutcome.NotApplied, error.Message);
-                throw new SiteUnavailableException($"the traffic policy cannot be kept, so it was not changed: {error.Message}", error);
+                throw new SiteUnavailableException($"the traffic policy cannot be saved, so it was not changed: {error.Message}", error);
             }
 
             LogNotKept(error.Message);
@@ -167,10 +167,10 @@ internal sealed partial class PolicyKeeper(
         act.Done();
     }
 
-    [LoggerMessage(2, LogLevel.Error, "The traffic policy is in force and cannot be kept here; a restart has to ask for it: {Reason}")]
+    [LoggerMessage(2, LogLevel.Error, "The traffic policy is in force but cannot be saved here; a restart will have to fetch it: {Reason}")]
     private partial void LogNotKept(string reason);
 
-    [LoggerMessage(1, LogLevel.Error, "The kept traffic policy cannot be used, starting without: {Reason}")]
+    [LoggerMessage(1, LogLevel.Error, "The saved traffic policy is unusable; starting without it: {Reason}")]
     private partial void LogUnusable(string reason);
 }
 
@@ -227,12 +227,12 @@ internal sealed partial class PolicyFollower(AgreedPolicy agreed, PolicyKeeper p
         }
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "the traffic policy at the arbiter was not taken over: {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning, "the arbiter's traffic policy was not adopted: {Reason}")]
     private static partial void LogNotFollowed(ILogger logger, string reason);
 
-    [LoggerMessage(2, LogLevel.Information, "the traffic policy is that of the arbiter")]
+    [LoggerMessage(2, LogLevel.Information, "following the arbiter's traffic policy")]
     private static partial void LogAgreed(ILogger logger);
 
-    [LoggerMessage(3, LogLevel.Warning, "going on with the traffic policy known here, the arbiter cannot be asked: {Reason}")]
+    [LoggerMessage(3, LogLevel.Warning, "keeping the local traffic policy, since the arbiter is unreachable: {Reason}")]
     private static partial void LogAway(ILogger logger, string reason);
 }

@@ -33,7 +33,7 @@ internal static class RuleWarnings
                 ".match.grain", $"rule '{rule.Name}' never matches: no silo has a grain type '{grain}'.{NearestName.Ask(grain, grainTypes)}");
         if (Parts(rule.Match.Route).FirstOrDefault(part => part != "*" && part.AsSpan().ContainsAny('*', '?')) is { } literal)
             yield return new(
-                ".match.route", $"rule '{rule.Name}' takes '{literal}' letter by letter: * stands for a whole part, and a route has no query.");
+                ".match.route", $"rule '{rule.Name}' takes '{literal}' literally: * matches a whole segment, and a route has no query.");
         if (Takers(rule, before) is [var first, .. var others])
             yield return new(
                 "", $"rule '{rule.Name}' never matches: rule '{first.Name}' comes first and "

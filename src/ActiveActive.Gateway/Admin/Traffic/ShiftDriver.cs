@@ -94,7 +94,7 @@ internal sealed partial class ShiftDriver(
     [LoggerMessage(1, LogLevel.Information, "shift {Id}: site {To} has {Share} %, {Phase} {Why}")]
     private partial void LogStep(string id, SiteId to, int share, ShiftPhase phase, string? why);
 
-    [LoggerMessage(2, LogLevel.Warning, "a shift of traffic could not be carried on and will be again: {Reason}")]
+    [LoggerMessage(2, LogLevel.Warning, "a traffic shift could not be advanced; retrying: {Reason}")]
     private partial void LogNotCarriedOn(string reason);
 }
 

@@ -51,11 +51,11 @@ internal sealed record ShiftRequest(TrafficShift Shift, bool IsForced)
     public static IEnumerable<int> ReadShares(System.Text.Json.JsonElement? value)
     {
         if (value is not { ValueKind: System.Text.Json.JsonValueKind.Array } shares)
-            throw new InvalidRequestException("share", "share is an array of percentages, one a step: [10, 50, 100].");
+            throw new InvalidRequestException("share", "share must be an array of percentages, one per step: [10, 50, 100].");
         if (shares.GetArrayLength() is 0 or > TrafficShift.MaxSteps)
             throw new InvalidRequestException("share", $"a shift has 1 to {TrafficShift.MaxSteps} steps.");
         return [.. shares.EnumerateArray().Select(share =>
             share.ValueKind == System.Text.Json.JsonValueKind.Number && share.TryGetInt32(out var percent) && percent is >= 0 and <= 100
-                ? percent : throw new InvalidRequestException("share", "a share is a whole number of percent from 0 to 100."))];
+                ? percent : throw new InvalidRequestException("share", "a share must be a whole percentage from 0 to 100."))];
     }
 }

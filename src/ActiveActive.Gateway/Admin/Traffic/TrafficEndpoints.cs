@@ -115,10 +115,10 @@ internal static class TrafficEndpoints
         }
         catch (JsonException)
         {
-            throw new InvalidRequestException(JsonBody.Field, "the body is no report of a gateway.");
+            throw new InvalidRequestException(JsonBody.Field, "the body is not a gateway's report.");
         }
 
-        if (report is null) throw new InvalidRequestException(JsonBody.Field, "the body is no report of a gateway.");
+        if (report is null) throw new InvalidRequestException(JsonBody.Field, "the body is not a gateway's report.");
         // The name in the body is unverified.
         policies.Adopt($"{report.Name} by {AuditTrail.ActorOf(context)}", report.Policy);
         return Results.Json(reporter.Report(), TrafficJson.Default.GatewayReport);

@@ -125,6 +125,6 @@ internal sealed partial class SupervisedWorld(ControlClient? control, string fil
         Hubs = world.Hubs ?? [],
     };
 
-    [LoggerMessage(1, LogLevel.Debug, "No word of the processes from {Source}: {Reason}")]
+    [LoggerMessage(1, LogLevel.Debug, "No process list from {Source}: {Reason}")]
     private partial void LogNone(string source, string reason);
 }
