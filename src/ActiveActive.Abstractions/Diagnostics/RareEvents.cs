@@ -10,7 +10,8 @@ namespace ActiveActive;
 /// </summary>
 internal sealed class RareEvents
 {
-    private readonly ConcurrentDictionary<string, (KeyValuePair<string, object?>[] Tags, StrongBox<long> Count)> _series = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (KeyValuePair<string, object?>[] Tags, StrongBox<long> Count)> _series =
+        new(StringComparer.Ordinal);
 
     public RareEvents(Meter meter, string name, string? unit, string description) =>
         meter.CreateObservableCounter(

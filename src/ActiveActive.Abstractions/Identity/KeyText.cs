@@ -17,7 +17,8 @@ internal static class KeyText
     public static void Check(string field, string? key)
     {
         if (string.IsNullOrEmpty(key)) throw new InvalidRequestException(field, $"{field} is empty.");
-        if (Encoding.UTF8.GetByteCount(key) > MaxBytes) throw new InvalidRequestException(field, $"{field} is longer than {MaxBytes} bytes of UTF-8.");
+        if (Encoding.UTF8.GetByteCount(key) > MaxBytes)
+            throw new InvalidRequestException(field, $"{field} is longer than {MaxBytes} bytes of UTF-8.");
         if (key.Any(char.IsControl)) throw new InvalidRequestException(field, $"{field} has control characters.");
         if (!IsWellFormed(key)) throw new InvalidRequestException(field, $"{field} is not well-formed Unicode.");
     }

@@ -19,4 +19,5 @@ internal interface IStoreStandingGrain : IGrainWithIntegerKey
 /// <param name="IsReturning">Whether it accepts writes again but has failed too often to be trusted yet.</param>
 [GenerateSerializer, Immutable, Alias("aa.StoreStanding")]
 internal sealed record StoreStanding(
-    [property: Id(0)] string? Trouble, [property: Id(1)] string? Remedy, [property: Id(2)] TimeSpan Lasting, [property: Id(3)] bool IsReturning);
+    [property: Id(0)] string? Trouble, [property: Id(1)] string? Remedy, [property: Id(2)] TimeSpan Lasting,
+    [property: Id(3)] bool IsReturning);

@@ -24,8 +24,9 @@ internal static class WrittenText
                 var lines = new string(read, 0, good).Split('\n');
                 var before = lines[^1].TrimStart();
                 throw new NotUnicodeException(
-                    lines.Length, $"{(before.Length == 0 ? "its first letter" : $"what follows '{before[Math.Max(0, before.Length - Shown)..]}'")} "
-                        + "is not UTF-8. Save the file as UTF-8, not as ANSI.");
+                    lines.Length,
+                    $"{(before.Length == 0 ? "its first letter" : $"what follows '{before[Math.Max(0, before.Length - Shown)..]}'")} "
+                    + "is not UTF-8. Save the file as UTF-8, not as ANSI.");
             }
         }
 

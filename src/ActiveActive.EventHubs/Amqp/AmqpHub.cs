@@ -56,8 +56,8 @@ internal sealed class AmqpHub
     {
         if (hub.IsGeoReplicationEnabled)
             throw new NotSupportedException(
-                $"{this} is geo-replicated, so reading cannot resume after a restart: use a namespace without geo-replication in each site, "
-                + "the sites replicate their own events");
+                $"{this} is geo-replicated, so reading cannot resume after a restart: use a namespace without geo-replication in each "
+                + "site; the sites replicate their own events");
     }
 
     /// <summary>The client's name for a partition.</summary>

@@ -2,6 +2,7 @@ using ActiveActive.EventHubs;
 using ActiveActive.EventHubs.Delivery;
 using ActiveActive.EventHubs.Options;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime.Providers;
 using Orleans.Streams;
@@ -38,7 +39,7 @@ public static class EventHubStreamsHostingExtensions
         builder.ConfigureServices(services => AddServices(services, name, configure));
         return builder.AddPersistentStreams(name, Factory, streams =>
         {
-            streams.ConfigurePullingAgent(agent => agent.Configure<Microsoft.Extensions.Options.IOptionsMonitor<EventHubStreamOptions>>((options, hub) =>
+            streams.ConfigurePullingAgent(agent => agent.Configure<IOptionsMonitor<EventHubStreamOptions>>((options, hub) =>
             {
                 options.GetQueueMsgsTimerPeriod = AgentPeriod;
                 options.MaxEventDeliveryTime = hub.Get(name).MaxDeliveryTime;

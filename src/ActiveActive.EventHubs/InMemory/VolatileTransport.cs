@@ -58,7 +58,8 @@ internal sealed class VolatileTransport(
 
         public PartitionBuffer Start(HubPartition partition, long offset)
         {
-            var reading = new Reading(new PartitionBuffer(offset, 2 * options.MaxBatchBytes), new CancellationTokenSource(), new SemaphoreSlim(0, 1));
+            var reading = new Reading(new PartitionBuffer(offset, 2 * options.MaxBatchBytes), new CancellationTokenSource(),
+                new SemaphoreSlim(0, 1));
             if (!_readings.TryAdd(partition.Partition, reading)) throw new InvalidOperationException($"{partition} is read already");
             _ = Task.Run(() => ReadAsync(partition, reading));
             return reading.Buffer;

@@ -259,6 +259,7 @@ internal sealed partial class HubProducer(
         + "max.message.bytes")]
     private static partial void TakesLess(ILogger logger, string hub, int maxEventBytes);
 
-    [LoggerMessage(LogLevel.Error, "{Hub}: replacing the producer after a fatal error; the outcome of sends in flight is unknown: {Reason}")]
+    [LoggerMessage(LogLevel.Error,
+        "{Hub}: replacing the producer after a fatal error; the outcome of sends in flight is unknown: {Reason}")]
     private static partial void Replaced(ILogger logger, string hub, string reason);
 }

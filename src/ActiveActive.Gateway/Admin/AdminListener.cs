@@ -38,11 +38,13 @@ internal static class AdminListener
         var builder = WebHosting.CreateBorrower(owner);
         builder.ListenOn(settings.Admin, settings.Gateway.MaxConnections, settings.Tls.Own, ServiceRoles.Gateway);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = PolicyDocument.MaxBytes);
-        builder.Services.Borrow<GatewaySettings>(owner).Borrow<KnownSites>(owner).Borrow<AuditLog>(owner).Borrow<AuditTrail>(owner).Borrow<PolicyKeeper>(owner)
-            .Borrow<PolicyExchange>(owner).Borrow<TrafficReader>(owner).Borrow<IMultiClusterClient>(owner).Borrow<GatewayReporter>(owner)
+        builder.Services.Borrow<GatewaySettings>(owner).Borrow<KnownSites>(owner).Borrow<AuditLog>(owner).Borrow<AuditTrail>(owner)
+            .Borrow<PolicyKeeper>(owner).Borrow<PolicyExchange>(owner)
+            .Borrow<TrafficReader>(owner).Borrow<IMultiClusterClient>(owner).Borrow<GatewayReporter>(owner)
             .Borrow<WorldReader>(owner).Borrow<HistoryRecorder>(owner)
             .Borrow<ReplicationSites>(owner).Borrow<OwnershipSites>(owner).Borrow<ConflictSites>(owner)
-            .Borrow<DoctorReader>(owner).Borrow<FailoverDriver>(owner).Borrow<DrillDesk>(owner).Borrow<DrillLibrary>(owner).Borrow<CallMeter>(owner);
+            .Borrow<DoctorReader>(owner).Borrow<FailoverDriver>(owner).Borrow<DrillDesk>(owner).Borrow<DrillLibrary>(owner)
+            .Borrow<CallMeter>(owner);
         builder.Services.AddLoadShedding("admin", MaxConcurrent, MaxConcurrent);
         builder.Services.AddOperations("gateway", settings.Gateway.Name, metrics => metrics.AddAspNetCoreInstrumentation())
             .AddCheck("sites", new SitesHealthCheck(owner.GetRequiredService<ITrafficControl>()))

@@ -77,7 +77,8 @@ public static class ActiveActiveClient
         {
             try
             {
-                await client.WaitForSiteAsync(default, options.Value.CallTimeout < Longest ? options.Value.CallTimeout : Longest, cancellationToken);
+                await client.WaitForSiteAsync(
+                    default, options.Value.CallTimeout < Longest ? options.Value.CallTimeout : Longest, cancellationToken);
             }
             catch (SiteUnavailableException)
             {

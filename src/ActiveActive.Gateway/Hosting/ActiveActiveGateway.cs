@@ -11,8 +11,8 @@ namespace Microsoft.AspNetCore.Builder;
 public static class ActiveActiveGateway
 {
     /// <summary>
-    /// Adds a gateway to the application: the clusters of both sites behind one <see cref="IGrainFactory"/>, and listeners with the operators' endpoints and console. The settings are
-    /// those of the application (<c>docs/configuration.md</c>).
+    /// Adds a gateway to the application: the clusters of both sites behind one <see cref="IGrainFactory"/>, and listeners with the
+    /// operators' endpoints and console. The settings are those of the application (<c>docs/configuration.md</c>).
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <returns>The application.</returns>

@@ -14,7 +14,8 @@ internal sealed class GatewayHost : IAsyncDisposable
     private readonly GatewayFiles _files;
     private readonly GatewayListeners _listeners;
 
-    private GatewayHost(WebApplication open, GatewayFiles files, GatewayListeners listeners) => (Public, _files, _listeners) = (open, files, listeners);
+    private GatewayHost(WebApplication open, GatewayFiles files, GatewayListeners listeners) =>
+        (Public, _files, _listeners) = (open, files, listeners);
 
     /// <summary>The public listener, whose container owns what the listeners share.</summary>
     public WebApplication Public { get; }

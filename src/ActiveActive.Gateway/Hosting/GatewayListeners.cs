@@ -10,7 +10,8 @@ namespace ActiveActive.Gateway.Hosting;
 
 /// <summary>The listeners other than the public one. They borrow its services and stop first.</summary>
 internal sealed class GatewayListeners(
-    GatewaySettings settings, AdminAddress address, WebApplication admin, WebApplication? dashboard, WebApplication? names) : IAsyncDisposable
+    GatewaySettings settings, AdminAddress address, WebApplication admin, WebApplication? dashboard, WebApplication? names)
+        : IAsyncDisposable
 {
     /// <summary>The admin listener.</summary>
     public WebApplication Admin => admin;

@@ -17,7 +17,8 @@ namespace ActiveActive.Gateway.Hosting;
 internal static class PublicListener
 {
     /// <summary>Adds its services, and those the other listeners borrow.</summary>
-    public static void AddGateway(this WebApplicationBuilder builder, GatewaySettings settings, GatewayFiles files, Action<SiteId, IClientBuilder>? connect)
+    public static void AddGateway(
+        this WebApplicationBuilder builder, GatewaySettings settings, GatewayFiles files, Action<SiteId, IClientBuilder>? connect)
     {
         var gateway = settings.Gateway;
         builder.ListenOn(settings.Public, gateway.MaxConnections, settings.Tls.Public);

@@ -42,7 +42,8 @@ internal sealed class LoadShedding : IDisposable
         meter.CreateObservableUpDownCounter(
             "aspnetcore.rate_limiting.queued_requests",
             () => new Measurement<long>(_limiter.GetStatistics()!.CurrentQueuedCount, tag), "{request}", "Queued requests");
-        meter.CreateObservableCounter("aspnetcore.rate_limiting.requests", () => Results(tag), "{request}", "Requests admitted and rejected");
+        meter.CreateObservableCounter(
+            "aspnetcore.rate_limiting.requests", () => Results(tag), "{request}", "Requests admitted and rejected");
     }
 
     /// <summary>Lets a request in, or refuses it.</summary>

@@ -129,7 +129,8 @@ internal static class ContractHeaders
             var session = note.Session.ToString();
             headers[Session] = session;
             // A page's requests run concurrently: a read must not undo what a concurrent write recorded.
-            if (cookie.Length > 0 && (presented is null || !(HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))))
+            if (cookie.Length > 0
+                && (presented is null || !(HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))))
                 context.Response.Cookies.Append(
                     cookie, session, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = context.Request.IsHttps });
             if (note.Behind is { } behind) headers[SessionBehind] = behind.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);

@@ -174,7 +174,8 @@ internal sealed record SessionToken
         /// <summary>Anybody can get signed tokens and guess a weak key offline, so each guess has to be expensive.</summary>
         private static byte[] MakeKey(string secret, ReadOnlySpan<byte> purpose) => secret.Length >= CannotBeGuessed
             ? HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), purpose)
-            : Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(secret), purpose, Rounds, HashAlgorithmName.SHA256, HMACSHA256.HashSizeInBytes);
+            : Rfc2898DeriveBytes.Pbkdf2(
+                Encoding.UTF8.GetBytes(secret), purpose, Rounds, HashAlgorithmName.SHA256, HMACSHA256.HashSizeInBytes);
 
         /// <summary>The signature of a text.</summary>
         public string Sign(string text) => Sign(text, Keys[0]);

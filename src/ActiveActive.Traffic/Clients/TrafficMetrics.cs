@@ -81,7 +81,8 @@ internal sealed class TrafficMetrics : IDisposable
             description: "1 while the site is up.");
         _meter.CreateObservableGauge("activeactive.traffic.site.store",
             () => state.Snapshot.Sites.Select(
-                s => new Measurement<int>(s.Store is null ? 1 : 0, KeyValuePair.Create<string, object?>("activeactive.site", s.Site.Value))),
+                s => new Measurement<int>(
+                    s.Store is null ? 1 : 0, KeyValuePair.Create<string, object?>("activeactive.site", s.Site.Value))),
             description: "1 while the site's store takes writes.");
     }
 

@@ -57,7 +57,8 @@ internal sealed record FailoverPolicy
     /// <summary>Whether this policy lets silos take over strong state from other sites.</summary>
     internal TakeOverRule TakeOvers(PolicyVersion version) => new(
         Mode is FailoverMode.Off or FailoverMode.Automatic,
-        [.. Sites.Where(s => s.Phase is FailoverPhase.Lost or FailoverPhase.ReturnProposed).Select(s => s.Site)], version.Counter, version.Origin);
+        [.. Sites.Where(s => s.Phase is FailoverPhase.Lost or FailoverPhase.ReturnProposed).Select(s => s.Site)], version.Counter,
+            version.Origin);
 
     internal PolicyProblem? Problem(IReadOnlyCollection<SiteId> sites, IReadOnlyCollection<SiteId> drained)
     {
@@ -69,9 +70,11 @@ internal sealed record FailoverPolicy
             ("everySeconds", Every, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
         })
             if (value < least || value > most)
-                return new($"failover.{name}", $"it is {value.TotalSeconds:0.#} s; use {least.TotalSeconds:0.#} to {most.TotalSeconds:0.#} s.");
+                return new($"failover.{name}",
+                    $"it is {value.TotalSeconds:0.#} s; use {least.TotalSeconds:0.#} to {most.TotalSeconds:0.#} s.");
         if (Steps.IsDefaultOrEmpty || Steps.Length > TrafficShift.MaxSteps || Steps[^1] != 100 || Steps.Any(s => s is < 1 or > 100))
-            return new("failover.share", $"callers come back in 1 to {TrafficShift.MaxSteps} steps, each from 1 to 100 %, and the last one is 100.");
+            return new("failover.share",
+                $"callers come back in 1 to {TrafficShift.MaxSteps} steps, each from 1 to 100 %, and the last one is 100.");
         foreach (var site in Sites)
             if (!sites.Contains(site.Site))
                 return new("failover.sites", $"site '{site.Site}' does not exist; the sites are {string.Join(", ", sites)}.");

@@ -16,7 +16,8 @@ public enum SiteHealth
 /// <summary>
 /// A period in which a site cannot serve the calls that reach it, so they fail over. Callers notice nothing, but operators need to know.
 /// </summary>
-/// <param name="Reason">Why, as the metric <c>activeactive.traffic.failovers</c> names it; <c>store</c> while the site's store takes no writes.</param>
+/// <param name="Reason">Why, as the metric <c>activeactive.traffic.failovers</c> names it; <c>store</c> while the site's store takes no
+/// writes.</param>
 /// <param name="Detail">The error that the last of these calls got there.</param>
 /// <param name="Since">When it began.</param>
 /// <param name="Last">When a call last failed over.</param>

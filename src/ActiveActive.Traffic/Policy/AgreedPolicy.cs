@@ -61,7 +61,7 @@ internal sealed record Agreement(long Revision, PolicyDocument? Policy)
     {
         if (Revision > 0 && Policy?.ToPolicy() is null)
             throw new ConflictException(
-                "the traffic policy at the arbiter uses a feature that this gateway does not know: change it through a gateway of the newer "
-                + "version, and upgrade this one.");
+                "the traffic policy at the arbiter uses a feature that this gateway does not know: change it through a gateway of the "
+                + "newer version, and upgrade this one.");
     }
 }

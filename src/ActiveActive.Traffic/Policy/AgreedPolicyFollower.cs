@@ -38,7 +38,8 @@ internal sealed partial class AgreedPolicyFollower(
         {
             if (await agreed.ReadAsync(stop).ConfigureAwait(false) is not { } agreement) return agreed.Trouble;
             if (agreement.Revision == 0) return null;
-            if (agreement.Policy?.ToPolicy() is not { } policy) return "it uses a feature that this program does not know: build it with the newer version";
+            if (agreement.Policy?.ToPolicy() is not { } policy)
+                return "it uses a feature that this program does not know: build it with the newer version";
             state.TryApply(policy);
             return null;
         }

@@ -50,8 +50,9 @@ internal sealed record PolicyDocument
 
     /// <summary>Whether two policies are equal apart from their versions.</summary>
     public static bool AreAlike(TrafficPolicy one, TrafficPolicy other) =>
-        JsonSerializer.SerializeToUtf8Bytes(From(one with { Version = PolicyVersion.Initial }), PolicyJson.Default.PolicyDocument).AsSpan().SequenceEqual(
-            JsonSerializer.SerializeToUtf8Bytes(From(other with { Version = PolicyVersion.Initial }), PolicyJson.Default.PolicyDocument));
+        JsonSerializer.SerializeToUtf8Bytes(From(one with { Version = PolicyVersion.Initial }), PolicyJson.Default.PolicyDocument)
+            .AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(
+                From(other with { Version = PolicyVersion.Initial }), PolicyJson.Default.PolicyDocument));
 
     /// <summary>Reads rules.</summary>
     /// <exception cref="InvalidRequestException">One has an invalid value.</exception>
@@ -64,7 +65,8 @@ internal sealed record PolicyDocument
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(From(policy), PolicyJson.Default.PolicyDocument).Length;
         if (bytes > IAgreedDocumentGrain.MaxBytes)
-            throw new InvalidRequestException("rules", $"the policy has {bytes} bytes; at most {IAgreedDocumentGrain.MaxBytes} are allowed.");
+            throw new InvalidRequestException("rules",
+                $"the policy has {bytes} bytes; at most {IAgreedDocumentGrain.MaxBytes} are allowed.");
     }
 
     /// <summary>The policy in a document; null when it is not a valid one.</summary>

@@ -58,7 +58,8 @@ public sealed record RouteExplanation
             RouteReason.Policy => $"the weights give this key to site {site}",
             RouteReason.Load => $"the site that would serve it is too busy, and site {site} has room",
             RouteReason.Drain => $"the site that would serve it is drained, and site {site} is next",
-            _ => $"the site that would serve it is down, has a store that takes no writes, or is not given its callers back yet, and site {site} is next",
+            _ => $"the site that would serve it is down, has a store that takes no writes, or is not given its callers back yet, and "
+            + $"site {site} is next",
         };
         if (isStrong && owner < 0) because += ", which forwards it to the owner of its strong state";
         return new()

@@ -10,16 +10,17 @@ namespace ActiveActive.Gateway.Shop;
 internal static class ShopHost
 {
     /// <inheritdoc cref="GatewayHost.Build"/>
-    public static GatewayHost Build(string[] args, Action<SiteId, IClientBuilder>? connect = null) => GatewayHost.Build(args, new ServedApplication(
-        services =>
-        {
-            services.AddSingleton<Checkout>().AddSingleton<ShopAccess>().AddSingleton(new AdminRoutes(ReservationDesk.Map));
-            services.AddContractDocument();
-        },
-        app =>
-        {
-            app.MapFrontPage(app.Services.GetRequiredService<KnownSites>().Home);
-            app.MapContractDocument();
-            app.MapShop();
-        }), connect);
+    public static GatewayHost Build(string[] args, Action<SiteId, IClientBuilder>? connect = null) =>
+        GatewayHost.Build(args, new ServedApplication(
+            services =>
+            {
+                services.AddSingleton<Checkout>().AddSingleton<ShopAccess>().AddSingleton(new AdminRoutes(ReservationDesk.Map));
+                services.AddContractDocument();
+            },
+            app =>
+            {
+                app.MapFrontPage(app.Services.GetRequiredService<KnownSites>().Home);
+                app.MapContractDocument();
+                app.MapShop();
+            }), connect);
 }

@@ -76,7 +76,8 @@ internal sealed record OrderState
         if (observed.Items.Count == 0) throw new ConflictException($"cart '{cart}' is empty.");
         if (placement.Removed is { Count: > 0 } removed)
             throw new ConflictException(
-                $"cart '{cart}' holds products that are no longer sold: {string.Join(", ", removed.Take(ReasonsTold))}. Remove them from the cart.");
+                $"cart '{cart}' holds products that are no longer sold: {string.Join(", ", removed.Take(ReasonsTold))}. Remove them "
+                + "from the cart.");
         // Each site enforces the limit on its own view; together they may exceed it.
         if (observed.Items.FirstOrDefault(i => i.Quantity > ShopLimits.Quantity) is { } over)
             throw new ConflictException($"cart '{cart}' holds {over.Quantity} of {over.Sku}; {ShopLimits.Quantity} is the limit.");

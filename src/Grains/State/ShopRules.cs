@@ -28,6 +28,7 @@ internal static class ShopRules
             throw new InvalidRequestException("name", $"name must be 1 to {ShopLimits.NameLength} characters without control characters.");
         if (!KeyText.IsWellFormed(details.Name)) throw new InvalidRequestException("name", "name is not well-formed Unicode.");
         if (details.PriceCents is < 0 or > ShopLimits.PriceCents)
-            throw new InvalidRequestException("priceCents", $"priceCents is {details.PriceCents}; it must be 0 to {ShopLimits.PriceCents}.");
+            throw new InvalidRequestException("priceCents",
+                $"priceCents is {details.PriceCents}; it must be 0 to {ShopLimits.PriceCents}.");
     }
 }

@@ -121,7 +121,8 @@ internal static class Diagnosis
             if (site.Select(v => v.Trouble).FirstOrDefault(t => t is { Remedy: not null }) is { } store)
                 yield return new(
                     Sign.StoreUnwell, site.Key,
-                    $"site {site.Key}'s {store.Detail.Replace("its store", "store", StringComparison.Ordinal)}; the other sites take its calls",
+                    $"site {site.Key}'s {store.Detail.Replace("its store", "store", StringComparison.Ordinal)}; the other sites take "
+                    + "its calls",
                     store.Remedy!)
                 { Since = store.Since, Process = found.World?.Stores.FirstOrDefault(s => s.Site == site.Key)?.Name ?? "" };
             else if (Unserved(site.Key, [.. site.Select(v => v.Trouble).OfType<SiteTrouble>()]) is { } unserved)
@@ -215,7 +216,8 @@ internal static class Diagnosis
         .. found.Unanswered.Select(u => new Symptom(
             Sign.NotReported, "", $"nobody says {u.What}: {u.Error}", "retry, and check the gateway's log")),
         .. (found.Ownership?.Unknown ?? []).Select(u => new Symptom(
-            Sign.NotReported, found.Views().Select(v => v.Site).FirstOrDefault(s => u.StartsWith($"site {s}:", StringComparison.Ordinal)) ?? "",
+            Sign.NotReported,
+                found.Views().Select(v => v.Site).FirstOrDefault(s => u.StartsWith($"site {s}:", StringComparison.Ordinal)) ?? "",
             $"the status of strong state is incomplete: {u}", "check that site's silos")),
     ];
 
@@ -225,7 +227,8 @@ internal static class Diagnosis
         var unowned = ownership.Groups.Count(g => !g.IsLive);
         if (unowned > 0)
             yield return new(
-                Sign.GroupsUnowned, "", $"{unowned} of {ownership.Groups.Count} groups of strong state have no live owner, and take no calls",
+                Sign.GroupsUnowned, "",
+                $"{unowned} of {ownership.Groups.Count} groups of strong state have no live owner, and take no calls",
                 found.Traffic?.Policy.Failover is { Mode: FailoverMode.Manual or FailoverMode.Assisted }
                     ? "if their site is lost, have another one take them over: client failover to"
                     : "another silo takes them over within seconds; if not, see: client ownership show");
@@ -233,7 +236,8 @@ internal static class Diagnosis
         foreach (var site in sites)
             if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)
                 yield return new(
-                    Sign.GroupsAlone, site, $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
+                    Sign.GroupsAlone, site,
+                    $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
                     "bring back that store, or the site link; it is refilled automatically");
     }
 
@@ -246,7 +250,8 @@ internal static class Diagnosis
             {
                 // A site without replication has nothing to report.
                 if (unknown?.Contains("runs without replicated state", StringComparison.Ordinal) != true)
-                    yield return new(Sign.NotReported, site, $"site {site} does not report its replication status: {unknown}", "check its silos");
+                    yield return new(Sign.NotReported, site, $"site {site} does not report its replication status: {unknown}",
+                        "check its silos");
                 continue;
             }
 

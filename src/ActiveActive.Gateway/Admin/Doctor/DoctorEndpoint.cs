@@ -13,8 +13,9 @@ namespace ActiveActive.Gateway.Admin.Doctor;
 /// <summary><c>/admin/doctor</c>: what is wrong, since when, and what to do.</summary>
 internal static class DoctorEndpoint
 {
-    public static void MapDoctor(this IEndpointRouteBuilder admin) => admin.MapGet("/doctor", async (DoctorReader doctor, CancellationToken aborted) =>
-        Results.Json(await doctor.ReadAsync(aborted), DoctorJson.Default.DoctorDocument));
+    public static void MapDoctor(this IEndpointRouteBuilder admin) =>
+        admin.MapGet("/doctor", async (DoctorReader doctor, CancellationToken aborted) =>
+            Results.Json(await doctor.ReadAsync(aborted), DoctorJson.Default.DoctorDocument));
 }
 
 /// <summary>Body of <c>GET /admin/doctor</c>.</summary>
@@ -42,11 +43,13 @@ internal sealed class DoctorReader(
     {
         var unanswered = new List<(string What, string Error)>();
         var (seen, replicated, owned) = (
-            world.ReadAsync(CancellationToken.None), replication.ReadAsync(CancellationToken.None), ownership.ReadAsync(CancellationToken.None));
+            world.ReadAsync(CancellationToken.None), replication.ReadAsync(CancellationToken.None),
+            ownership.ReadAsync(CancellationToken.None));
         var drill = DrillAsync();
         var found = new Examination(time.GetUtcNow())
         {
-            Traffic = traffic.Read(), World = await TryAsync("what runs", seen), Replication = await TryAsync("how replication stands", replicated),
+            Traffic = traffic.Read(), World = await TryAsync("what runs", seen),
+            Replication = await TryAsync("how replication stands", replicated),
             Ownership = await TryAsync("who owns strong state", owned), Unanswered = unanswered,
             Faults = await AskWorldAsync(control?.GetFaultsAsync(CancellationToken.None)),
             Ended = await AskWorldAsync(control?.GetEndedAsync(CancellationToken.None)), Drill = await drill,

@@ -83,11 +83,13 @@ internal sealed partial class FailoverDriver(
         {
             var before = failover.Of(site);
             var next = FailoverDecision.Next(failover, before, sight, time.GetUtcNow());
-            if (next != before) await DecideAsync($"failover:{settings.Gateway.Name}", failover.Mode, before, next, needsArbiter: true, stop);
+            if (next != before)
+                await DecideAsync($"failover:{settings.Gateway.Name}", failover.Mode, before, next, needsArbiter: true, stop);
         }
 
         var (wanted, version) = (policies.Policy.Failover, policies.Policy.Version);
-        if (seen.TakeOvers is { } known && !known.IsLike(wanted.TakeOvers(version))) await SetTakeOversAsync(wanted.TakeOvers(version), stop);
+        if (seen.TakeOvers is { } known && !known.IsLike(wanted.TakeOvers(version)))
+            await SetTakeOversAsync(wanted.TakeOvers(version), stop);
         // A duplicate handover would only be rejected, but one gateway is enough.
         if (traffic.Before > 0) return;
         foreach (var (to, groups) in failover.Sites.SelectMany(site => FailoverGroups.Moves(site, seen.Groups, failover)))
@@ -170,7 +172,8 @@ internal static class FailoverGroups
         if (site.Share == 0)
             return !site.HandsOver ? [] :
             [
-                .. groups.Where(g => g.OwnerSite == site.Site && g.IsOwnerLive).Select(g => (Group: g.Group.Value, To: Elsewhere(g, policy)))
+                .. groups.Where(g => g.OwnerSite == site.Site && g.IsOwnerLive)
+                    .Select(g => (Group: g.Group.Value, To: Elsewhere(g, policy)))
                     .Where(g => !g.To.IsNone).GroupBy(g => g.To).Select(g => (g.Key, g.Select(m => m.Group).ToArray())),
             ];
         var own = groups.Where(g => g.PreferredSite == site.Site).ToArray();

@@ -75,7 +75,8 @@ internal static class FailoverEndpoints
     private static async Task DecideAsync(
         HttpContext context, FailoverDriver driver, FailoverPolicy failover, SiteFailover before, SiteFailover next)
     {
-        if (!await driver.DecideAsync(AuditTrail.ActorOf(context), failover.Mode, before, next, needsArbiter: false, context.RequestAborted))
+        if (!await driver.DecideAsync(AuditTrail.ActorOf(context), failover.Mode, before, next, needsArbiter: false,
+            context.RequestAborted))
             throw new ConflictException($"the state of site '{next.Site}' has changed meanwhile: check it with client failover.");
     }
 
@@ -123,7 +124,8 @@ internal sealed record FailoverSettings(FailoverMode? Mode, Func<FailoverPolicy,
             _ => throw new InvalidRequestException("mode", "mode must be off, manual, assisted or automatic."),
         };
         var (lost, back, most, every) = (
-            Time(fields, "lostAfterSeconds", 3_600), Time(fields, "backAfterSeconds", 86_400), Time(fields, "backAfterAtMostSeconds", 86_400),
+            Time(fields, "lostAfterSeconds", 3_600), Time(fields, "backAfterSeconds", 86_400),
+            Time(fields, "backAfterAtMostSeconds", 86_400),
             Time(fields, "everySeconds", 86_400));
         var shares = fields.Has("share") ? ShiftRequest.ReadShares(fields.Any("share")).ToArray() : null;
         var (failed, latency, lag) = (

@@ -18,7 +18,8 @@ internal sealed record FailoverLook(
 /// arbiter. Not for concurrent use.
 /// </summary>
 internal sealed class FailoverWatch(
-    TrafficWatch watch, IMultiClusterClient clusters, OwnershipSites ownership, ReplicationSites replication, KnownSites sites, TimeProvider time)
+    TrafficWatch watch, IMultiClusterClient clusters, OwnershipSites ownership, ReplicationSites replication, KnownSites sites,
+    TimeProvider time)
 {
     /// <summary>A silo out of contact with the arbiter for longer cannot speak for it.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
@@ -42,7 +43,8 @@ internal sealed class FailoverWatch(
             var isOut = policy.Of(site).Phase is not (FailoverPhase.Serving or FailoverPhase.LossProposed);
             var lag = isOut && isReached == true ? await LagAsync(policy, site, stop) : null;
             // This observation stays the latest briefly after the site is lost, and must not claim then that it lacks nothing.
-            var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop) : "it has not been checked since it was lost";
+            var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop)
+                : "it has not been checked since it was lost";
             var now = time.GetElapsedTime(_began);
             seen[site] = new FailoverSight
             {

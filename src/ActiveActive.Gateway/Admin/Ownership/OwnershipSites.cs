@@ -107,7 +107,8 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
 
     /// <summary>The snapshots of the sites that answer in time.</summary>
     public async Task<IReadOnlyList<OwnershipSnapshot>> SnapshotsAsync(CancellationToken cancellationToken) =>
-        [.. (await Task.WhenAll(sites.All.Select(site => AskAsync(site, cancellationToken)))).Select(a => a.Snapshot).OfType<OwnershipSnapshot>()];
+        [.. (await Task.WhenAll(sites.All.Select(site => AskAsync(site, cancellationToken)))).Select(a => a.Snapshot)
+            .OfType<OwnershipSnapshot>()];
 
     /// <summary>The newest reported record of every group, by number.</summary>
     public static IReadOnlyList<GroupOwnership> Newest(IEnumerable<OwnershipSnapshot> told) =>

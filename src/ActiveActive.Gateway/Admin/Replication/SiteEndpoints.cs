@@ -41,7 +41,8 @@ internal static class SiteEndpoints
     }
 
     private static async Task<SitesDocument> AskAsync(
-        IReadOnlyCollection<SiteId> at, ReplicationSites sites, Func<IReplicationGrain, Task<IReadOnlyList<RegisteredSite>>> ask, CancellationToken cancellationToken) =>
+        IReadOnlyCollection<SiteId> at, ReplicationSites sites, Func<IReplicationGrain, Task<IReadOnlyList<RegisteredSite>>> ask,
+        CancellationToken cancellationToken) =>
         new([.. await Task.WhenAll(at.Select(async site =>
         {
             try

@@ -30,7 +30,8 @@ internal static class RuleWarnings
         // Silos know only the definition of a generic type.
         if (rule.Match.Grain is { } grain && grainTypes.Count > 0 && !grainTypes.Contains(grain.Split('[')[0]))
             yield return new(
-                ".match.grain", $"rule '{rule.Name}' never matches: no silo has a grain type '{grain}'.{NearestName.Ask(grain, grainTypes)}");
+                ".match.grain",
+                $"rule '{rule.Name}' never matches: no silo has a grain type '{grain}'.{NearestName.Ask(grain, grainTypes)}");
         if (Parts(rule.Match.Route).FirstOrDefault(part => part != "*" && part.AsSpan().ContainsAny('*', '?')) is { } literal)
             yield return new(
                 ".match.route", $"rule '{rule.Name}' takes '{literal}' literally: * matches a whole segment, and a route has no query.");

@@ -134,7 +134,8 @@ internal static class ShiftEndpoints
     {
         await policies.ChangeAsync(AuditTrail.ActorOf(context), "traffic.shift.stop", "", policy =>
         {
-            if (policy.Shift is not { } shift || !(shift.Phase == ShiftPhase.Running || (shift.Phase != ShiftPhase.WentBack && back == "true")))
+            if (policy.Shift is not { } shift
+                || !(shift.Phase == ShiftPhase.Running || (shift.Phase != ShiftPhase.WentBack && back == "true")))
                 throw new ConflictException("no traffic is being shifted.");
             return (shift with
             {
