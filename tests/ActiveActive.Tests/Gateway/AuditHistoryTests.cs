@@ -50,7 +50,7 @@ public sealed class AuditHistoryTests(ShopGateway shop)
         var answer = await Answer.SendAsync(shop.Running.Admin, "GET", $"/admin/audit/history?{query}");
 
         Assert.Equal(400, answer.Status);
-        Assert.Contains($"{query.Split('=')[0]} is", answer.Text("detail"), StringComparison.Ordinal);
+        Assert.Contains($"{query.Split('=')[0]} must be", answer.Text("detail"), StringComparison.Ordinal);
     }
 
     private static AuditEntry Change(int n) =>

@@ -166,7 +166,7 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
         var error = await Assert.ThrowsAsync<SiteUnavailableException>(() => app.Client.GetGrain<ITrialGrain>(_key).ReadExceptAt("a", []));
 
         Assert.Equal(1, scope.Attempts);
-        Assert.Contains("limit", error.Message, StringComparison.Ordinal);
+        Assert.Contains("retry budget", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
