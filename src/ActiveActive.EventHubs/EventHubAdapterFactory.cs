@@ -6,7 +6,6 @@ using ActiveActive.EventHubs.Checkpoints;
 using ActiveActive.EventHubs.Delivery;
 using ActiveActive.EventHubs.Events;
 using ActiveActive.EventHubs.Options;
-using ActiveActive.EventHubs.Partitioning;
 using ActiveActive.EventHubs.Reading;
 using ActiveActive.EventHubs.Transport;
 using Microsoft.Extensions.DependencyInjection;
@@ -86,7 +85,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
 
     public IQueueAdapterCache GetQueueAdapterCache() => this;
 
-    public IStreamQueueMapper GetStreamQueueMapper() => _mapper ?? throw new InvalidOperationException("the adapter comes first");
+    public IStreamQueueMapper GetStreamQueueMapper() => _mapper ?? throw new InvalidOperationException("create the adapter first");
 
     public Task<IStreamFailureHandler> GetDeliveryFailureHandler(QueueId queueId)
     {
@@ -138,7 +137,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
         catch (HubUnavailableException failure)
         {
             throw new OrleansConfigurationException(
-                $"Event Hub streams '{_name}': the partitions of {_transport} could not be learned: "
+                $"Event Hub streams '{_name}': the partitions of {_transport} could not be determined: "
                 + $"{failure.Message}. Create the hub, check "
                 + $"servers and credentials, or set {nameof(_options.PartitionCount)} so that the silo starts without the hub.");
         }
@@ -173,7 +172,7 @@ internal sealed class EventHubAdapter(
             throw new InvalidOperationException(
                 $"Stream provider {name} is {options.Direction}: set {nameof(options.Direction)} to ReadWrite or WriteOnly.");
         if (token is not null)
-            throw new ArgumentException("The hub gives events their place: produce without a token.", nameof(token));
+            throw new ArgumentException("The hub assigns positions: produce without a token.", nameof(token));
         var encoding = typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) ? EventEncoding.Raw : EventEncoding.Orleans;
         var messages = events.Select(single => new HubMessage(streamId, encoding, Payload(single))).ToList();
         return messages.Count == 0 ? Task.CompletedTask : producer.SendAsync(partitions.PartitionOf(streamId), messages);
@@ -186,4 +185,39 @@ internal sealed class EventHubAdapter(
             MemoryMarshal.TryGetArray(memory, out var segment) && segment.Array!.Length == segment.Count ? segment.Array : memory.ToArray(),
         _ => serializer.SerializeToArray(single),
     };
+}
+
+/// <summary>
+/// One Orleans queue per hub partition. Queues are evenly spaced on the ring, so the ring balancer spreads them over the silos.
+/// </summary>
+internal sealed class PartitionQueueMapper : IConsistentRingStreamQueueMapper
+{
+    private readonly QueueId[] _queues;
+    private readonly IEventHubPartitioner _partitioner;
+
+    public PartitionQueueMapper(string provider, int partitions, IEventHubPartitioner partitioner)
+    {
+        _partitioner = partitioner;
+        _queues = [.. Enumerable.Range(0, partitions).Select(partition =>
+            QueueId.GetQueueId(provider, (uint)partition, (uint)((((ulong)partition << 32) + (1UL << 31)) / (ulong)partitions)))];
+    }
+
+    public int Count => _queues.Length;
+
+    public static int PartitionOf(QueueId queue) => (int)queue.GetNumericId();
+
+    public int PartitionOf(StreamId stream)
+    {
+        var partition = _partitioner.PartitionOf(stream, _queues.Length);
+        return (uint)partition < (uint)_queues.Length
+            ? partition
+            : throw new InvalidOperationException(
+                $"{_partitioner.GetType().Name} returned partition {partition} for {stream}; the hub has {_queues.Length}.");
+    }
+
+    public IEnumerable<QueueId> GetAllQueues() => _queues;
+
+    public QueueId GetQueueForStream(StreamId streamId) => _queues[PartitionOf(streamId)];
+
+    public IEnumerable<QueueId> GetQueuesForRange(IRingRange range) => _queues.Where(queue => range.InRange(queue.GetUniformHashCode()));
 }

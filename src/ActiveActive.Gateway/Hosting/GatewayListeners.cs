@@ -10,7 +10,8 @@ namespace ActiveActive.Gateway.Hosting;
 
 /// <summary>The listeners other than the public one. They borrow its services and stop first.</summary>
 internal sealed class GatewayListeners(
-    GatewaySettings settings, AdminAddress address, WebApplication admin, WebApplication? dashboard, WebApplication? names) : IAsyncDisposable
+    GatewaySettings settings, AdminAddress address, WebApplication admin, WebApplication? dashboard, WebApplication? names)
+        : IAsyncDisposable
 {
     /// <summary>The admin listener.</summary>
     public WebApplication Admin => admin;
@@ -72,11 +73,11 @@ internal static class ListenFailure
     {
         for (var cause = error; cause is not null; cause = cause.InnerException)
         {
-            if (cause is AddressInUseException) return "another process listens there; choose another port.";
+            if (cause is AddressInUseException) return "another process is listening there; choose another port.";
             if (cause is SocketException socket)
                 return socket.SocketErrorCode switch
                 {
-                    SocketError.AddressAlreadyInUse => "another process listens there; choose another port.",
+                    SocketError.AddressAlreadyInUse => "another process is listening there; choose another port.",
                     SocketError.AddressNotAvailable => "is not an address of this machine.",
                     SocketError.AccessDenied => "this process may not listen there; ports below 1024 are usually reserved.",
                     _ => null,

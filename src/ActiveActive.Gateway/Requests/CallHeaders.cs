@@ -44,7 +44,7 @@ internal sealed record CallHeaders(
     /// <summary>Reads the headers.</summary>
     /// <exception cref="InvalidRequestException">A header is invalid.</exception>
     public static CallHeaders Read(IHeaderDictionary headers, KnownSites sites, CancellationToken aborted) => new(
-        ReadSite(Single(headers, PreferSiteHeader), sites),
+        Single(headers, PreferSiteHeader) is { } site ? sites.Read(PreferSiteHeader, site) : default,
         ReadOperation(Single(headers, IdempotencyKeyHeader)),
         ReadStaleness(Single(headers, MaxStalenessHeader)),
         ReadFlag(Single(headers, AllowDuplicateHeader)),
@@ -55,15 +55,7 @@ internal sealed record CallHeaders(
     {
         var values = headers[name];
         if (StringValues.IsNullOrEmpty(values) && values.Count == 0) return null;
-        return values.Count == 1 ? values[0] : throw new InvalidRequestException(name, $"{name} is there {values.Count} times.");
-    }
-
-    private static SiteId ReadSite(string? text, KnownSites sites)
-    {
-        if (text is null) return default;
-        return SiteId.TryParse(text, out var site) && sites.Contains(site)
-            ? site
-            : throw new InvalidRequestException(PreferSiteHeader, $"{PreferSiteHeader} is one of {sites}.");
+        return values.Count == 1 ? values[0] : throw new InvalidRequestException(name, $"{name} appears {values.Count} times.");
     }
 
     private static OperationId ReadOperation(string? text)
@@ -72,7 +64,7 @@ internal sealed record CallHeaders(
         return OperationId.TryParse(text, out var operation)
             ? operation
             : throw new InvalidRequestException(
-                IdempotencyKeyHeader, $"{IdempotencyKeyHeader} is 1 to {OperationId.MaxBytes} bytes without control characters.");
+                IdempotencyKeyHeader, $"{IdempotencyKeyHeader} must be 1 to {OperationId.MaxBytes} bytes without control characters.");
     }
 
     private static TimeSpan? ReadStaleness(string? text)
@@ -82,7 +74,7 @@ internal sealed record CallHeaders(
             && milliseconds <= MaxStalenessMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new InvalidRequestException(
-                MaxStalenessHeader, $"{MaxStalenessHeader} is a number of milliseconds from 0 to {MaxStalenessMilliseconds}.");
+                MaxStalenessHeader, $"{MaxStalenessHeader} must be a number of milliseconds from 0 to {MaxStalenessMilliseconds}.");
     }
 
     private static WhenBehind ReadWhenBehind(string? text) => text?.Trim().ToLowerInvariant() switch
@@ -90,7 +82,7 @@ internal sealed record CallHeaders(
         null or "wait" => WhenBehind.WaitAndForward,
         "forward" => WhenBehind.Forward,
         "answer" => WhenBehind.Answer,
-        _ => throw new InvalidRequestException(WhenBehindHeader, $"{WhenBehindHeader} is 'wait', 'forward' or 'answer'."),
+        _ => throw new InvalidRequestException(WhenBehindHeader, $"{WhenBehindHeader} must be 'wait', 'forward' or 'answer'."),
     };
 
     private static bool? ReadFlag(string? text) => text switch
@@ -98,6 +90,82 @@ internal sealed record CallHeaders(
         null => null,
         "false" => false,
         "true" => true,
-        _ => throw new InvalidRequestException(AllowDuplicateHeader, $"{AllowDuplicateHeader} is 'true' or 'false'."),
+        _ => throw new InvalidRequestException(AllowDuplicateHeader, $"{AllowDuplicateHeader} must be 'true' or 'false'."),
     };
+}
+
+/// <summary>The headers of every response of the public listener, errors included.</summary>
+internal static class ContractHeaders
+{
+    /// <summary>Header with the site that executed the call.</summary>
+    public const string Site = "Site";
+
+    /// <summary>Header with the reason for that site.</summary>
+    public const string SiteReason = "Site-Reason";
+
+    /// <summary>Header with the session's token.</summary>
+    public const string Session = "Session";
+
+    /// <summary>Header with how stale a response may be relative to the session, in ms.</summary>
+    public const string SessionBehind = "Session-Behind";
+
+    /// <summary>Sets the headers when the response starts. Place it in front of everything that may answer.</summary>
+    /// <param name="app">The application.</param>
+    /// <param name="home">The gateway's own site.</param>
+    /// <param name="key">Signs sessions.</param>
+    /// <param name="cookie">Name of a cookie that carries the session for browsers; empty for none.</param>
+    public static IApplicationBuilder UseContractHeaders(
+        this IApplicationBuilder app, SiteId home, SessionToken.SessionKey key, string cookie) => app.Use((context, next) =>
+    {
+        var presented = context.Request.Headers[Session] is [{ } token]
+            ? token : cookie.Length > 0 ? context.Request.Cookies[cookie] : null;
+        var note = new RouteNote(home, SessionToken.ReadOrIssue(presented, key));
+        context.Features.Set(note);
+        context.Response.OnStarting(() =>
+        {
+            var headers = context.Response.Headers;
+            headers[Site] = note.Site.Value;
+            headers[SiteReason] = note.Reason;
+            var session = note.Session.ToString();
+            headers[Session] = session;
+            // A page's requests run concurrently: a read must not undo what a concurrent write recorded.
+            if (cookie.Length > 0
+                && (presented is null || !(HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))))
+                context.Response.Cookies.Append(
+                    cookie, session, new CookieOptions { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = context.Request.IsHttps });
+            if (note.Behind is { } behind) headers[SessionBehind] = behind.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture);
+            // Every response is time-dependent; an intermediate cache would give one caller another's session.
+            if (headers.CacheControl.Count == 0) headers.CacheControl = "no-store";
+            return Task.CompletedTask;
+        });
+        return next(context);
+    });
+}
+
+/// <summary>Which site executed a request and why, and what its session knows, as its response will say.</summary>
+internal sealed class RouteNote(SiteId home, SessionToken session)
+{
+    /// <summary>Reason given when no cluster was asked: the gateway answered by itself.</summary>
+    public const string ByGateway = "gateway";
+
+    /// <summary>The site whose cluster executed the call; the gateway's own while none has.</summary>
+    public SiteId Site { get; private set; } = home;
+
+    /// <summary>Why that site.</summary>
+    public string Reason { get; private set; } = ByGateway;
+
+    /// <summary>The session of the request, with what the request added to it.</summary>
+    public SessionToken Session { get; private set; } = session;
+
+    /// <summary>Notes that a write was taken by a site, or may have been.</summary>
+    public void Pinned(WritePin pin) => Session = Session.With(pin);
+
+    /// <summary>How stale the response may be relative to the session; null if it is not.</summary>
+    public TimeSpan? Behind { get; private set; }
+
+    /// <summary>Notes what the session has seen.</summary>
+    public void Seen(SessionMarks marks, TimeSpan? behind) => (Session, Behind) = (Session with { Marks = marks }, behind);
+
+    /// <summary>Notes which site was asked.</summary>
+    public void Executed(SiteId site, string reason) => (Site, Reason) = (site, reason);
 }

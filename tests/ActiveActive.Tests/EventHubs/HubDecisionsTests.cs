@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using ActiveActive.EventHubs;
 using ActiveActive.EventHubs.Checkpoints;
 using ActiveActive.EventHubs.Options;
-using ActiveActive.EventHubs.Partitioning;
 using ActiveActive.EventHubs.Reading;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -121,9 +120,9 @@ public sealed class HubDecisionsTests
             options => (options.ConnectionString, options.Hub) = (Azure, "replication") },
         { "set ConnectionString (Azure Event Hubs) or BootstrapServers", options => options.BootstrapServers = null },
         { "set Hub", options => options.Hub = null },
-        { "SharedAccessSignature does not open the Kafka endpoint: set Protocol to Amqp", options => (options.BootstrapServers,
+        { "SharedAccessSignature is not accepted by the Kafka endpoint: set Protocol to Amqp", options => (options.BootstrapServers,
             options.ConnectionString) = (null, "Endpoint=sb://x.y/;SharedAccessSignature=SharedAccessSignature sr=c2VjcmV0") },
-        { "EntityPath is there twice",
+        { "EntityPath appears twice",
             options => (options.Hub, options.ConnectionString) = (null, $"{Azure};EntityPath=returns") },
         { "BootstrapServers is for Kafka", options => options.Protocol = HubProtocol.Amqp },
         { "set ConnectionString, or Namespace with a Credential",

@@ -28,17 +28,15 @@ internal static class ReplicationEndpoints
     private static async Task<IResult> DigestAsync(
         string? site, string? partition, string? after, KnownSites known, ReplicationSites sites, CancellationToken aborted)
     {
-        var number = int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed)
-            && parsed < DigestPage.Partitions
-            ? parsed
-            : throw new InvalidRequestException("partition", $"partition is an integer from 0 to {DigestPage.Partitions - 1}.");
+        var number = QueryValues.Integer("partition", partition, 0, DigestPage.Partitions - 1);
         return Results.Json(
-            await sites.At(Find(site, known)).GetDigestsAsync(number, after ?? "").WaitAsync(aborted), ReplicationJson.Default.DigestPage);
+            await sites.At(known.Read("site", site)).GetDigestsAsync(number, after ?? "").WaitAsync(aborted),
+            ReplicationJson.Default.DigestPage);
     }
 
     private static async Task<IResult> ListAsync(
         string? site, string? after, KnownSites known, ReplicationSites sites, CancellationToken aborted) =>
-        Results.Json(await sites.At(Find(site, known)).ListParkedAsync(after ?? "", ParkedPage.MaxEvents).WaitAsync(aborted),
+        Results.Json(await sites.At(known.Read("site", site)).ListParkedAsync(after ?? "", ParkedPage.MaxEvents).WaitAsync(aborted),
             ReplicationJson.Default.ParkedPage);
 
     private static async Task<IResult> ActAsync(
@@ -46,7 +44,7 @@ internal static class ReplicationEndpoints
         Func<IReplicationGrain, int, string, Task<ParkedResult>> act)
     {
         var asked = await JsonBody.ReadAsync(context.Request, ParkedAct.Read);
-        var site = sites.At(Find(asked.Site, known));
+        var site = sites.At(known.Read("site", asked.Site));
         var target = asked.Partition is { } one
             ? string.Create(CultureInfo.InvariantCulture, $"{asked.Site}/{one}/{asked.Id}") : asked.Site;
         using var record = audit.Begin(AuditTrail.ActorOf(context), action, target, null, null, ReplicationJson.Default.ParkedResults);
@@ -77,10 +75,6 @@ internal static class ReplicationEndpoints
         else record.Failed(CallOutcome.NotApplied, "there is no such parked event");
         return Results.Json(new ParkedResults(done, next), ReplicationJson.Default.ParkedResults);
     }
-
-    private static SiteId Find(string? text, KnownSites known) =>
-        SiteId.TryParse(text, out var site) && known.Contains(site)
-        ? site : throw new InvalidRequestException("site", $"site is one of {known}.");
 }
 
 /// <summary>Queries the sites' replication status. All viewers share the combined report.</summary>
@@ -146,9 +140,64 @@ internal sealed record ParkedAct(string Site, int? Partition, string? Id, string
         }
 
         if (one.Value.ValueKind != System.Text.Json.JsonValueKind.Number || !one.Value.TryGetInt32(out var partition))
-            throw new InvalidRequestException("partition", $"partition is an integer from 0 to {DigestPage.Partitions - 1}.");
+            throw new InvalidRequestException("partition", $"partition must be an integer from 0 to {DigestPage.Partitions - 1}.");
         return new ParkedAct(site, partition, fields.Key("id"), "");
     }
 
     private static InvalidRequestException NoText(string name) => new(name, $"{name} is a string.");
+}
+
+/// <summary>
+/// <c>POST /admin/replication/repair</c>: compares a site with the others now, and repairs differences. Without a partition, it goes
+/// through them in turn for a few seconds and returns where to resume.
+/// </summary>
+internal static class RepairEndpoint
+{
+    private const int AtOnce = 4;
+
+    /// <summary>No further partition is started after this, so a request ends however much there is to repair.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    public static async Task<IResult> RepairAsync(
+        HttpContext context, KnownSites known, ReplicationSites sites, AuditTrail audit, TimeProvider time)
+    {
+        var (site, partition, from) = await JsonBody.ReadAsync(context.Request, Read);
+        var id = known.Read("site", site);
+        var (grain, peers) = (sites.At(id), known.All.Where(peer => peer != id).ToArray());
+        var target = partition is { } only
+            ? string.Create(CultureInfo.InvariantCulture, $"{site}/{only}")
+            : string.Create(CultureInfo.InvariantCulture, $"{site} from {from}");
+        using var record = audit.Begin(
+            AuditTrail.ActorOf(context), "replication.repair", target, null, null, ReplicationJson.Default.RepairResults);
+        var (started, next, end) = (time.GetTimestamp(), partition ?? from, partition + 1 ?? DigestPage.Partitions);
+        var done = new List<RepairResult>();
+        try
+        {
+            while (next < end && time.GetElapsedTime(started) < Patience)
+            {
+                var portion = Enumerable.Range(next, Math.Min(AtOnce, end - next)).ToArray();
+                done.AddRange(await Task.WhenAll(portion.SelectMany(p => peers.Select(peer => grain.RepairAsync(p, peer)))));
+                // Resume with what took too long.
+                next = done.Find(d => !d.IsComplete)?.Partition ?? next + portion.Length;
+                if (done.Exists(d => !d.IsComplete)) break;
+            }
+        }
+        catch (Exception error)
+        {
+            // Also record what was repaired before the failure.
+            record.Failed(CallOutcome.Unknown, error.Message, new RepairResults(done, next), ReplicationJson.Default.RepairResults);
+            throw;
+        }
+
+        var results = new RepairResults(done, next < end ? next : null);
+        record.Done(results, ReplicationJson.Default.RepairResults);
+        return Results.Json(results, ReplicationJson.Default.RepairResults);
+    }
+
+    private static (string Site, int? Partition, int From) Read(JsonFields fields)
+    {
+        const int Last = DigestPage.Partitions - 1;
+        return (fields.String("site"), fields.Has("partition") ? (int?)fields.IntegerOrNull("partition", 0, Last) : null,
+            fields.Has("from") ? (int?)fields.IntegerOrNull("from", 0, Last) ?? 0 : 0);
+    }
 }

@@ -14,8 +14,7 @@ internal sealed record ShiftRequest(TrafficShift Shift, bool IsForced)
     /// <exception cref="InvalidRequestException">A member is invalid.</exception>
     public static ShiftRequest Read(JsonFields fields, KnownSites sites, DateTimeOffset now)
     {
-        if (!SiteId.TryParse(fields.String("to"), out var to) || !sites.Contains(to))
-            throw new InvalidRequestException("to", $"to is one of {sites}.");
+        var to = sites.Read("to", fields.String("to"));
         var match = new MatchDocument
         {
             Route = Text(fields, "route"), Grain = Text(fields, "grain"), Key = Text(fields, "key"), KeyFrom = Text(fields, "keyFrom"),
@@ -52,11 +51,11 @@ internal sealed record ShiftRequest(TrafficShift Shift, bool IsForced)
     public static IEnumerable<int> ReadShares(System.Text.Json.JsonElement? value)
     {
         if (value is not { ValueKind: System.Text.Json.JsonValueKind.Array } shares)
-            throw new InvalidRequestException("share", "share is an array of percentages, one a step: [10, 50, 100].");
+            throw new InvalidRequestException("share", "share must be an array of percentages, one per step: [10, 50, 100].");
         if (shares.GetArrayLength() is 0 or > TrafficShift.MaxSteps)
             throw new InvalidRequestException("share", $"a shift has 1 to {TrafficShift.MaxSteps} steps.");
         return [.. shares.EnumerateArray().Select(share =>
             share.ValueKind == System.Text.Json.JsonValueKind.Number && share.TryGetInt32(out var percent) && percent is >= 0 and <= 100
-                ? percent : throw new InvalidRequestException("share", "a share is a whole number of percent from 0 to 100."))];
+                ? percent : throw new InvalidRequestException("share", "a share must be a whole percentage from 0 to 100."))];
     }
 }
