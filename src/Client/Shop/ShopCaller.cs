@@ -265,6 +265,7 @@ internal sealed class ShopCaller : IDisposable
     {
         /// <summary>Where attempts may have been applied. Null is any site: a gateway need not route to its own.</summary>
         private readonly List<string?> _inDoubtAt = [];
+        private string? _lastSite;
 
         public int Attempts { get; set; }
 
@@ -276,7 +277,7 @@ internal sealed class ShopCaller : IDisposable
 
         public void Add(AttemptResult failed, string? site)
         {
-            LastDetail = failed.Detail;
+            (LastDetail, _lastSite) = (failed.Detail, site);
             if (failed.Outcome != CallOutcome.NotApplied) _inDoubtAt.Add(site);
         }
 
@@ -291,7 +292,7 @@ internal sealed class ShopCaller : IDisposable
             var message = MayBeApplied && last.Outcome == CallOutcome.NotApplied
                 ? $"{last.Detail} An earlier sending may have been applied."
                 : last.Detail;
-            return new ShopCallException(slug, outcome, message, last.Status, last.Field, Attempts, last.Cause);
+            return new ShopCallException(slug, outcome, message, last.Status, last.Field, Attempts, last.Cause) { Site = _lastSite };
         }
     }
 }
@@ -361,6 +362,9 @@ public sealed class ShopCallException : ActiveActiveException
 
     /// <summary>How often the call was sent.</summary>
     public int Attempts { get; }
+
+    /// <summary>The site of the last attempt; null if unknown.</summary>
+    internal string? Site { get; init; }
 }
 
 /// <summary>Who answered a call, and what it took.</summary>

@@ -77,7 +77,7 @@ internal static class ChaosCommand
         runs.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<int?>() is < 1 or > MostRuns)
-                result.AddError($"--runs is out of range: 1 to {MostRuns} is legal.");
+                result.AddError($"--runs must be from 1 to {MostRuns}.");
         });
         faults.Validators.Add(result =>
         {
@@ -91,7 +91,7 @@ internal static class ChaosCommand
         plant.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is { } name && !Plants.ContainsKey(name))
-                result.AddError($"--plant is one of {string.Join(", ", Plants.Keys)}.");
+                result.AddError($"--plant must be one of {string.Join(", ", Plants.Keys)}.");
         });
         var command = new Command(
             "chaos", "Clients in both sites of a fresh world under a seeded nemesis, then healing and checks of the recorded histories. "

@@ -16,7 +16,7 @@ internal static class SecondsOption
         if (seconds >= least && seconds <= most) return (T)(object)seconds.Value;
         result.AddError(seconds is null
             ? $"{option.Name} takes a time such as 30s or 10m, or a number such as 7.5, with a point; got '{text}'."
-            : string.Create(CultureInfo.InvariantCulture, $"{option.Name} is out of range: {least} to {most} seconds is legal."));
+            : string.Create(CultureInfo.InvariantCulture, $"{option.Name} must be from {least} to {most} seconds."));
         return default;
     };
 }

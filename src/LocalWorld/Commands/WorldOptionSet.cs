@@ -70,16 +70,16 @@ internal sealed class WorldOptionSet
         _profile.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string>() is not (WorldOptions.Embedded or WorldOptions.Services))
-                result.AddError($"--profile is one of {WorldOptions.Embedded}, {WorldOptions.Services}.");
+                result.AddError($"--profile must be one of {WorldOptions.Embedded}, {WorldOptions.Services}.");
         });
         _silos.Validators.Add(result =>
         {
             if (result.Tokens.Count > 0 && result.GetValueOrDefault<int>() is < 1 or > WorldOptions.MaxSilos)
-                result.AddError($"--silos is out of range: 1 to {WorldOptions.MaxSilos} is legal.");
+                result.AddError($"--silos must be from 1 to {WorldOptions.MaxSilos}.");
         });
         _port.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<int?>() is < 1 or > 65435) result.AddError("--port is out of range: 1 to 65435 is legal.");
+            if (result.GetValueOrDefault<int?>() is < 1 or > 65435) result.AddError("--port must be from 1 to 65435.");
         });
         foreach (var settings in (Option<string[]>[])[_siloSettings, _gatewaySettings])
             settings.Validators.Add(result =>

@@ -37,7 +37,7 @@ internal sealed class Shopper(WorldClients world, string site, TimeProvider time
     /// <param name="call">Makes the call.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <param name="operation">The id of a write that was sent before; by default a new one.</param>
-    /// <exception cref="ShopCallException">It was rejected.</exception>
+    /// <exception cref="ShopCallException">The site rejected it.</exception>
     /// <exception cref="StepFailedException">The site did not serve it in time.</exception>
     public async Task<T> AtHomeAsync<T>(
         Func<ShopHttpClient, ShopCallOptions, Task<ShopAnswer<T>>> call, CancellationToken cancellationToken, string? operation = null)
@@ -54,7 +54,7 @@ internal sealed class Shopper(WorldClients world, string site, TimeProvider time
                 answer = await call(Shop, options);
                 return answer.Served.Site == site ? null : $"site '{answer.Served.Site}' answered ({answer.Served.Reason})";
             }
-            catch (ShopCallException error) when (error.Status is null or 429 or >= 500)
+            catch (ShopCallException error) when (error.Status is null or 429 or >= 500 || (error.Site ?? site) != site)
             {
                 return error.Message;
             }

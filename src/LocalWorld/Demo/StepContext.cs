@@ -94,7 +94,7 @@ internal sealed class StepContext : IDisposable
         });
         try
         {
-            var served = (await shop.ListProductsAsync(call: new() { PreferSite = preferSite }, cancellationToken: cancellationToken)).Served;
+            var served = (await shop.ListProductsAsync(null, null, new() { PreferSite = preferSite }, cancellationToken)).Served;
             return (served.Site, served.Reason) == (site, reason) ? null : $"site '{served.Site}' answered ({served.Reason})";
         }
         catch (ShopCallException error)

@@ -53,6 +53,25 @@ public sealed class CartCheckTests
         Assert.All(stub.Requests, r => Assert.Equal(("write", "a", "false"), (r.Key, r.Prefer, r.Duplicate)));
     }
 
+    [Fact]
+    public async Task AtHome_AnotherSiteSaysNotFound_AsksAgain()
+    {
+        await using var stub = await StubShop.StartAsync();
+        stub.Before = async (http, number) =>
+        {
+            if (number > 1) return false;
+            http.Response.Headers["Site"] = "b";
+            await StubShop.ProblemAsync(http, 404, ErrorSlugs.NotFound, "not-applied");
+            return true;
+        };
+        using var world = WorldOf(stub);
+        using var shopper = new Shopper(world, "a", TimeProvider.System);
+
+        await shopper.AtHomeAsync((shop, call) => shop.GetCartAsync("cart", call), TestContext.Current.CancellationToken);
+
+        Assert.Equal(2, stub.Requests.Count);
+    }
+
     private static async Task<Exception?> FailureAsync(long held, Func<Shopper, Task> check)
     {
         var state = new StubShop.State();

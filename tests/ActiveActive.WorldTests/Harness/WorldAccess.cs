@@ -13,6 +13,8 @@ namespace ActiveActive.WorldTests.Harness;
 /// <summary>What a user of a world that runs needs: its addresses, its key, and a client.</summary>
 internal sealed class WorldAccess : IDisposable
 {
+    private readonly IReadOnlyDictionary<string, TestCaller> _callers;
+
     private WorldAccess(WorldDocument world, string control, string key)
     {
         World = world;
@@ -22,6 +24,7 @@ internal sealed class WorldAccess : IDisposable
             world.Gateways.ToDictionary(g => g.Site, g => g.Endpoint), world.Gateways.ToDictionary(g => g.Site, g => g.OperationsUrl!),
             key);
         Clients = new WorldClients(Addresses, TimeProvider.System);
+        _callers = Clients.Callers();
     }
 
     /// <summary>The document as it was when the world had become whole.</summary>
@@ -81,13 +84,10 @@ internal sealed class WorldAccess : IDisposable
         }
     }
 
-    /// <summary>Makes a call as a caller of a site would: it retries an attempt that may succeed later, for a while.</summary>
-    public Task<GatewayReply> CallAsync(string site, GatewayCall call, CancellationToken stop)
-    {
-        var caller = Clients.CallerAt(site);
-        return new Polling(TimeProvider.System, TimeSpan.FromSeconds(20), TimeSpan.FromMilliseconds(200))
-            .UntilAsync(() => caller.SendAsync(call, stop), IsFinal, stop);
-    }
+    /// <summary>Calls as a caller of a site would: it prefers that site at either gateway, and retries for a while.</summary>
+    public Task<GatewayReply> CallAsync(string site, GatewayCall call, CancellationToken stop) =>
+        new Polling(TimeProvider.System, TimeSpan.FromSeconds(20), TimeSpan.FromMilliseconds(200))
+            .UntilAsync(() => _callers[site].SendAsync(call with { PreferSite = site }, stop), IsFinal, stop);
 
     /// <summary>Makes a call, and retries until this very site gives a final response.</summary>
     public Task<GatewayReply> CallAtAsync(string site, GatewayCall call) => Until.AnswerAsync(

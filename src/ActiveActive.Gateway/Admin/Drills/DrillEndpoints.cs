@@ -46,19 +46,16 @@ internal static class DrillEndpoints
         {
             { ValueKind: JsonValueKind.String } name => library.Find(name.GetString()!),
             { ValueKind: JsonValueKind.Object } own => library.Admit(own),
-            _ => throw new InvalidRequestException("drill", "drill is the name of a drill, or a drill."),
+            _ => throw new InvalidRequestException("drill", "drill must be a drill's name or its definition."),
         };
-        SiteId? site = null;
-        if (fields.Has("site"))
-            site = SiteId.TryParse(fields.String("site"), out var named) && sites.Contains(named)
-                ? named : throw new InvalidRequestException("site", $"site is one of {sites}.");
+        SiteId? site = fields.Has("site") ? sites.Read("site", fields.String("site")) : null;
         return new DrillRequest(drill, site, Flag("practice"), Flag("force"));
 
         bool Flag(string name) => fields.Any(name) is { } value && value.ValueKind switch
         {
             JsonValueKind.True => true,
             JsonValueKind.False => false,
-            _ => throw new InvalidRequestException(name, $"{name} is true or false."),
+            _ => throw new InvalidRequestException(name, $"{name} must be true or false."),
         };
     }
 

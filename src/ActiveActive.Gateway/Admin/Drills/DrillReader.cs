@@ -120,13 +120,13 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
     }
 
     private SiteId Site(JsonFields fields, string name) => SiteId.TryParse(Text(fields, name), out var to) && sites.Contains(to)
-        ? to : throw new InvalidRequestException(name, $"{name} is one of {sites}, or {{site}} or {{other}}.");
+        ? to : throw new InvalidRequestException(name, $"{name} must be one of {sites}, or {{site}} or {{other}}.");
 
     private static bool Flag(JsonFields fields, string name) => fields.Any(name) switch
     {
         null or { ValueKind: JsonValueKind.False } => false,
         { ValueKind: JsonValueKind.True } => true,
-        _ => throw new InvalidRequestException(name, $"{name} is true or false."),
+        _ => throw new InvalidRequestException(name, $"{name} must be true or false."),
     };
 
     private static TimeSpan? Time(JsonFields fields, string name, TimeSpan least, TimeSpan most)

@@ -88,7 +88,9 @@ internal sealed class CartLoad : IDisposable
         }
 
         var own = $"{_name}-{shopper.Site}";
-        var call = CallAsync(shopper, $"{own}-{number % CartsOfASite}", number % WriteEvery == 0 ? $"{own}-{number}" : null, due);
+        // Half of the calls leave the site to the gateway, as most users' calls do.
+        var options = number % 2 == 0 ? shopper.Anywhere : shopper.Anywhere with { PreferSite = null };
+        var call = CallAsync(shopper, options, $"{own}-{number % CartsOfASite}", number % WriteEvery == 0 ? $"{own}-{number}" : null, due);
         _underWay[call] = due;
         call.ContinueWith(
             done => _underWay.TryRemove(done, out _), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
@@ -96,13 +98,13 @@ internal sealed class CartLoad : IDisposable
     }
 
     /// <summary>Adds to a cart under an id; without one, reads it.</summary>
-    private async Task CallAsync(Shopper shopper, string cart, string? write, long due)
+    private async Task CallAsync(Shopper shopper, ShopCallOptions options, string cart, string? write, long due)
     {
         try
         {
             var served = (await (write is null
-                ? shopper.Shop.GetCartAsync(cart, shopper.Anywhere)
-                : shopper.Shop.AddToCartAsync(cart, Line, shopper.Anywhere with { Operation = OperationId.Parse(write) }))).Served;
+                ? shopper.Shop.GetCartAsync(cart, options)
+                : shopper.Shop.AddToCartAsync(cart, Line, options with { Operation = OperationId.Parse(write) }))).Served;
             Record(served.Site, served.MayBeDuplicate);
             _samples.Enqueue(new CallSample(due, _time.GetElapsedTime(due), served.Attempts, true, served.RetriedAfter));
         }

@@ -33,6 +33,17 @@ internal sealed class SiteReturnStep(string site, string survivor) : IDemoStep
             cancellationToken);
         step.MeasureSince("completeAfterSeconds", began);
         await step.RecoveredAsync(began, cancellationToken);
-        await ShopStep.VerifyAsync(step.Tour.Purchases[site], step.Shoppers[site], cancellationToken);
+
+        // The step's shoppers left the site's gateway while it was down; new ones start there.
+        await step.UntilAsync($"gateway-{site} to take a write", () => WriteAsync(step, cancellationToken), cancellationToken);
+        using var shopper = step.NewShopper(site);
+        await ShopStep.VerifyAsync(step.Tour.Purchases[site], shopper, cancellationToken);
+    }
+
+    private async Task<string?> WriteAsync(StepContext step, CancellationToken cancellationToken)
+    {
+        using var shopper = step.NewShopper(site);
+        var served = (await shopper.Shop.AddViewAsync(step.Tour.Purchases[site].Sku, shopper.Anywhere, cancellationToken)).Served;
+        return served.Attempts == 1 && served.Site == site ? null : served.RetriedAfter ?? $"site '{served.Site}' took it";
     }
 }
