@@ -1,5 +1,5 @@
+using System.Collections.Concurrent;
 using System.CommandLine;
-using System.Diagnostics;
 using System.Globalization;
 
 namespace ActiveActive.Simulation.Replicated;
@@ -9,14 +9,12 @@ internal static class ReplicatedCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int>("--seed")
-        { Description = "Seed of the first schedule; the others follow.", DefaultValueFactory = _ => 1 };
-        var schedules = new Option<int>("--schedules") { Description = "Most schedules to run.", DefaultValueFactory = _ => int.MaxValue };
-        var seconds = new Option<double>("--seconds")
-        { Description = "Longest time to run, in seconds.", DefaultValueFactory = _ => double.MaxValue };
+        var seed = ScheduleRunner.Seed();
+        var schedules = ScheduleRunner.Schedules();
+        var seconds = ScheduleRunner.Seconds();
         var mutant = new Option<ReplicatedMutant>("--mutant") { Description = "A mistake to plant." };
-        var silos = new Option<int>("--silos") { Description = "Silos per site.", DefaultValueFactory = _ => 2 };
-        var workers = new Option<int>("--workers") { Description = "Schedules at the same time.", DefaultValueFactory = _ => 1 };
+        var silos = ScheduleRunner.Silos();
+        var workers = ScheduleRunner.Workers();
         var tombstones = new Option<bool>("--tombstones")
         { Description = "With grains that are emptied and made again, and collection of tombstones." };
         var memory = new Option<bool>("--memory")
@@ -24,7 +22,7 @@ internal static class ReplicatedCommand
         var known = new Option<bool>("--no-background")
         { Description = "The sites compare what they hold only when something is known to be missing." };
         var taking = new Option<bool>("--no-giving") { Description = "A site that compares takes what it lacks, and gives nothing." };
-        var trace = new Option<bool>("--trace") { Description = "Print the events of the first schedule." };
+        var trace = ScheduleRunner.Trace();
         var command = new Command(
             "replicated", "Replicated state: one-commit writes, shipping, merging, repair.") { seed, schedules, seconds, silos, mutant,
             workers, tombstones, memory, known, taking, trace };
@@ -37,7 +35,7 @@ internal static class ReplicatedCommand
                 Tombstones = result.GetValue(tombstones), Memory = result.GetValue(memory), Trace = result.GetValue(trace),
                 Background = !result.GetValue(known), Gives = !result.GetValue(taking)
             };
-            if (!options.Trace) return Campaign(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));
+            if (!options.Trace) return Run(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));
             var outcome = ReplicatedSimulation.Run(options);
             foreach (var line in outcome.Trace) Console.Out.WriteLine(line);
             Console.Out.WriteLine(outcome.Violation ?? $"all invariants held, digest {outcome.Digest:x16}");
@@ -46,44 +44,31 @@ internal static class ReplicatedCommand
         return command;
     }
 
-    private static int Campaign(ReplicatedOptions options, int schedules, double seconds, int workers)
+    private static int Run(ReplicatedOptions options, int schedules, double seconds, int workers)
     {
-        var watch = Stopwatch.StartNew();
         var gate = new Lock();
-        var failed = new List<ReplicatedResult>();
-        var removed = 0;
-        long events = 0, acknowledged = 0, merges = 0, gaps = 0, incarnations = 0;
-        var (next, count) = (0, 0);
-        Task.WaitAll([.. Enumerable.Range(0, workers).Select(_ => Task.Run(() =>
+        var failed = new ConcurrentQueue<ReplicatedResult>();
+        long count = 0, events = 0, acknowledged = 0, merges = 0, removed = 0, gaps = 0, incarnations = 0;
+        var elapsed = ScheduleRunner.Run(schedules, seconds, workers, () => !failed.IsEmpty, index =>
         {
-            while (watch.Elapsed.TotalSeconds < seconds)
+            var result = ReplicatedSimulation.Run(options with { Seed = options.Seed + index });
+            if (result.Violation is not null) failed.Enqueue(result);
+            lock (gate)
             {
-                lock (gate)
-                {
-                    if (failed.Count > 0) return;
-                }
-
-                var index = Interlocked.Increment(ref next) - 1;
-                if (index >= schedules) return;
-                var result = ReplicatedSimulation.Run(options with { Seed = options.Seed + index });
-                lock (gate)
-                {
-                    count++;
-                    events += result.Events;
-                    acknowledged += result.Acknowledged;
-                    merges += result.Merges;
-                    removed += result.Removed;
-                    gaps += result.Gaps;
-                    incarnations += result.Incarnations;
-                    if (result.Violation is not null) failed.Add(result);
-                }
+                count++;
+                events += result.Events;
+                acknowledged += result.Acknowledged;
+                merges += result.Merges;
+                removed += result.Removed;
+                gaps += result.Gaps;
+                incarnations += result.Incarnations;
             }
-        }))]);
+        });
         Console.Out.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{count} schedules in {watch.Elapsed.TotalSeconds:f1} s ({count / watch.Elapsed.TotalSeconds:f1}/s): {events} events, "
+            $"{count} schedules in {elapsed.TotalSeconds:f1} s ({count / elapsed.TotalSeconds:f1}/s): {events} events, "
             + $"{acknowledged} writes acknowledged, {merges} merges, {gaps} gaps, {incarnations} stores that lost data, "
             + $"{removed} grains removed."));
         foreach (var failure in failed) Console.Out.WriteLine($"seed {failure.Seed}: {failure.Violation}");
-        return failed.Count > 0 || count == 0 ? 1 : 0;
+        return !failed.IsEmpty || count == 0 ? 1 : 0;
     }
 }

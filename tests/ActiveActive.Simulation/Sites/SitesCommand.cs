@@ -8,9 +8,9 @@ internal static class SitesCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int>("--seed") { Description = "Seed of the first schedule; the others follow.", DefaultValueFactory = _ => 1 };
-        var schedules = new Option<int>("--schedules") { Description = "Most schedules to run.", DefaultValueFactory = _ => int.MaxValue };
-        var seconds = new Option<double>("--seconds") { Description = "Begin none after so many seconds.", DefaultValueFactory = _ => 60 };
+        var seed = ScheduleRunner.Seed();
+        var schedules = ScheduleRunner.Schedules();
+        var seconds = ScheduleRunner.Seconds(60);
         var trace = new Option<bool>("--trace") { Description = "Print what breaks, and what the silos log." };
         var command = new Command("sites", "Whole silos of two sites in memory, with both kinds of state.") { seed, schedules, seconds, trace };
         command.SetAction((result, cancellationToken) => RunAsync(

@@ -19,6 +19,7 @@ internal sealed class SimulatedSilo
     private readonly Dictionary<GroupId, HostedGroup> _hosted = [];
     private readonly Dictionary<GroupId, (LogCopy Log, GroupState State)> _earlyCopies = [];
     private readonly SiloOwnership _ownership;
+    private readonly ArbiterMutations _mutations;
     private TimeSpan _clockShift;
     private long _pauseAfterSend;
     private bool _diesWithinWrite;
@@ -31,6 +32,7 @@ internal sealed class SimulatedSilo
         _offset = _world.Between(0, 1_000_000);
         _ownership = new SiloOwnership(
             new SiloIncarnation(site, name, $"{name}.{run}"), simulation.Sites, simulation.TimingsOf(site), simulation.Limits);
+        _mutations = new ArbiterMutations(simulation, site, name);
         _world.At(_world.Between(0, 200), Tick);
     }
 
@@ -212,7 +214,7 @@ internal sealed class SimulatedSilo
         switch (output)
         {
             case ReadOwnership read:
-                _simulation.Arbiter.Read(Site, answer => Run(() => _ownership.OnRead(read.Request, Doctor(answer), MachineNow)));
+                _simulation.Arbiter.Read(Site, answer => Run(() => _ownership.OnRead(read.Request, _mutations.Doctor(answer), MachineNow)));
                 break;
             case CommitOwnership commit:
                 Commit(commit);
@@ -239,7 +241,7 @@ internal sealed class SimulatedSilo
 
     private void Commit(CommitOwnership commit)
     {
-        var transaction = Tamper(commit.Transaction);
+        var transaction = _mutations.Tamper(commit.Transaction);
         foreach (var write in transaction.Writes) _simulation.Invariants.OnClaim(_ownership.Self, write);
         var sentAt = Now;
         var isAnswered = false;
@@ -252,7 +254,7 @@ internal sealed class SimulatedSilo
             // Planted: the machine's clock is set back by the time the answer took, which is to count the lease from the answer.
             if (_simulation.Options.Mutant == Mutant.DeadlineFromAnswer && outcome.Status == ArbiterCommitStatus.Committed)
                 _clockShift = Now - sentAt;
-            _ownership.OnCommit(commit.Request, Doctor(outcome), MachineNow);
+            _ownership.OnCommit(commit.Request, _mutations.Doctor(outcome), MachineNow);
         });
         if (_simulation.Links.IsCut(Site.Value, Links.Arbiter) && _world.Chance(0.5))
         {
@@ -369,46 +371,4 @@ internal sealed class SimulatedSilo
 
     private void Answer(ClientRequest request, ClientAnswer answer) =>
         _world.At(_world.Between(0.1, 3), () => request.Client.Take(request, answer));
-
-    /// <summary>Planted: the own store is shown in every set, or that take-overs need no word of an operator.</summary>
-    private ArbiterEntry Doctor(ArbiterEntry entry)
-    {
-        if (_simulation.Options.Mutant == Mutant.TakeOverUnasked && entry.Key == OwnershipKeys.TakeOvers)
-            return entry with { Value = OwnershipRecords.Encode(TakeOverRule.Initial) };
-        if (_simulation.Options.Mutant != Mutant.TakeOverFromOutside || !entry.Exists || !OwnershipKeys.TryParseGroup(entry.Key, out _))
-            return entry;
-        var record = OwnershipRecords.DecodeGroup(entry.Value.Span);
-        return record.Holder?.Site == Site || record.InSync.Any(m => m.Site == Site)
-            ? entry
-            : entry with { Value = OwnershipRecords.Encode(record with { InSync = [.. record.InSync, _simulation.Store(Site).Member] }) };
-    }
-
-    private ArbiterRead Doctor(ArbiterRead read) => read with { Entries = [.. read.Entries.Select(Doctor)] };
-
-    private ArbiterCommit Doctor(ArbiterCommit commit) => commit with { Current = [.. commit.Current.Select(Doctor)] };
-
-    private ArbiterTransaction Tamper(ArbiterTransaction transaction)
-    {
-        if (_simulation.Options.Mutant is not (Mutant.TakeOverWithoutTombstone or Mutant.TakeOverKeepsLostSite)) return transaction;
-        var own = OwnershipKeys.Session(Site, Name);
-        var tampered = ArbiterTransaction.Empty;
-        foreach (var write in transaction.Writes)
-        {
-            var value = write.Value;
-            if (_simulation.Options.Mutant == Mutant.TakeOverWithoutTombstone && write.Key != own
-                && OwnershipKeys.TryParseSession(write.Key, out _, out _)) continue;
-            if (_simulation.Options.Mutant == Mutant.TakeOverKeepsLostSite && write.Kind == ArbiterWriteKind.Put
-                && OwnershipKeys.TryParseGroup(write.Key, out _))
-            {
-                var before = _simulation.Arbiter.Register.Read(write.Key);
-                var (old, next) = (OwnershipRecords.DecodeGroup(before.Value.Span), OwnershipRecords.DecodeGroup(value.Span));
-                if (old.Epoch < next.Epoch) value = OwnershipRecords.Encode(next with { InSync = old.InSync });
-            }
-
-            tampered = write.Kind == ArbiterWriteKind.Put
-                ? tampered.Put(write.Key, write.Expected, value) : tampered.Expect(write.Key, write.Expected);
-        }
-
-        return tampered;
-    }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 
 namespace ActiveActive.Simulation.Strong;
 
@@ -8,17 +7,15 @@ internal static class StrongCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int>("--seed")
-        { Description = "Seed of the first schedule; the others follow.", DefaultValueFactory = _ => 1 };
-        var schedules = new Option<int>("--schedules") { Description = "Most schedules to run.", DefaultValueFactory = _ => int.MaxValue };
-        var seconds = new Option<double>("--seconds")
-        { Description = "Longest time to run, in seconds.", DefaultValueFactory = _ => double.MaxValue };
+        var seed = ScheduleRunner.Seed();
+        var schedules = ScheduleRunner.Schedules();
+        var seconds = ScheduleRunner.Seconds();
         var mutant = new Option<Mutant>("--mutant") { Description = "A mistake to plant." };
         var forgets = new Option<bool>("--arbiter-forgets") { Description = "The arbiter may lose its last transactions." };
-        var silos = new Option<int>("--silos") { Description = "Silos per site.", DefaultValueFactory = _ => 2 };
+        var silos = ScheduleRunner.Silos();
         var groups = new Option<int>("--groups") { Description = "Ownership groups.", DefaultValueFactory = _ => 2 };
-        var workers = new Option<int>("--workers") { Description = "Schedules at the same time.", DefaultValueFactory = _ => 1 };
-        var trace = new Option<bool>("--trace") { Description = "Print the events of the first schedule." };
+        var workers = ScheduleRunner.Workers();
+        var trace = ScheduleRunner.Trace();
         var command = new Command(
             "strong", "Strong state: ownership, fencing, synchronous replication.") { seed, schedules, seconds, silos, groups, mutant,
             forgets, workers, trace };
@@ -31,7 +28,7 @@ internal static class StrongCommand
                 ArbiterForgets = result.GetValue(forgets),
                 Trace = result.GetValue(trace),
             };
-            if (!options.Trace) return Campaign(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));
+            if (!options.Trace) return Run(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));
             var outcome = StrongSimulation.Run(options);
             foreach (var line in outcome.Trace) Console.Out.WriteLine(line);
             Console.Out.WriteLine(outcome.Violation ?? $"all invariants held, digest {outcome.Digest:x16}");
@@ -40,22 +37,12 @@ internal static class StrongCommand
         return command;
     }
 
-    private static int Campaign(StrongOptions options, int schedules, double seconds, int workers)
+    private static int Run(StrongOptions options, int schedules, double seconds, int workers)
     {
-        var watch = Stopwatch.StartNew();
         var totals = new CampaignTotals();
-        var next = 0;
-        var threads = Enumerable.Range(0, workers).Select(_ => Task.Run(() =>
-        {
-            while (watch.Elapsed.TotalSeconds < seconds && !totals.HasFailed)
-            {
-                var index = Interlocked.Increment(ref next) - 1;
-                if (index >= schedules) return;
-                totals.Add(StrongSimulation.Run(options with { Seed = options.Seed + index }));
-            }
-        })).ToArray();
-        Task.WaitAll(threads);
-        Console.Out.WriteLine(totals.Report(watch.Elapsed));
+        var elapsed = ScheduleRunner.Run(schedules, seconds, workers, () => totals.HasFailed,
+            index => totals.Add(StrongSimulation.Run(options with { Seed = options.Seed + index })));
+        Console.Out.WriteLine(totals.Report(elapsed));
         return totals.HasFailed || totals.Schedules == 0 ? 1 : 0;
     }
 }

@@ -8,13 +8,12 @@ internal static class TransactionsCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int>("--seed")
-        { Description = "Seed of the first schedule; the others follow.", DefaultValueFactory = _ => 1 };
-        var schedules = new Option<int>("--schedules") { Description = "Most schedules to run.", DefaultValueFactory = _ => int.MaxValue };
-        var seconds = new Option<double>("--seconds") { Description = "Longest time to run, in seconds.", DefaultValueFactory = _ => 60 };
+        var seed = ScheduleRunner.Seed();
+        var schedules = ScheduleRunner.Schedules();
+        var seconds = ScheduleRunner.Seconds(60);
         var mutant = new Option<TransactionMutant>("--mutant") { Description = "A mistake to plant." };
         var calm = new Option<bool>("--calm") { Description = "Nothing breaks, and every transaction has to commit soon." };
-        var trace = new Option<bool>("--trace") { Description = "Print the events of the first schedule." };
+        var trace = ScheduleRunner.Trace();
         var command = new Command("transactions", "Transactions: locks, two-phase commit, take-overs.")
         {
             seed, schedules, seconds, mutant, calm, trace,

@@ -1,0 +1,101 @@
+using ActiveActive.Crdts;
+
+namespace ActiveActive.Simulation.Replicated;
+
+/// <summary>Checks both stores after healing: they agree, no acknowledged write is lost, and nothing removed is back.</summary>
+internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedChange> history)
+{
+    public void Check(bool collectsTombstones)
+    {
+        var (a, b) = (stores[0].Content, stores[1].Content);
+        foreach (var content in new[] { a, b })
+        {
+            if (content.Dirty.Count > 0)
+                throw new InvariantBrokenException(
+                    $"G2: {content.Incarnation}: {string.Join(", ", content.Dirty)} still wait to be shipped");
+            if (content.Parked.Count > 0)
+                throw new InvariantBrokenException($"G7: {content.Incarnation}: {content.Parked.Count} events are still parked");
+        }
+
+        if (collectsTombstones) CheckGraves(a, b);
+        foreach (var grain in a.Grains.Keys.Union(b.Grains.Keys).Union(history.Select(c => c.Grain)).Order(StringComparer.Ordinal))
+        {
+            var (there, here) = (b.Grains.GetValueOrDefault(grain)?.State ?? default, a.Grains.GetValueOrDefault(grain)?.State ?? default);
+            if (!here.Span.SequenceEqual(there.Span) && !(IsNothing(here) && IsNothing(there)))
+                throw new InvariantBrokenException(
+                    $"G2: {grain} differs between the sites ({string.Join(" and ", stores.Select(DescribeRepair))}): "
+                    + $"{Describe(here)} and {Describe(there)}");
+            Check(grain, here.IsEmpty ? Basket.Empty : Causal<Basket>.Decode(here).Value);
+        }
+    }
+
+    /// <summary>What is left of a grain that was emptied may be gone at one site: it says nothing.</summary>
+    private static bool IsNothing(ReadOnlyMemory<byte> state) => state.IsEmpty || Causal<Basket>.Decode(state).Value.IsEmpty;
+
+    /// <summary>
+    /// What was removed costs nothing any more: no tombstone is left, and what is known of the dead is as little as the living and the
+    /// mishaps require.
+    /// </summary>
+    private static void CheckGraves(StoreContent a, StoreContent b)
+    {
+        foreach (var content in new[] { a, b })
+            if (content.Graves.Count > 0)
+                throw new InvariantBrokenException(
+                    $"{content.Incarnation}: tombstones were never collected: {string.Join(", ", content.Graves.Keys)}");
+
+        if (!a.Retired.Lives.Covers(b.Retired.Lives) || !b.Retired.Lives.Covers(a.Retired.Lives))
+            throw new InvariantBrokenException(
+                $"the sites retired different lives: {Convert.ToHexString(a.Retired.Lives.Encode())} and "
+                + $"{Convert.ToHexString(b.Retired.Lives.Encode())}");
+    }
+
+    private static string DescribeRepair(SimulatedStore store) =>
+        $"{store.Incarnation}: asked {store.Content.Asked}, answered {store.Content.Answered} under {store.Content.Whole}; "
+        + $"owed {store.Content.Owed}, told {store.Content.Told}, peer {store.Content.PeerIncarnation}";
+
+    private static string Describe(ReadOnlyMemory<byte> state)
+    {
+        if (state.IsEmpty) return "nothing";
+        var (value, context) = (Causal<Basket>.Decode(state).Value, Causal<Basket>.Decode(state).Context);
+        return $"[words {string.Join(" ", value.First.Items)}, count {value.Second.First.Count}, register "
+            + $"{(value.Second.Second.TryGet(out var last) ? last.ToString() : "unset")} with {value.Second.Second.Losers} losers; "
+            + $"{string.Join(", ", context.Lives.ToArray().Select(life => $"{life}:{context.Contiguous(life)}..{context.Highest(life)}"))}; {context.Count} dots]";
+    }
+
+    private void Check(string grain, Basket basket)
+    {
+        RecordedChange[] changes = [.. history.Where(c => c.Grain == grain)];
+        var removedMaybe = changes.Where(c => c.Kind is ChangeKind.Remove or ChangeKind.Clear && (c.IsAcknowledged || c.MayBeApplied))
+            .SelectMany(c => c.Removed).ToHashSet(StringComparer.Ordinal);
+        foreach (var add in changes.Where(c => c.Kind == ChangeKind.Add))
+        {
+            var isThere = basket.First.Contains(add.Id);
+            if (add.IsAcknowledged && !isThere && !removedMaybe.Contains(add.Id))
+                throw new InvariantBrokenException($"G3: acknowledged word {add.Id} of {grain} was lost");
+            if (isThere && !add.IsAcknowledged && !add.MayBeApplied)
+                throw new InvariantBrokenException($"word {add.Id} of {grain} is there, and was known not to be applied");
+        }
+
+        // A word is added once, so what was removed for certain is gone for good. A removal tried several times may have meant another word
+        // each time.
+        foreach (var removal in changes.Where(c => c is { IsAcknowledged: true, MayBeApplied: false }))
+        {
+            // What a store lost is added anew by its caller, and that addition the removal has not seen.
+            foreach (var word in removal.LastRemoved.Where(basket.First.Contains))
+                if (!changes.Any(c => c.Id == word && c.TimesLost > 0))
+                    throw new InvariantBrokenException($"G3: word {word} of {grain} came back after {removal.Id} had removed it");
+        }
+
+        RecordedChange[] counts = [.. changes.Where(c => c.Kind == ChangeKind.Count)];
+        var certain = counts.Where(c => c.IsAcknowledged).Sum(c => c.Amount);
+        // What a store lost may come back from the other site, beside the repetition that took its place.
+        RecordedChange[] open = [.. counts.Where(c => c.Open > 0)];
+        var total = (long)basket.Second.First.Count;
+        if (total < certain + open.Where(c => c.Amount < 0).Sum(c => c.Amount * c.Open)
+            || total > certain + open.Where(c => c.Amount > 0).Sum(c => c.Amount * c.Open))
+            throw new InvariantBrokenException(
+                $"the counter of {grain} is {total}; acknowledged are {certain}; open: "
+                + $"{string.Join(", ", open.Select(c => $"{c.Id} {c.Open} x {c.Amount:+0;-0}"))}; refused: "
+                + $"{string.Join(", ", counts.Where(c => !c.IsAcknowledged && !c.MayBeApplied).Select(c => $"{c.Id} {c.Open} x {c.Amount:+0;-0}"))}");
+    }
+}
