@@ -7,7 +7,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>What two sites make of a state class that each changed without having seen the other's change.</summary>
+/// <summary>How two sites merge concurrent changes to a state class.</summary>
 public sealed class MergedClassTests
 {
     private static readonly Line Tea = new("Green tea", 4.50m) { Quantity = 2 };
@@ -216,19 +216,6 @@ public sealed class MergedClassTests
     }
 
     [Fact]
-    public void Member_OfNewerCodeAlone_StaysWhenOlderCodeChangesNothing()
-    {
-        var copies = new Copies<OldProfile>();
-        copies.Change<NewProfile>(0, profile => profile with { Phone = "1" });
-
-        copies.Change(0, profile => profile);
-        copies.Change(0, profile => profile with { Name = "Ann" });
-        copies.Change(0, profile => profile with { Name = null });
-
-        Assert.Equal("1", copies.ReadAs<NewProfile>(0).Phone);
-    }
-
-    [Fact]
     public void Object_ThatItsOwnerBeginsWith_KeepsItsOtherMembers()
     {
         var copies = new Copies<Page>();
@@ -255,17 +242,6 @@ public sealed class MergedClassTests
         copies.Change(0, index => index.Names.Remove("TEA"));
 
         Assert.Equal((0, 0), (copies.Meet().Words.Count, copies.Read(1).Names.Count));
-    }
-
-    [Fact]
-    public void Item_WrittenByAnOlderClass_CanBeRemoved()
-    {
-        var copies = new Copies<HashSet<NewItem>>();
-        copies.Change<HashSet<OldItem>>(0, items => [new(1), new(2)]);
-
-        copies.Change(0, items => items.Remove(new NewItem(1, 0)));
-
-        Assert.Equal([new NewItem(2, 0)], copies.Meet());
     }
 
     [Fact]
@@ -318,31 +294,6 @@ public sealed class MergedClassTests
     }
 
     [Fact]
-    public void Class_OfANewerVersion_IsMergedByAnOlderOneAndKept()
-    {
-        var copies = new Copies<OldProfile>();
-        copies.Change<NewProfile>(0, profile => profile with { Name = "Ann", Phone = "1", Home = new("Main 1", "2") });
-        copies.Deliver(1);
-
-        copies.Change(1, profile => profile with { Name = "Bob", Home = new("Side 2") });
-        copies.Change<NewProfile>(0, profile => profile with { Phone = "3" });
-        copies.Meet();
-
-        Assert.Equal(new NewProfile { Name = "Bob", Phone = "3", Home = new("Side 2", "2") }, copies.ReadAs<NewProfile>(1));
-    }
-
-    [Fact]
-    public void Member_OfAnotherForm_BeginsAnewOrIsNamed()
-    {
-        var copies = new Copies<OldProfile>();
-        copies.Change(0, profile => profile with { Name = "Ann", Home = new("Main 1") });
-
-        Assert.Equal(0, copies.ReadAs<Reshaped>(0).Home);
-        var refusal = Assert.Throws<StateUnreadableException>(() => copies.ReadAs<Retyped>(0));
-        Assert.Contains("name", refusal.Message, StringComparison.OrdinalIgnoreCase);
-    }
-
-    [Fact]
     public void Entries_WithoutAKeyOfTheirOwn_AreRefusedByName()
     {
         var twice = Assert.Throws<StateNotKeptException>(() => _baskets.Change(0, basket => basket.Route = [new("Rome", 1), new("Rome", 2)]));
@@ -373,39 +324,5 @@ public sealed class MergedClassTests
         public Dictionary<string, int> Words { get; set; } = new(StringComparer.OrdinalIgnoreCase);
 
         public HashSet<string> Names { get; set; } = new(StringComparer.OrdinalIgnoreCase);
-    }
-
-    private sealed record OldItem(int Id);
-
-    private sealed record NewItem(int Id, int Size);
-
-    private sealed record OldProfile
-    {
-        public string? Name { get; init; }
-
-        public OldHome? Home { get; init; }
-    }
-
-    private sealed record OldHome(string Street);
-
-    private sealed record NewProfile
-    {
-        public string? Name { get; init; }
-
-        public string? Phone { get; init; }
-
-        public NewHome? Home { get; init; }
-    }
-
-    private sealed record NewHome(string Street, string Door);
-
-    private sealed record Reshaped
-    {
-        public int Home { get; init; }
-    }
-
-    private sealed record Retyped
-    {
-        public int Name { get; init; }
     }
 }

@@ -8,7 +8,6 @@ namespace ActiveActive.Tests.Ownership;
 public sealed class ForgottenSiloTests
 {
     private static readonly LeaseTimings Timings = new() { ForgetSilosAfter = TimeSpan.FromSeconds(60) };
-    private static readonly SiloIncarnation Self = new(A, "a-1", "n1");
 
     [Theory]
     [InlineData(false)]
@@ -16,7 +15,7 @@ public sealed class ForgottenSiloTests
     public void Session_OfASiloThatIsLongGone_IsRemoved(bool endedInGoodOrder)
     {
         var arbiter = NewArbiter();
-        for (var pod = 0; pod < 3; pod++) PutSession(arbiter, $"pod-{pod}", endedInGoodOrder);
+        for (var pod = 0; pod < 3; pod++) PutOldSession(arbiter, $"pod-{pod}", endedInGoodOrder);
         var bench = new OwnershipBench(Self, arbiter, Timings);
 
         bench.Run(Timings.ForgetSilosAfter - TimeSpan.FromSeconds(5));
@@ -33,7 +32,7 @@ public sealed class ForgottenSiloTests
     public void Session_OfTheHolderOfAGroupThatNobodyHasTaken_Stays()
     {
         var arbiter = NewArbiter();
-        PutSession(arbiter, "pod-0", hasEnded: false);
+        PutOldSession(arbiter, "pod-0", hasEnded: false);
         var key = OwnershipKeys.Group(Group);
         var held = OwnershipRecords.DecodeGroup(
             arbiter.Read(key).Value.Span) with
@@ -67,9 +66,8 @@ public sealed class ForgottenSiloTests
         Assert.Equal("new", OwnershipRecords.DecodeSession(arbiter.Read(OwnershipKeys.Session(A, "pod-0")).Value.Span).Nonce);
     }
 
-    private static void PutSession(ArbiterRegister arbiter, string silo, bool hasEnded) =>
-        Apply(arbiter, ArbiterTransaction.Empty.Put(
-            OwnershipKeys.Session(A, silo), ArbiterRevision.Absent, OwnershipRecords.Encode(new SessionRecord("old", 7, hasEnded))));
+    private static void PutOldSession(ArbiterRegister arbiter, string silo, bool hasEnded) =>
+        PutSession(arbiter, A, silo, new("old", 7, hasEnded));
 
     private static void Apply(ArbiterRegister arbiter, ArbiterTransaction transaction) =>
         Assert.Equal(ArbiterCommitStatus.Committed, arbiter.Apply(transaction).Status);

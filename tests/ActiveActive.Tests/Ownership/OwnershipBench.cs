@@ -9,10 +9,13 @@ internal sealed class OwnershipBench
     public static readonly SiteId A = SiteId.Parse("a");
     public static readonly SiteId B = SiteId.Parse("b");
     public static readonly GroupId Group = new(0);
+    public static readonly SiloIncarnation Self = new(A, "a-1", "n1");
 
     private readonly List<OwnershipOutput> _waiting = [];
     private readonly Dictionary<OwnershipOutput, MonotonicTime> _askedAt = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<SiteId, GroupLog> _logs = new() { [A] = new GroupLog("a0"), [B] = new GroupLog("b0") };
+    private readonly List<GroupHolder> _holders = [];
+    private int _operations;
 
     public OwnershipBench(SiloIncarnation self, ArbiterRegister arbiter, LeaseTimings? timings = null)
     {
@@ -55,6 +58,39 @@ internal sealed class OwnershipBench
         var register = new ArbiterRegister();
         register.Apply(OwnershipOperations.Create([Group], [new(A, "a0"), new(B, "b0")], _ => A));
         return register;
+    }
+
+    /// <summary>An arbiter whose groups have only site a's store in their in-sync set.</summary>
+    public static ArbiterRegister NewArbiterWithOwnStoreOnly(int groups)
+    {
+        var register = new ArbiterRegister();
+        register.Apply(OwnershipOperations.Create([.. Enumerable.Range(0, groups).Select(g => new GroupId(g))], [new(A, "a0")], _ => A));
+        return register;
+    }
+
+    /// <summary>Creates or overwrites a silo's session record.</summary>
+    public static void PutSession(ArbiterRegister arbiter, SiteId site, string silo, SessionRecord session)
+    {
+        var key = OwnershipKeys.Session(site, silo);
+        var commit = arbiter.Apply(ArbiterTransaction.Empty.Put(key, arbiter.Read(key).Revision, OwnershipRecords.Encode(session)));
+        Assert.Equal(ArbiterCommitStatus.Committed, commit.Status);
+    }
+
+    /// <summary>Runs <see cref="Self"/> until it serves the group.</summary>
+    public static OwnershipBench Serving(ArbiterRegister? arbiter = null)
+    {
+        var bench = new OwnershipBench(Self, arbiter ?? NewArbiter());
+        bench.Run(TimeSpan.FromSeconds(1));
+        Assert.True(bench.Serves, bench.Record.ToString());
+        return bench;
+    }
+
+    /// <summary>Submits a write. Returns its position in the log, or null if the holder refuses it.</summary>
+    public long? Submit()
+    {
+        var place = Holder.Submit(OperationId.Parse($"op-{++_operations}"), new byte[] { 1 }, Now);
+        Collect();
+        return place;
     }
 
     /// <summary>Lets time pass in steps, everything answered at once.</summary>
@@ -138,8 +174,6 @@ internal sealed class OwnershipBench
         while (_holders.SelectMany(h => h.TakeOutput().Select(o => (Holder: h, Output: o))).ToArray() is { Length: > 0 } outputs)
             foreach (var (holder, output) in outputs) CarryOut(holder, output);
     }
-
-    private readonly List<GroupHolder> _holders = [];
 
     private void Await(OwnershipOutput output)
     {

@@ -7,8 +7,6 @@ namespace ActiveActive.Tests.Ownership;
 /// <summary>When a silo takes what another one holds, and when it never may.</summary>
 public sealed class TakeOverTests
 {
-    private static readonly SiloIncarnation Self = new(A, "a-1", "n1");
-
     [Fact]
     public void TakeOver_HolderOfTheOtherSiteStandsStill_WaitsTheWholeSpanAndLeavesItsStoreOut()
     {
@@ -71,11 +69,9 @@ public sealed class TakeOverTests
     {
         var arbiter = WithHolder(new SiloIncarnation(B, "b-1", "n9"));
         var bench = new OwnershipBench(Self, arbiter);
-        var key = OwnershipKeys.Session(B, "b-1");
         for (var renewals = 2; renewals < 30; renewals++)
         {
-            arbiter.Apply(ArbiterTransaction.Empty.Put(
-                key, arbiter.Read(key).Revision, OwnershipRecords.Encode(new SessionRecord("n9", renewals, false))));
+            PutSession(arbiter, B, "b-1", new("n9", renewals, false));
             bench.Run(TimeSpan.FromSeconds(1));
         }
 

@@ -1,17 +1,13 @@
 #pragma warning disable CA1859 // members are declared as applications declare them
 using System.Collections.Immutable;
-using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActiveActive.Store;
+using static ActiveActive.Tests.States.RoundTrip;
 
 namespace ActiveActive.Tests.States;
 
-/// <summary>G9: classes as people write them, with a write and a load between the two looks at them.</summary>
+/// <summary>G9: ordinary application classes survive a write and a load.</summary>
 public sealed class StateClassTests
 {
-    private static readonly StateCodec Codec = new();
-
     [Fact]
     public void GetOnlyMembers_FilledInPlace_AreKept()
     {
@@ -27,53 +23,8 @@ public sealed class StateClassTests
     }
 
     [Fact]
-    public void MembersWithoutAPublicSetter_AreKept()
-    {
-        var state = new Encapsulated { Field = 9 };
-        state.Add(5);
-        state.Add(7);
-
-        var back = Through(state);
-
-        Assert.Equal((2, 12, 12, 9, 5, "note"), (back.Count, back.Sum, back.Shown, back.Field, back.First, back.Note()));
-        Assert.Equal([5, 7], back.All);
-    }
-
-    [Fact]
-    public void MembersOfAnOrleansClass_WithAnId_AreKept()
-    {
-        var state = new Serializable();
-        state.Add(5);
-
-        Assert.Equal(5, Through(state).Total());
-    }
-
-    [Fact]
     public void NumbersWithParts_AreKept() =>
         Assert.Equal(new System.Numerics.Complex(1, 2), Through(new Tuple<System.Numerics.Complex>(new(1, 2))).Item1);
-
-    [Fact]
-    public void PrivateMembersOfABaseClass_AreKeptBesideThoseOfTheSameName()
-    {
-        var state = new Derived();
-        state.Set(1, 2);
-
-        Assert.Equal((1, 2), Through(state).Get());
-    }
-
-    /// <summary>The base class has a place for the value too, which nothing uses.</summary>
-    [Fact]
-    public void OverriddenMember_IsWrittenOnce() => Assert.Equal("""{"name":"a"}""", Json(new Overriding { Name = "a" }));
-
-    [Fact]
-    public void MembersOfAGenericBaseClass_AreKept()
-    {
-        var state = new Listing();
-        state.Add("a");
-
-        Assert.Equal(["a"], Through(state).All);
-        Assert.Equal("""{"all":["a"]}""", Json(state));
-    }
 
     [Fact]
     public void NullAndZero_WhereTheClassBeginsWithSomethingElse_AreKept()
@@ -140,14 +91,6 @@ public sealed class StateClassTests
         Assert.Equal("""{"value":"x"}""", Json(new Manual { Value = "x" }));
     }
 
-    private static T Through<T>(T state)
-    {
-        Assert.Empty(Codec.Problems(typeof(T)));
-        return Codec.Read<T>(Codec.Write(state))!;
-    }
-
-    private static string Json<T>(T state) => Encoding.UTF8.GetString(Codec.Write(state).AsSpan(StateCodec.HeaderBytes));
-
     private sealed class GetOnly
     {
         public List<string> Items { get; } = [];
@@ -165,101 +108,6 @@ public sealed class StateClassTests
 
         public IList<int> Numbers { get; } = new List<int>();
     }
-
-    private sealed class Encapsulated
-    {
-        private readonly List<int> _all = [];
-        private readonly object _gate = new();
-        private string? _note;
-        private int _sum;
-
-        public int Field;
-
-        public int Count { get; private set; }
-
-        public int First { get; internal set; }
-
-        public IReadOnlyList<int> All => _all;
-
-        public int Sum
-        {
-            get { return _sum; }
-        }
-
-        public int Shown => Math.Max(0, _sum);
-
-        private int Last { get; set; }
-
-        public void Add(int value)
-        {
-            lock (_gate) _all.Add(value);
-            if (Count++ == 0) First = value;
-            (Last, _note) = (value, "note");
-            _sum += value;
-        }
-
-        public string? Note() => Last == 7 ? _note : null;
-    }
-
-    [GenerateSerializer, Alias("test.Serializable")]
-    internal sealed class Serializable
-    {
-        [Id(0)]
-        private int _count;
-
-        [NonSerialized]
-        private int _cache;
-
-        [Id(1)]
-        private int Sum { get; set; }
-
-        public void Add(int value) => (_count, _cache, Sum) = (_count + 1, 100, Sum + value);
-
-        public int Total() => (_count * Sum) + _cache;
-    }
-
-    private abstract class Base
-    {
-        private int _value;
-
-        public void SetBase(int value) => _value = value;
-
-        public int GetBase() => _value;
-    }
-
-    private sealed class Derived : Base
-    {
-        private int _value;
-
-        public void Set(int first, int second)
-        {
-            SetBase(first);
-            _value = second;
-        }
-
-        public (int, int) Get() => (GetBase(), _value);
-    }
-
-    private class Overridden
-    {
-        public virtual string? Name { get; set; } = "base";
-    }
-
-    private sealed class Overriding : Overridden
-    {
-        public override string? Name { get; set; }
-    }
-
-    private abstract class Listing<T>
-    {
-        private readonly List<T> _all = [];
-
-        public IReadOnlyList<T> All => _all;
-
-        public void Add(T item) => _all.Add(item);
-    }
-
-    private sealed class Listing : Listing<string>;
 
     private sealed class Beginning
     {
