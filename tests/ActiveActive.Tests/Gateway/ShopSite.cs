@@ -2,9 +2,6 @@ using ActiveActive.Arbitration;
 using ActiveActive.Tests.Shop;
 using ActiveActive.Tests.Strong;
 using Orleans.Configuration;
-using Orleans.Providers;
-using Orleans.Storage;
-using Shop.Grains;
 
 namespace ActiveActive.Tests.Gateway;
 
@@ -50,14 +47,10 @@ internal sealed class ShopSite : IAsyncDisposable
         {
             silo.UseLocalhostClustering(_siloPort, _gatewayPort, serviceId: "shop", clusterId: ClusterId);
             silo.Configure<Orleans.Configuration.SiloOptions>(o => o.SiloName = $"{Site}-1");
-            silo.AddShopGrains();
-            silo.UseVolatileReplicatedState(Replicated);
+            ShopSilo.AddShop(silo, Site, Replicated, Storage);
             if (OwnsStrongState) UseStrongState(silo);
             else silo.UseVolatileStrongState(Reminders);
-            silo.Services.AddSingleton<ISiteIdentity>(new Identity(Site));
             if (_arbiter is not null) silo.Services.AddSingleton(_arbiter);
-            silo.Services.AddSingleton<IGrainStorage>(Storage);
-            silo.Services.AddKeyedSingleton<IGrainStorage>(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, Storage);
         });
         _host = builder.Build();
         await _host.StartAsync();
@@ -83,6 +76,4 @@ internal sealed class ShopSite : IAsyncDisposable
         (options.Groups, options.Timings, options.TransactionTimeout) = (1, StrongWorld.Patient, LastResort.Limit);
     }).Configure<SiloMessagingOptions>(o => o.ResponseTimeout = LastResort.Limit)
         .Services.AddSingleton<IStrongStore>(new VolatileStrongStore(Site));
-
-    private sealed record Identity(SiteId Site) : ISiteIdentity;
 }

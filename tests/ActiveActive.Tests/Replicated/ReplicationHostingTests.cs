@@ -1,5 +1,6 @@
 using ActiveActive.EventHubs;
 using ActiveActive.Replication;
+using ActiveActive.Tests.Gateway;
 using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Tests.Replicated;
@@ -14,7 +15,7 @@ public sealed class ReplicationHostingTests
     {
         var (calls, peer) = (0, SiteId.Parse("b"));
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<ISiteIdentity>(new Site());
+        builder.Services.AddSingleton(Stub<ISiteIdentity>.Of((_, _) => SiteId.Parse("a")));
         builder.UseOrleans(silo => silo.UseLocalhostClustering().UseReplicatedState([peer], options =>
         {
             calls++;
@@ -32,10 +33,5 @@ public sealed class ReplicationHostingTests
             (hubs.Get(ReplicationStreams.WriterName).Hub, hubs.Get(ReplicationStreams.ReaderName(peer)).Hub));
         Assert.NotNull(host.Services.GetRequiredService<IOptions<ReplicationOptions>>().Value.Keys);
         Assert.Equal(1, calls);
-    }
-
-    private sealed class Site : ISiteIdentity
-    {
-        SiteId ISiteIdentity.Site => SiteId.Parse("a");
     }
 }

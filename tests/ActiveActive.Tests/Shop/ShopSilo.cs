@@ -44,12 +44,8 @@ public sealed class ShopSilo : IAsyncLifetime
             orleans.Configure<SiloMessagingOptions>(o => o.ResponseTimeout = LastResort.Limit);
             orleans.AddMemoryStreams("events", streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly));
             orleans.Services.AddSingleton(new ShopStreams(["nowhere", "events"]));
-            orleans.AddShopGrains();
-            orleans.UseVolatileReplicatedState(Replicated);
+            AddShop(orleans, SiteId.Parse("a"), Replicated, Storage);
             orleans.UseVolatileStrongState(Reminders);
-            orleans.Services.AddSingleton<ISiteIdentity>(new TestSite());
-            orleans.Services.AddSingleton<IGrainStorage>(Storage);
-            orleans.Services.AddKeyedSingleton<IGrainStorage>(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, Storage);
         });
         _host = builder.Build();
         await _host.StartAsync();
@@ -61,8 +57,15 @@ public sealed class ShopSilo : IAsyncLifetime
         _host.Dispose();
     }
 
-    private sealed class TestSite : ISiteIdentity
+    /// <summary>Adds the shop's grains on in-memory stand-ins. The caller adds strong state.</summary>
+    internal static void AddShop(ISiloBuilder silo, SiteId site, VolatileReplicatedStore replicated, VolatileGrainStorage storage)
     {
-        public SiteId Site { get; } = SiteId.Parse("a");
+        silo.AddShopGrains();
+        silo.UseVolatileReplicatedState(replicated);
+        silo.Services.AddSingleton<ISiteIdentity>(new Identity(site));
+        silo.Services.AddSingleton<IGrainStorage>(storage);
+        silo.Services.AddKeyedSingleton<IGrainStorage>(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, storage);
     }
+
+    private sealed record Identity(SiteId Site) : ISiteIdentity;
 }

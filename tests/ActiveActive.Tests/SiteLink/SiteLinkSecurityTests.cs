@@ -79,10 +79,7 @@ public sealed class SiteLinkSecurityTests
     public async Task Dial_CertificateHasEnded_IsRefused()
     {
         await using var pair = await LinkPair.StartAsync();
-        using var authority = SiteLinkAuthority.FromPem(
-            File.ReadAllText(pair.Files[A].AuthorityFile), File.ReadAllText(Path.Combine(pair.CertificateFolder, "authority.key")));
-        var now = pair.Clock.GetUtcNow();
-        var files = Write("short", authority.Issue(A, [], now.AddHours(-1), now.AddHours(1)), pair.Files[A].AuthorityFile);
+        var files = IssueShortLived(pair, TimeSpan.FromHours(1));
 
         // The dialler's clock is still inside the certificate's validity; the answering end's is not.
         var slow = new ArmedClock();
@@ -97,10 +94,7 @@ public sealed class SiteLinkSecurityTests
     public async Task Connection_PeersCertificateEnds_IsClosedByTheAnsweringEnd()
     {
         await using var pair = await LinkPair.StartAsync();
-        using var authority = SiteLinkAuthority.FromPem(
-            File.ReadAllText(pair.Files[A].AuthorityFile), File.ReadAllText(Path.Combine(pair.CertificateFolder, "authority.key")));
-        var now = pair.Clock.GetUtcNow();
-        var files = Write("short", authority.Issue(A, [], now.AddHours(-1), now.AddSeconds(30)), pair.Files[A].AuthorityFile);
+        var files = IssueShortLived(pair, TimeSpan.FromSeconds(30));
         await using var caller = await LinkHost.StartAsync(A, "a-2", files, pair.Clock, [(B, [pair.Answering.Url])]);
         await caller.Link.GetPeer(B).WaitForConnectionAsync().WaitAsync(Limit);
 
@@ -243,6 +237,15 @@ public sealed class SiteLinkSecurityTests
         var path = Path.Combine(_folder, "bundle.pem");
         File.WriteAllText(path, string.Concat(files.Select(File.ReadAllText)));
         return path;
+    }
+
+    /// <summary>A certificate for site a, from the pair's own authority, that expires soon.</summary>
+    private SiteLinkCertificateFiles IssueShortLived(LinkPair pair, TimeSpan validFor)
+    {
+        using var authority = SiteLinkAuthority.FromPem(
+            File.ReadAllText(pair.Files[A].AuthorityFile), File.ReadAllText(Path.Combine(pair.CertificateFolder, "authority.key")));
+        var now = pair.Clock.GetUtcNow();
+        return Write("short", authority.Issue(A, [], now.AddHours(-1), now + validFor), pair.Files[A].AuthorityFile);
     }
 
     private SiteLinkCertificateFiles Write(string name, SiteLinkKeyPair pair, string authority)

@@ -25,31 +25,12 @@ public sealed class RedirectedCallsTests
     }
 
     [Fact]
-    public async Task Redirect_ToAnotherSite_IsTheAnswer()
-    {
-        await using var world = await StrongWorld.StartAsync(silosAtA: 1);
-        var orleans = new Refusing(new NotOwnerException(world.GroupOf("k"), B, "b-1", 1));
-        var calls = new RedirectedCalls(orleans, world["a-1"].Services);
+    public Task Redirect_ToAnotherSite_IsTheAnswer() => AssertNotFollowedAsync(world => new(world.GroupOf("k"), B, "b-1", 1));
 
-        await Assert.ThrowsAsync<NotOwnerException>(
-            () => calls.InvokeMethodAsync((GrainReference)GrainOf(world["a-1"], "k"), new Request(5L, default), InvokeMethodOptions.None)
-            .AsTask());
-        Assert.Single(orleans.Sent);
-    }
-
-    /// <summary>It is of a grain that the called one has called, and says nothing of where the called one is.</summary>
+    /// <summary>It came from a grain that the callee called, so it says nothing about where the callee is.</summary>
     [Fact]
-    public async Task Redirect_OfAnotherGroup_IsTheAnswer()
-    {
-        await using var world = await StrongWorld.StartAsync(silosAtA: 1);
-        var orleans = new Refusing(new NotOwnerException(world.Groups.First(g => g != world.GroupOf("k")), A, "a-1", 1));
-        var calls = new RedirectedCalls(orleans, world["a-1"].Services);
-
-        await Assert.ThrowsAsync<NotOwnerException>(
-            () => calls.InvokeMethodAsync((GrainReference)GrainOf(world["a-1"], "k"), new Request(5L, default), InvokeMethodOptions.None)
-            .AsTask());
-        Assert.Single(orleans.Sent);
-    }
+    public Task Redirect_OfAnotherGroup_IsTheAnswer() =>
+        AssertNotFollowedAsync(world => new(world.Groups.First(g => g != world.GroupOf("k")), A, "a-1", 1));
 
     /// <summary>Who has no strong state pays nothing for it.</summary>
     [Fact]
@@ -62,6 +43,18 @@ public sealed class RedirectedCallsTests
 
         Assert.True(provider.TryGet(strong.GrainId.Type, strong.InterfaceType, out _));
         Assert.False(provider.TryGet(ordinary.GrainId.Type, ordinary.InterfaceType, out _));
+    }
+
+    private static async Task AssertNotFollowedAsync(Func<StrongWorld, NotOwnerException> redirect)
+    {
+        await using var world = await StrongWorld.StartAsync(silosAtA: 1);
+        var orleans = new Refusing(redirect(world));
+        var calls = new RedirectedCalls(orleans, world["a-1"].Services);
+
+        await Assert.ThrowsAsync<NotOwnerException>(
+            () => calls.InvokeMethodAsync((GrainReference)GrainOf(world["a-1"], "k"), new Request(5L, default), InvokeMethodOptions.None)
+            .AsTask());
+        Assert.Single(orleans.Sent);
     }
 
     /// <summary>Refuses the first attempt and answers the second, as a silo in the same process would, which clears the request.</summary>

@@ -22,6 +22,19 @@ public class EtcdCluster : ArbiterCluster
     /// <summary>Client addresses of the members.</summary>
     public IReadOnlyList<Uri> Endpoints => [.. Enumerable.Range(0, 3).Select(Address)];
 
+    /// <summary>Starts a one-member etcd on loopback, for tests that need flags of their own.</summary>
+    internal static (ChildProcess Process, Uri Address) StartSingle(string program, string folder, string scheme, params string[] flags)
+    {
+        var ports = FreePorts.Take(2);
+        var (client, peer) = ($"{scheme}://127.0.0.1:{ports[0]}", $"http://127.0.0.1:{ports[1]}");
+        string[] arguments =
+        [
+            "--data-dir", Path.Combine(folder, "data"), "--listen-client-urls", client, "--advertise-client-urls", client,
+            "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", $"default={peer}", .. flags,
+        ];
+        return (ChildProcess.Start(program, arguments, Path.Combine(folder, "log")), new Uri(client));
+    }
+
     /// <summary>Where a member listens.</summary>
     protected virtual string Host(int member) => "127.0.0.1";
 

@@ -19,17 +19,7 @@ public sealed class EtcdHistoryTests : IAsyncLifetime
     public ValueTask InitializeAsync()
     {
         if (_program is null) return ValueTask.CompletedTask;
-        var ports = FreePorts.Take(2);
-        var (client, peer) = ($"http://127.0.0.1:{ports[0]}", $"http://127.0.0.1:{ports[1]}");
-        _address = new Uri(client);
-        _etcd = ChildProcess.Start(
-            _program,
-            [
-                "--data-dir", Path.Combine(_folder, "data"), "--quota-backend-bytes", $"{Quota}", "--listen-client-urls", client,
-                "--advertise-client-urls", client,
-                "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", $"default={peer}",
-            ],
-            Path.Combine(_folder, "log"));
+        (_etcd, _address) = EtcdCluster.StartSingle(_program, _folder, "http", "--quota-backend-bytes", $"{Quota}");
         return ValueTask.CompletedTask;
     }
 

@@ -18,22 +18,12 @@ public sealed class EtcdSecurityTests : IAsyncLifetime
     public ValueTask InitializeAsync()
     {
         if (_program is null) return ValueTask.CompletedTask;
-        var ports = FreePorts.Take(2);
         _authority = new TestAuthority(_folder);
         var server = _authority.Issue("server");
         _client = _authority.Issue("client");
-        _address = new Uri($"https://127.0.0.1:{ports[0]}");
-        _etcd = ChildProcess.Start(
-            _program,
-            [
-                "--data-dir", Path.Combine(_folder, "data"),
-                "--listen-client-urls", $"https://127.0.0.1:{ports[0]}", "--advertise-client-urls", $"https://127.0.0.1:{ports[0]}",
-                "--listen-peer-urls", $"http://127.0.0.1:{ports[1]}", "--initial-advertise-peer-urls", $"http://127.0.0.1:{ports[1]}",
-                "--initial-cluster", $"default=http://127.0.0.1:{ports[1]}",
-                "--cert-file", server.Certificate, "--key-file", server.PrivateKey,
-                "--client-cert-auth", "--trusted-ca-file", _authority.CertificateFile,
-            ],
-            Path.Combine(_folder, "log"));
+        (_etcd, _address) = EtcdCluster.StartSingle(
+            _program, _folder, "https", "--cert-file", server.Certificate, "--key-file", server.PrivateKey,
+            "--client-cert-auth", "--trusted-ca-file", _authority.CertificateFile);
         return ValueTask.CompletedTask;
     }
 
