@@ -10,7 +10,8 @@ using Orleans.Configuration;
 namespace ActiveActive.Tests.EventHubs;
 
 /// <summary>
-/// A broker and silos of one cluster in this process, all reading the hub <see cref="Hub"/> as streams of provider <see cref="Provider"/>.
+/// A broker and the silos of one cluster, all reading the hub <see cref="Hub"/> through stream provider <see cref="Provider"/>. Unlike the
+/// in-memory hubs of <c>TwoSites</c>, this one speaks Kafka and AMQP to the real client libraries.
 /// </summary>
 internal sealed class HubSilos : IAsyncDisposable
 {

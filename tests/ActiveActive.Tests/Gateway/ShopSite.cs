@@ -5,7 +5,10 @@ using Orleans.Configuration;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>A cluster of one silo in this process that serves the shop as one site.</summary>
+/// <summary>
+/// One in-process silo that serves the shop as a site. Unlike <c>TwoSites</c>, it has a fixed client port for gateways, and a test can
+/// fail a single read or write of its storage.
+/// </summary>
 internal sealed class ShopSite : IAsyncDisposable
 {
     private readonly int _siloPort;

@@ -15,8 +15,8 @@ using Words = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec
 namespace ActiveActive.Tests.Replicated;
 
 /// <summary>
-/// The replicated states of one silo on a redis-server, without Orleans around them and on a clock that tests move. Activations take turns
-/// as they would there.
+/// One silo's replicated states on a redis-server, without Orleans; activations take turns as they would there. Unlike <c>TwoSites</c>, it
+/// can run two activations of one grain at once, and its clock moves only when the test moves it.
 /// </summary>
 internal sealed class LoneSilo : IAsyncDisposable
 {

@@ -13,7 +13,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>Two sites in this process for tests that look beneath grains: each part of them can be ended, emptied and read on its own.</summary>
+/// <summary>
+/// The sites of <c>TwoSites</c>, for tests that look below the grains. In addition, a test can stop single silos, hubs and stores, cut the
+/// site link alone, inject events, and read the stored bytes.
+/// </summary>
 internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IAsyncDisposable
 {
     private readonly string _folder = TestFolder.Create();

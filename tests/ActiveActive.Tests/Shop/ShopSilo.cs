@@ -10,7 +10,8 @@ using Shop.Grains;
 namespace ActiveActive.Tests.Shop;
 
 /// <summary>
-/// One silo in this process that serves the shop on a <see cref="VolatileGrainStorage"/>. Tests share it and use keys of their own.
+/// One in-process silo that serves the shop on a <see cref="VolatileGrainStorage"/>. Unlike with <c>TwoSites</c>, a test can fail or hold
+/// a single write and fire reminders by hand. Tests share the silo and use their own keys.
 /// </summary>
 public sealed class ShopSilo : IAsyncLifetime
 {

@@ -4,7 +4,10 @@ using Microsoft.Data.Sqlite;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>Arguments and addresses of a whole silo in this process, with a membership file of its own.</summary>
+/// <summary>
+/// Arguments and addresses for an in-process silo with its own membership file. Unlike <c>TwoSites</c>, it starts from a command line as
+/// the program does, and connects to real servers.
+/// </summary>
 internal sealed class TestSilo : IDisposable
 {
     private readonly string _folder = TestFolder.Create();

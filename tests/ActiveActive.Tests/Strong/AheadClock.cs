@@ -1,6 +1,9 @@
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>A machine whose wall clock is wrong and whose monotonic clock is right.</summary>
+/// <summary>
+/// A clock with a wrong wall time and a correct monotonic time. Unlike <c>TestClock</c>, it leaves timers to the system, and the world
+/// tests can use it.
+/// </summary>
 internal sealed class AheadClock : TimeProvider
 {
     /// <summary>By how much the wall clock is ahead.</summary>

@@ -7,8 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Tests.Strong;
 
 /// <summary>
-/// Two sites with their silos in this process: an arbiter and stores in memory, the link between the sites real. Everything a test waits
-/// for is an event: a change of ownership at a silo, or at the arbiter.
+/// Two in-process sites with strong state only. Unlike <c>TwoSites</c>, it can cut one silo off from the arbiter, gives tests the stores'
+/// logs or takes their own stores (real servers too), sizes each site separately, and runs the real TLS site link. Tests wait on ownership
+/// events instead of polling.
 /// </summary>
 internal sealed class StrongWorld : IAsyncDisposable
 {

@@ -4,7 +4,10 @@ using Words = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec
 
 namespace ActiveActive.Tests.Tombstones;
 
-/// <summary>One site's grains, run by the engine alone: a store that answers at once, and a hub that has everything at once.</summary>
+/// <summary>
+/// One site's grains on the replication engine alone, with a store and hub that answer at once. Unlike with <c>TwoSites</c>, the test
+/// orders every step, and a million writes are cheap.
+/// </summary>
 internal sealed class MemorySite(SiteId site)
 {
     private const string Incarnation = "i1";

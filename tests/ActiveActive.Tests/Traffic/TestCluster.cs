@@ -10,8 +10,8 @@ using Orleans.Configuration;
 namespace ActiveActive.Tests.Traffic;
 
 /// <summary>
-/// One silo in this process, or two, which can be stopped and started again on the same ports, and whose connections to clients pass a
-/// gate.
+/// One or two plain Orleans silos, for tests of the multi-cluster client. Unlike <c>TwoSites</c>, they restart on the same client ports,
+/// and a test can stall or break client connections and hold probes.
 /// </summary>
 public sealed class TestCluster : IAsyncDisposable
 {

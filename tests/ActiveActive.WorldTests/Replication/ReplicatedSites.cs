@@ -14,7 +14,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.WorldTests.Replication;
 
 /// <summary>
-/// Two sites: their silos in this process, their stores (redis-server) and hubs (local broker) as processes that a test may kill.
+/// Two sites with in-process silos. Unlike <c>TwoSites</c>, their stores (redis-server) and hubs (local broker) are real processes that a
+/// test can kill.
 /// </summary>
 internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IAsyncDisposable
 {
