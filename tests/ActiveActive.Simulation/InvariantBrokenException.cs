@@ -1,4 +1,4 @@
 namespace ActiveActive.Simulation;
 
-/// <summary>An invariant does not hold; ends the schedule.</summary>
+/// <summary>A violated invariant; it ends the schedule.</summary>
 internal sealed class InvariantBrokenException(string message) : Exception(message);

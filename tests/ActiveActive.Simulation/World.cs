@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace ActiveActive.Simulation;
 
-/// <summary>Simulated time, chance, and the events to come. Nothing else decides what happens next, so that a seed is a schedule.</summary>
+/// <summary>
+/// Simulated time, randomness and the event queue. Nothing else decides what happens next, so a seed determines a schedule.
+/// </summary>
 internal sealed class World(int seed, bool trace)
 {
     private readonly PriorityQueue<Action, (long At, long Order)> _events = new();
@@ -11,7 +13,7 @@ internal sealed class World(int seed, bool trace)
 
     public Random Random { get; } = new(seed);
 
-    /// <summary>True time in microseconds. Nobody inside the simulation may look at it but the checkers.</summary>
+    /// <summary>True time in microseconds. Only the checkers may read it.</summary>
     public long Now { get; private set; }
 
     public long Events { get; private set; }
@@ -40,7 +42,7 @@ internal sealed class World(int seed, bool trace)
     /// <summary>Everything works: nothing is lost or held up any more.</summary>
     public bool IsCalm { get; set; }
 
-    /// <summary>A mishap that happens by itself now and then, until the world is calm.</summary>
+    /// <summary>A random fault, until the world is calm.</summary>
     public bool Mishap(double probability) => !IsCalm && Chance(probability);
 
     public bool Chance(double probability) => Random.NextDouble() < probability;

@@ -5,9 +5,8 @@ using System.Security.Cryptography;
 namespace ActiveActive.Tests;
 
 /// <summary>
-/// Ports for servers that bind them a moment later. From below the range that the system takes ports from for outgoing connections and for
-/// whoever binds port 0: one of those would sit on a port between its choice and its use. Each of the two test projects has a range of its
-/// own, below those of local worlds.
+/// Ports for servers that bind them a moment later. They lie below the ephemeral range, where another socket could take one between choice
+/// and use. Each of the two test projects has its own range, below those of local worlds.
 /// </summary>
 internal static class FreePorts
 {

@@ -1,8 +1,8 @@
 namespace ActiveActive.Tests;
 
 /// <summary>
-/// How long a test waits, at the very last, for an event that must come. It measures nothing: it only turns a test that would hang into one
-/// that fails, and is far beyond what the busiest machine needs.
+/// The last-resort timeout for an event that must happen. It only turns a hang into a failure, and is far longer than the busiest machine
+/// needs.
 /// </summary>
 internal static class LastResort
 {

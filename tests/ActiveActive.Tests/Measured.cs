@@ -2,10 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace ActiveActive.Tests;
 
-/// <summary>
-/// Reads what one host measures. An exporter would not do: it gathers from the whole process, where hosts of other tests measure under the
-/// same names.
-/// </summary>
+/// <summary>Reads one host's metrics. An exporter would collect the whole process, where other tests' hosts use the same names.</summary>
 internal static class Measured
 {
     /// <summary>Asks a gauge or a counter that is read on demand: its values by those of their tags, joined by commas.</summary>

@@ -12,7 +12,7 @@ internal sealed class TestLog(int most = int.MaxValue) : ILoggerFactory, ILogger
     /// <summary>The lines, with the whole exception of each.</summary>
     public IReadOnlyCollection<string> Lines => _lines;
 
-    /// <summary>Takes what one of several says, under its name.</summary>
+    /// <summary>A provider for one of several sources, whose lines get its name.</summary>
     public ILoggerProvider Of(string who) => new Voice(this, who);
 
     /// <summary>Takes what a class says.</summary>

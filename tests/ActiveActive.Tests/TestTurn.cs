@@ -3,8 +3,8 @@
 namespace ActiveActive.Tests;
 
 /// <summary>
-/// One test program at a time: <c>dotnet test</c> starts all at once, and each keeps every processor busy by itself. Beside each other they would
-/// take as long, and try how real processes do on a machine that has no time for them.
+/// Runs one test program at a time. <c>dotnet test</c> starts them all at once, and each saturates the CPU, so running together would be
+/// no faster and would starve the real processes.
 /// </summary>
 public sealed class TestTurn : IAsyncLifetime
 {
@@ -26,7 +26,7 @@ public sealed class TestTurn : IAsyncLifetime
             }
             catch (IOException)
             {
-                // Another one has it; the system gives it back when that ends, however it does.
+                // Another process holds the lock; the system releases it when that process exits.
                 await Task.Delay(Pause, TestContext.Current.CancellationToken);
             }
     }

@@ -22,8 +22,8 @@ internal sealed record Failure(string Type, string? Outcome, string Message)
 internal static class FailureRoutes
 {
     /// <summary>
-    /// Answers what a call throws with a <see cref="Failure"/>, so that a test sees what the application would: with status 409 what the
-    /// state did not allow, with 500 everything else. Every answer names the site.
+    /// Returns a call's exception as a <see cref="Failure"/>, so that a test sees what the application would: status 409 if the state
+    /// refused it, otherwise 500. Every response names the site.
     /// </summary>
     public static RouteGroupBuilder TellFailures(this RouteGroupBuilder routes) => routes.AddEndpointFilter(async (call, next) =>
     {

@@ -29,13 +29,10 @@ internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedCh
         }
     }
 
-    /// <summary>What is left of a grain that was emptied may be gone at one site: it says nothing.</summary>
+    /// <summary>An emptied grain's tombstone may already be gone at one site, so it counts as no state.</summary>
     private static bool IsNothing(ReadOnlyMemory<byte> state) => state.IsEmpty || Causal<Basket>.Decode(state).Value.IsEmpty;
 
-    /// <summary>
-    /// What was removed costs nothing any more: no tombstone is left, and what is known of the dead is as little as the living and the
-    /// mishaps require.
-    /// </summary>
+    /// <summary>Removed grains leave nothing behind: no tombstone remains, and both sites have retired the same lives.</summary>
     private static void CheckGraves(StoreContent a, StoreContent b)
     {
         foreach (var content in new[] { a, b })
@@ -76,11 +73,10 @@ internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedCh
                 throw new InvariantBrokenException($"word {add.Id} of {grain} is there, and was known not to be applied");
         }
 
-        // A word is added once, so what was removed for certain is gone for good. A removal tried several times may have meant another word
-        // each time.
+        // Each word is added once, so a definite removal is final. A retried removal may have picked a different word each time.
         foreach (var removal in changes.Where(c => c is { IsAcknowledged: true, MayBeApplied: false }))
         {
-            // What a store lost is added anew by its caller, and that addition the removal has not seen.
+            // A caller adds a word again if a store lost it, and the removal has not seen that second addition.
             foreach (var word in removal.LastRemoved.Where(basket.First.Contains))
                 if (!changes.Any(c => c.Id == word && c.TimesLost > 0))
                     throw new InvariantBrokenException($"G3: word {word} of {grain} came back after {removal.Id} had removed it");
@@ -88,7 +84,7 @@ internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedCh
 
         RecordedChange[] counts = [.. changes.Where(c => c.Kind == ChangeKind.Count)];
         var certain = counts.Where(c => c.IsAcknowledged).Sum(c => c.Amount);
-        // What a store lost may come back from the other site, beside the repetition that took its place.
+        // A write that a store lost may come back from the other site, in addition to its retry.
         RecordedChange[] open = [.. counts.Where(c => c.Open > 0)];
         var total = (long)basket.Second.First.Count;
         if (total < certain + open.Where(c => c.Amount < 0).Sum(c => c.Amount * c.Open)

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace ActiveActive.Simulation.Replicated;
 
-/// <summary><c>replicated</c>: runs schedules until a number or a time is reached, or one breaks.</summary>
+/// <summary><c>replicated</c>: runs schedules until a count or time limit is reached, or one fails.</summary>
 internal static class ReplicatedCommand
 {
     public static Command Create()

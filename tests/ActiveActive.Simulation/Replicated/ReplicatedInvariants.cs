@@ -6,7 +6,7 @@ namespace ActiveActive.Simulation.Replicated;
 /// <summary>What must hold after every step.</summary>
 internal sealed class ReplicatedInvariants
 {
-    /// <summary>How old what an activation remembers may be, in microseconds.</summary>
+    /// <summary>Maximum age of an activation's cached state, in microseconds.</summary>
     public const long MostAge = 5_000_000;
 
     private readonly Dictionary<(string Grain, string Life, long Dot), string> _minted = [];
@@ -14,11 +14,11 @@ internal sealed class ReplicatedInvariants
     private readonly HashSet<(string Incarnation, long Number)> _numbers = [];
     private readonly Dictionary<(string Incarnation, string Grain), long> _versions = [];
 
-    /// <summary>G5: a dot names one write, for ever, also one that a store has lost. And a state never forgets a dot it had seen.</summary>
+    /// <summary>G5: a dot identifies one write forever, even a write that a store lost. A state never forgets a dot it has seen.</summary>
     public void Accepted(SiteId site, string incarnation, GrainRecord before, GrainWrite write, LifeSet retired)
     {
         if (write.Removes) return;
-        // Whoever read a grain before it was removed must not take another one for it.
+        // A reader from before the removal must not mistake a new grain for the old one.
         if (write.Version <= _versions.GetValueOrDefault((incarnation, write.Key)))
             throw new InvariantBrokenException($"version {write.Version} of {write.Key} at {site} names two writes");
         _versions[(incarnation, write.Key)] = write.Version;
@@ -29,7 +29,7 @@ internal sealed class ReplicatedInvariants
             if (_minted.TryGetValue(key, out var other) && other != payload)
                 throw new InvariantBrokenException($"G5: dot {write.Life}#{write.LastDot} of {write.Key} was used twice at {site}");
             _minted[key] = payload;
-            // What is retired of one grain would take what the other holds.
+            // Retiring one grain's life would remove the other grain's data.
             if (!_owners.TryAdd(write.Life, write.Key) && _owners[write.Life] != write.Key)
                 throw new InvariantBrokenException(
                     $"G3: life {write.Life} of {_owners[write.Life]} was given to {write.Key} as well, at {site}");
@@ -40,7 +40,7 @@ internal sealed class ReplicatedInvariants
         if (!now.Covers(was)) throw new InvariantBrokenException($"G3: a write of {write.Key} at {site} forgot dots its store had seen");
     }
 
-    /// <summary>G6: whatever a state holds beside what it shows is on record in the same store, against what it shows.</summary>
+    /// <summary>G6: every value that a state hides is in the same store's conflict ledger, against the value shown.</summary>
     public static void Recorded(SiteId site, string key, GrainRecord record)
     {
         var (value, findings) = (Causal<Basket>.Decode(record.State).Value, new MergeFindings());
@@ -55,7 +55,7 @@ internal sealed class ReplicatedInvariants
         }
     }
 
-    /// <summary>G8: what a call shows is what its site's store has, or had until at most 5 s before the call began.</summary>
+    /// <summary>G8: a call returns the store's current state, or one it had at most 5 s before the call began.</summary>
     public static void Shown(SimulatedStore store, string grain, Causal<Basket> state, long began, string by)
     {
         if (!store.Had(grain, state.Context.IsEmpty ? default : state.Encode(), began - MostAge))
@@ -63,9 +63,7 @@ internal sealed class ReplicatedInvariants
                 $"G8: {by} showed a state of {grain} that its store had lost or replaced more than 5 s before the call");
     }
 
-    /// <summary>
-    /// G8: a change that found nothing to do was told so by what the store had, and not by what an activation remembered.
-    /// </summary>
+    /// <summary>G8: a change is a no-op only by the store's state, never by the activation's cache alone.</summary>
     public static void NothingToRemove(SimulatedStore store, RecordedChange change, long asked)
     {
         if (!store.HadNoWords(change.Grain, asked))

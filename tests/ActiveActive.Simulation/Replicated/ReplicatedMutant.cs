@@ -1,15 +1,15 @@
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// Known ways to get replicated state wrong. Each is planted in the wiring around the unchanged machines, or in the simulated store, and
-/// must turn the simulation red.
+/// Known bugs in replicated state. Each is injected into the wiring around the unchanged state machines, or into the simulated store, and
+/// must fail the simulation.
 /// </summary>
 public enum ReplicatedMutant
 {
-    /// <summary>The product as it is.</summary>
+    /// <summary>No mutation.</summary>
     None = 0,
 
-    /// <summary>What is to be shipped is written in a second step, after the state.</summary>
+    /// <summary>The outbox is written in a second step, after the state.</summary>
     OutboxAfterState,
 
     /// <summary>The checkpoint moves before the events are applied.</summary>
@@ -21,69 +21,65 @@ public enum ReplicatedMutant
     /// <summary>A store takes writes made under an earlier incarnation.</summary>
     StaleIncarnationAccepted,
 
-    /// <summary>Events with a ship number not above the highest one met are discarded.</summary>
+    /// <summary>Events are discarded unless their ship number is the highest so far.</summary>
     DiscardByShipNumber,
 
     /// <summary>A merge keeps what arrived and drops what this site added concurrently.</summary>
     MergeDropsConcurrentAdds,
 
-    /// <summary>What was shipped of an earlier life counts for the present one.</summary>
+    /// <summary>Shipping progress of an earlier life counts for the current one.</summary>
     ShippedMarkIgnoresLife,
 
     /// <summary>Missing events are not noticed.</summary>
     GapIgnored,
 
-    /// <summary>A store takes writes whatever version they were made from.</summary>
+    /// <summary>A store accepts writes without checking the expected version.</summary>
     NoVersionCheck,
 
     /// <summary>Operation ids are ignored: a retry is a new operation.</summary>
     NoDeduplication,
 
-    /// <summary>The whole pending delta goes when a part of it was shipped.</summary>
+    /// <summary>The whole pending delta is dropped once part of it has shipped.</summary>
     ShippedMarkClearsAll,
 
     /// <summary>
-    /// What a site shipped before it lost something, and what is applied only after it asked for state, is not told back.
+    /// Events that a site shipped before losing data are not reported back to it if they are applied after its request for state.
     /// </summary>
     LateEventsNotOwed,
 
-    /// <summary>A store takes the merge and not what it adds to the conflict ledger.</summary>
+    /// <summary>A store commits a merge but not its conflict ledger entries.</summary>
     ConflictsNotRecorded,
 
-    /// <summary>An activation that still holds what its store lost says that it has what is asked back.</summary>
+    /// <summary>An activation whose cache still holds data that its store lost reports that data as present.</summary>
     StaleActivationAnswers,
 
-    /// <summary>
-    /// What is received in place of missing events replaces what is there: a site that comes back loses what only it had.
-    /// </summary>
+    /// <summary>Repaired state replaces local state instead of merging, so a returning site loses what only it had.</summary>
     RepairReplaces,
 
     /// <summary>A tombstone is forgotten before the other site has buried it.</summary>
     TombstoneCollectedEarly,
 
-    /// <summary>Which lives were retired is not remembered.</summary>
+    /// <summary>Retired lives are not recorded.</summary>
     RetiredLivesForgotten,
 
     /// <summary>A site goes on writing under a life it has buried.</summary>
     BuriedLifeGoesOn,
 
-    /// <summary>A store takes a new grain, and new lives of one, whatever was retired since they were looked at.</summary>
+    /// <summary>A store accepts a new grain or life even if lives were retired since the writer last checked.</summary>
     RetirementsNotChecked,
 
-    /// <summary>
-    /// A write that was refused because lives were retired gives its life to another grain, although its own had written under it before.
-    /// </summary>
+    /// <summary>After a write is refused because of retired lives, its life goes to another grain, although it was already used.</summary>
     LifeInUseGivenAway,
 
-    /// <summary>What an activation remembers is never compared with the store before it is shown.</summary>
+    /// <summary>Cached state is returned without ever being checked against the store.</summary>
     MemoryNeverCompared,
 
-    /// <summary>What an activation remembers counts from when the store's answer came, and not from before it was asked.</summary>
+    /// <summary>Cache age counts from the store's reply instead of from the request.</summary>
     MemoryCountedFromAnswer,
 
-    /// <summary>What the store says of many grains at once counts for each, whatever it is.</summary>
+    /// <summary>A batched check confirms every grain's cache, whatever the store replied.</summary>
     LookNotCompared,
 
-    /// <summary>A change that comes to nothing on what an activation remembers is acknowledged without asking the store.</summary>
+    /// <summary>A change that is a no-op on the cached state is acknowledged without asking the store.</summary>
     NothingDoneOnOldMemory,
 }

@@ -1,6 +1,6 @@
 namespace ActiveActive.Simulation.Replicated;
 
-/// <summary>What one schedule is made of; everything else follows from the seed.</summary>
+/// <summary>The parameters of one schedule; everything else follows from the seed.</summary>
 /// <param name="Seed">The seed.</param>
 /// <param name="Mutant">What is planted.</param>
 public sealed record ReplicatedOptions(int Seed, ReplicatedMutant Mutant = ReplicatedMutant.None)
@@ -17,16 +17,13 @@ public sealed record ReplicatedOptions(int Seed, ReplicatedMutant Mutant = Repli
     /// <summary>Simulated time under faults.</summary>
     public TimeSpan Faults { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Simulated time after everything was healed; at its end both sites must hold the same (G2).</summary>
+    /// <summary>Simulated time after healing; at its end both sites must have converged (G2).</summary>
     public TimeSpan Healing { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// Whether the sites compare what they hold without a cause, too. That heals mistakes that must be found: without it, what is known to
-    /// be missing has to do.
-    /// </summary>
+    /// <summary>Whether the sites also run periodic anti-entropy. It can mask mutants; without it, only known gaps are repaired.</summary>
     public bool Background { get; init; } = true;
 
-    /// <summary>Whether a site that compares gives the other one what that lacks, and not only takes. That heals mistakes, too.</summary>
+    /// <summary>Whether a repairing site also pushes what its peer lacks, instead of only pulling. This can mask mutants too.</summary>
     public bool Gives { get; init; } = true;
 
     /// <summary>Whether there are grains that are emptied and made again, and tombstones are collected.</summary>
@@ -36,8 +33,8 @@ public sealed record ReplicatedOptions(int Seed, ReplicatedMutant Mutant = Repli
     public TimeSpan LeastAge { get; init; } = TimeSpan.FromMilliseconds(120);
 
     /// <summary>
-    /// Whether it is about what activations remember: they live long, clients read, and silos are halted for seconds, evicted, and write on
-    /// for a while when they go on.
+    /// Whether to test cached state: activations live long, clients read, and silos are paused for seconds, evicted, and keep writing
+    /// briefly after they resume.
     /// </summary>
     public bool Memory { get; init; }
 

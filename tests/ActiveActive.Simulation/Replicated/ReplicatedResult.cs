@@ -1,6 +1,6 @@
 namespace ActiveActive.Simulation.Replicated;
 
-/// <summary>What came of one schedule.</summary>
+/// <summary>The result of one schedule.</summary>
 /// <param name="Seed">Its seed.</param>
 /// <param name="Violation">The first broken invariant; null when all held.</param>
 /// <param name="Events">Simulated events.</param>
@@ -18,6 +18,6 @@ public sealed record ReplicatedResult(
     /// <summary>Grains that were emptied and removed from a store.</summary>
     public int Removed { get; init; }
 
-    /// <summary>Reads that were answered, and how many of them showed something that the store had no more.</summary>
+    /// <summary>Answered reads, and how many of them were stale.</summary>
     public (int All, int Old) Reads { get; init; }
 }

@@ -4,9 +4,8 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// One schedule: two sites with silos, a store and a hub each, a link, clients, and faults drawn from the seed; then everything is healed
-/// and both sites must come to hold the same, without anything acknowledged lost or removed come back. The same options give the same
-/// trace, event by event.
+/// One schedule: two sites, each with silos, a store and a hub, plus a link, clients, and faults drawn from the seed. After healing, both
+/// sites must converge with no acknowledged write lost and nothing removed back. The same options give the same trace.
 /// </summary>
 public sealed class ReplicatedSimulation
 {
@@ -81,7 +80,7 @@ public sealed class ReplicatedSimulation
 
     internal bool ReadsIn(SimulatedSilo silo) => silo.IsAlive && (_reader[Index(silo.Site)] == silo.Number || _two);
 
-    /// <summary>The silo that hosts a grain; now and then another one, which makes a duplicate activation.</summary>
+    /// <summary>The silo that hosts a grain; occasionally another, which creates a duplicate activation.</summary>
     internal SimulatedSilo? RouteTo(SiteId site, string grain)
     {
         if (EvictedIn(site) is { } evicted && World.Mishap(0.3)) return evicted;
@@ -142,7 +141,7 @@ public sealed class ReplicatedSimulation
     }
 
     /// <summary>
-    /// A store lost these writes; null for all. What was acknowledged for them alone may be gone, or may have left the site before.
+    /// A store lost these writes (null: all). Changes that rest on them alone may be gone, or may have been shipped already.
     /// </summary>
     internal void Lost(SiteId site, HashSet<GrainWrite>? writes)
     {
@@ -182,18 +181,18 @@ public sealed class ReplicatedSimulation
         if (Options.Tombstones) Every(60, () => Each(silo => silo.Collector.Turn()));
         Every(800, () => Each(silo =>
         {
-            // What is not to grow old must be able to.
+            // Activations must live long enough for their cache to go stale.
             if (World.Chance(Options.Memory ? 0.01 : 0.3)) silo.Deactivate();
         }));
         World.At(World.Between(100, 600), Fault);
         World.RunUntil((long)Options.Faults.TotalMicroseconds, () => { });
         Heal();
-        // Stamps from a clock that was ten minutes ahead are waited for.
+        // Wait out timestamps from a clock that was ten minutes ahead.
         World.RunUntil((long)(Options.Faults + Options.Healing + TimeSpan.FromMinutes(11)).TotalMicroseconds, () => { });
         new FinalStateChecker(_stores, History).Check(Options.Tombstones);
     }
 
-    /// <summary>Again and again; less often once only a wrong clock is waited for.</summary>
+    /// <summary>Repeats an action; less often once the run only waits for a skewed clock.</summary>
     private void Every(double milliseconds, Action action)
     {
         var pace = World.Now > (Options.Faults + Options.Healing).TotalMicroseconds ? 25 : 1;
@@ -299,11 +298,11 @@ public sealed class ReplicatedSimulation
         World.At(World.Between(50, longest), () => _silos[site][number] = new SimulatedSilo(this, Sites[site], number, _runs++));
     }
 
-    /// <summary>One that has not heard of its eviction is still called by others that have not.</summary>
+    /// <summary>An evicted silo that does not know it yet still gets calls from others that do not know either.</summary>
     private SimulatedSilo? EvictedIn(SiteId site) => _evicted.Find(silo => silo is { IsAlive: true, IsHalted: false } && silo.Site == site);
 
     /// <summary>
-    /// A silo stands still for seconds and is evicted meanwhile. It hears of that some seconds after it went on, and writes until then.
+    /// Pauses a silo for seconds and evicts it meanwhile. After resuming, it keeps writing for a few seconds until it finds out.
     /// </summary>
     private void HaltSilo()
     {
@@ -331,7 +330,7 @@ public sealed class ReplicatedSimulation
         });
     }
 
-    /// <summary>A site is away for longer than the other one's hub keeps events, and its own.</summary>
+    /// <summary>A site is down for longer than either hub retains events.</summary>
     private void LeaveForLong(int site)
     {
         World.Note("long absence", site);

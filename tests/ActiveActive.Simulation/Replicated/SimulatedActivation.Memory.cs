@@ -3,14 +3,14 @@ using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Simulation.Replicated;
 
-/// <remarks>What the product does before a call is shown what the activation remembers.</remarks>
+/// <remarks>The checks that the product makes before a call sees cached state.</remarks>
 internal sealed partial class SimulatedActivation
 {
     private static readonly MemoryAge Memory = new(ReplicatedInvariants.MostAge);
 
     private readonly List<(long Began, Action<Causal<Basket>?> Shown)> _readers = [];
 
-    /// <summary>What the store had when it was asked last, for mutants.</summary>
+    /// <summary>The store's last reply, for mutants.</summary>
     private GrainRecord _remembered = GrainRecord.None;
 
     private long _calledAt;
@@ -31,7 +31,7 @@ internal sealed partial class SimulatedActivation
         Pump();
     }
 
-    /// <summary>What the silo does ahead of the calls, there for many grains at once.</summary>
+    /// <summary>The silo's background check, which the product batches over many grains.</summary>
     public void Look()
     {
         var (sent, incarnation) = (_silo.World.Now, _silo.Store.Incarnation);
@@ -61,7 +61,7 @@ internal sealed partial class SimulatedActivation
             return;
         }
 
-        // Where it is not about that, it takes no time: schedules that showed a mistake once stay what they are.
+        // Takes no time unless caching is under test, so that known failing seeds keep their schedules.
         if (!_silo.Simulation.Options.Memory) Answer(() => Replica.OnCompared(Found(), incarnation));
         else store.Run(Found, found => Answer(() => Replica.OnCompared(found, incarnation)), Fail);
     }
@@ -75,7 +75,7 @@ internal sealed partial class SimulatedActivation
             reader.Shown(Replica.State);
         }
 
-        // The answer was one to a question of long ago.
+        // The reply is to a request that is too old by now.
         if (_readers.Count > 0) Replica.Compare();
     }
 

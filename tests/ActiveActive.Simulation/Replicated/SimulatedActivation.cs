@@ -21,13 +21,13 @@ internal sealed partial class SimulatedActivation
 
     public GrainReplica<Basket> Replica { get; }
 
-    /// <summary>Incarnation of the store that the state was read from last; empty before.</summary>
+    /// <summary>Store incarnation of the last read; empty before the first.</summary>
     public string Incarnation { get; private set; } = "";
 
     /// <summary>A life for another grain, once this activation has ended.</summary>
     public GrainLife? UnusedLife => Replica.UnusedLife ?? _refused;
 
-    /// <summary>The write whose answer completes changes just now.</summary>
+    /// <summary>The write whose reply is completing changes right now.</summary>
     public GrainWrite? Writing { get; private set; }
 
     public void Enqueue(ReplicaChange<Basket> change)
@@ -55,7 +55,7 @@ internal sealed partial class SimulatedActivation
                 Compare(store);
                 break;
             case ReplicaStepKind.Read:
-                // First what is over, then the grain: what is not there then has been removed by lives that are known.
+                // Read the retired lives first: anything then missing from the grain was removed under known lives.
                 _silo.WithRetired(retired => Read(store, retired), Fail);
                 break;
             case ReplicaStepKind.ReserveLife:
@@ -115,7 +115,7 @@ internal sealed partial class SimulatedActivation
         var state = Causal<Basket>.Decode(write.State);
         var kept = arrived.Value.First;
         if (kept.IsEmpty || state.Context.Lives.Length == 0) return write.State.ToArray();
-        // Everything of this site that the delta does not have is removed under this site's own next dot.
+        // Removes all of this site's data that the delta lacks, under this site's next dot.
         var life = state.Context.Lives[0];
         return state.Mutate(life, (basket, m) =>
         {
@@ -138,7 +138,7 @@ internal sealed partial class SimulatedActivation
     {
         Replica.OnStoreFailed(new InvalidOperationException("the store failed"), mayHaveHappened);
         Refuse();
-        // Not at once: a store that is away would be asked without end.
+        // Pause first, or an unavailable store would be retried in a tight loop.
         _silo.Later(20, () =>
         {
             _busy = false;

@@ -4,8 +4,7 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// Reads the other site's hub from one silo and applies what is there; notes where something is missing, as the product's applier and
-/// stream provider do.
+/// Reads and applies the other site's hub from one silo, and records gaps, like the product's applier and stream provider.
 /// </summary>
 internal sealed class SimulatedApplier(SimulatedSilo silo)
 {
@@ -113,7 +112,7 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
             if (!silo.IsAlive) return;
             if (!good)
             {
-                // Delivered again, from what is durable.
+                // Redelivered from the durable checkpoint.
                 _inbox = null;
                 Back();
                 return;
@@ -134,7 +133,7 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
     }
 
     /// <summary>
-    /// Tells the other site to ask for state, when what it had shipped before it lost something was applied here after it had asked.
+    /// Tells the other site to request state again if events from before its data loss were applied here after its last request.
     /// </summary>
     public void Tell()
     {
@@ -181,7 +180,7 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
         };
     }
 
-    /// <summary>Notes durably that state is needed, and then goes on.</summary>
+    /// <summary>Durably records that state is needed, then continues.</summary>
     private void AskThen(Action then, bool stayBusy = false)
     {
         if (Simulation.Options.Mutant == ReplicatedMutant.GapIgnored)

@@ -5,8 +5,8 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// One caller at one site: adds words that nobody else adds, removes what it sees, counts, assigns. Repeats what is unknown with the same
-/// operation id, at its own site.
+/// One client at one site: adds unique words, removes words it sees, counts and assigns. It retries unknown outcomes at its own site with
+/// the same operation id.
 /// </summary>
 internal sealed class SimulatedClient(ReplicatedSimulation simulation, SiteId site, int number)
 {
@@ -36,7 +36,7 @@ internal sealed class SimulatedClient(ReplicatedSimulation simulation, SiteId si
         })
         { Amount = world.Random.Next(1, 9) * (world.Chance(0.4) ? -1 : 1) };
         if (simulation.Options.Tombstones && world.Chance(0.7)) operation = Passing(operation);
-        // One that has no id leaves no trace when it comes to nothing.
+        // A no-op without an operation id leaves no trace.
         var isNamed = !simulation.Options.Memory || world.Chance(0.8);
         if (!isNamed) operation = new(site, grain, id, ChangeKind.Clear) { IsNamed = false };
         simulation.History.Add(operation);
@@ -77,7 +77,7 @@ internal sealed class SimulatedClient(ReplicatedSimulation simulation, SiteId si
                 () => $"{change.Id} {change.Kind} {change.Grain} {change.Amount} at {silo}: {outcome} {error?.Message}");
             switch (outcome)
             {
-                // What the store has lost may not be known here yet: that it was applied is as true as it was before, and says no more.
+                // The store's loss may not be known here yet, so "applied" tells us no more than it did before.
                 case ChangeOutcome.AlreadyApplied when change.TimesLost > 0 && activation.Incarnation != silo.Store.Incarnation:
                     Next();
                     break;
@@ -104,7 +104,9 @@ internal sealed class SimulatedClient(ReplicatedSimulation simulation, SiteId si
         });
     }
 
-    /// <summary>A grain that was removed has forgotten its operations: what may have been applied is not repeated there.</summary>
+    /// <summary>
+    /// A removed grain has forgotten its operation ids, so an operation that may have been applied is not retried there.
+    /// </summary>
     private static int Left(RecordedChange change, int retries) => change.Grain[0] == 't' ? 0 : retries;
 
     private void Again(RecordedChange change, int retries, bool applied)
@@ -126,7 +128,7 @@ internal sealed class SimulatedClient(ReplicatedSimulation simulation, SiteId si
     }
 }
 
-/// <summary>What a client asked for, and what it was told.</summary>
+/// <summary>A client's request and its outcome.</summary>
 internal sealed class RecordedChange(SiteId site, string grain, string id, ChangeKind kind)
 {
     public SiteId Site => site;
@@ -145,18 +147,18 @@ internal sealed class RecordedChange(SiteId site, string grain, string id, Chang
     public bool MayBeApplied { get; set; }
 
     /// <summary>
-    /// How often a store lost a write that carried it, and with it the memory of the operation: each time it may have been written once
-    /// more, beside what comes back from elsewhere.
+    /// How often a store lost a write of this change, and its operation id with it. Each loss allows one more application, besides copies
+    /// that return from the other site.
     /// </summary>
     public int TimesLost { get; set; }
 
-    /// <summary>How often it may count beyond what was acknowledged.</summary>
+    /// <summary>How many applications are possible beyond the acknowledged one.</summary>
     public int Open => TimesLost + (!IsAcknowledged && MayBeApplied ? 1 : 0);
 
-    /// <summary>Writes that carried it, as far as it was told.</summary>
+    /// <summary>The known writes that carried it.</summary>
     public List<GrainWrite> Writes { get; } = [];
 
-    /// <summary>Words it took away when it was tried last.</summary>
+    /// <summary>Words removed by its last attempt.</summary>
     public IReadOnlyList<string> LastRemoved { get; private set; } = [];
 
     /// <summary>Words a removal meant to take away, over all its attempts.</summary>

@@ -4,8 +4,8 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// Buries tombstones and forgets them, as the partition's owner does in the product: asks both sites, retires the lives at the other one
-/// first, then here.
+/// Buries and forgets tombstones, like the partition's owner in the product: asks both sites, then retires the lives at the other site
+/// first.
 /// </summary>
 internal sealed class SimulatedCollector(SimulatedSilo silo)
 {
@@ -23,7 +23,7 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
         if (_busy || !silo.IsAlive || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || !content.IsWhole) return;
         var round = ++_round;
         _busy = true;
-        // Whatever is never answered: a silo or an answer may be lost anywhere.
+        // Covers steps that get no reply: a silo or a reply can be lost at any point.
         silo.Later(6_000, () => End(round));
         if (content.IsUnswept)
         {
@@ -119,20 +119,20 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
         }
 
         silo.World.Note("retire", lives.Intervals, () => $"{silo}: {string.Join(" ", grains)}: {Convert.ToHexString(lives.Encode())}");
-        // First it is noted here: a store that loses it learns it from the other one, whichever it is.
+        // Record it here first: whichever store loses the record can then learn it from the other.
         Retire(silo, lives, [], noted =>
         {
             if (!noted || !silo.IsAlive || round != _round || Simulation.LinkIsCut || Simulation.ShipperOf(Peer) is not { } peer) return;
             Retire(peer, lives, grains, forgotten =>
             {
-                // Until the other site has forgotten, what is remembered here is what reminds this one of telling it again.
+                // Keep the local record until the other site has forgotten too: it triggers the retry.
                 if (forgotten && silo.IsAlive && round == _round && !Simulation.LinkIsCut)
                     Retire(silo, lives, grains, done => Unmark(plan, done, round));
             });
         });
     }
 
-    /// <summary>Asks one site to bury tombstones. Never answers when it cannot.</summary>
+    /// <summary>Asks one site to bury tombstones. No reply comes if it cannot.</summary>
     private void Ask(SiteId site, IReadOnlyList<string> grains, Action<Burial[]> done)
     {
         var store = Simulation.StoreOf(site);
@@ -163,7 +163,7 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
         }, _ => { });
     }
 
-    /// <summary>What burying would find, without doing it.</summary>
+    /// <summary>A dry run of the burial.</summary>
     private static Burial Look(StoreContent content, string grain)
     {
         if (content.Grains.GetValueOrDefault(grain) is not { } record) return new Burial(BurialOutcome.Buried, LifeSet.Empty, 0);
@@ -174,8 +174,8 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
     }
 
     /// <summary>
-    /// Those that hold something here are no tombstones; those that do at the other site wait anew, so that the oldest do not hold up the
-    /// others.
+    /// Unmarks grains that have data here. Those with data at the other site go to the back of the queue, so that the oldest do not block
+    /// the rest.
     /// </summary>
     private void Unmark(CollectionPlan plan, bool done, int round)
     {
@@ -187,9 +187,7 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
         }), _ => End(round), _ => End(round));
     }
 
-    /// <summary>
-    /// Lives that were learned from the other site at once, and not grain by grain: every grain is looked at that may remember one.
-    /// </summary>
+    /// <summary>After lives were learned from the other site in bulk, visits every grain that may still refer to one.</summary>
     private void Sweep(StoreContent content, int round)
     {
         var incarnation = content.Incarnation;

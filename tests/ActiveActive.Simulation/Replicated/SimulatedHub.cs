@@ -20,7 +20,7 @@ internal sealed class SimulatedHub(World world)
 
     public long End => _start + _log.Count;
 
-    /// <summary>Stores events in order; whether the sender learns of it is another matter.</summary>
+    /// <summary>Appends events in order; the acknowledgement may be lost.</summary>
     /// <returns>True when the acknowledgement arrives.</returns>
     public bool Append(IReadOnlyList<ShippedDelta> events)
     {
@@ -46,14 +46,14 @@ internal sealed class SimulatedHub(World world)
         _start += forgotten;
     }
 
-    /// <summary>Retention was shorter than somebody's absence.</summary>
+    /// <summary>The reader was away for longer than the retention.</summary>
     public void ForgetAll()
     {
         _start += _log.Count;
         _log.Clear();
     }
 
-    /// <summary>The log is empty and is another one.</summary>
+    /// <summary>Replaces the log with a new, empty one.</summary>
     public void MakeAnew()
     {
         _lives++;

@@ -1,6 +1,6 @@
 namespace ActiveActive.Simulation.Replicated;
 
-/// <summary>A caller that only reads, and holds what it is shown against what its site's store had.</summary>
+/// <summary>A read-only client that checks its results against its site's store history.</summary>
 internal sealed class SimulatedReader(ReplicatedSimulation simulation, SiteId site)
 {
     public void Next() => simulation.World.At(simulation.World.Between(5, 120), Read);
@@ -9,7 +9,7 @@ internal sealed class SimulatedReader(ReplicatedSimulation simulation, SiteId si
     {
         if (simulation.World.IsCalm) return;
         var grain = $"g{simulation.World.Random.Next(simulation.Options.Grains)}";
-        // Others read meanwhile: one that is halted answers late.
+        // Do not wait for this read: a paused silo answers late.
         Next();
         if (simulation.RouteTo(site, grain) is not { } silo) return;
         silo.Do(() =>

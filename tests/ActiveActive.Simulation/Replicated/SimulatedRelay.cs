@@ -106,7 +106,7 @@ internal sealed class SimulatedRelay(SimulatedSilo silo)
             if (!answer.Known) _outbox.OnNewIncarnation();
             foreach (var (grain, life, dot) in marks)
                 if (answer.Known) silo.Find(grain)?.Replica.OnShipped(life, dot);
-            // What was written meanwhile is dirty still.
+            // Writes made meanwhile are still dirty.
             foreach (var (grain, _, _) in marks)
                 if (silo.Store.Content.Dirty.Contains(grain)) _outbox.Mark(grain);
         }), _ => Back());

@@ -3,13 +3,10 @@ using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Simulation.Replicated;
 
-/// <summary>
-/// Carries out <see cref="PartitionComparison"/> from one silo, as the product's agent does: when something is known to be missing, and now
-/// and then without any cause.
-/// </summary>
+/// <summary>Runs <see cref="PartitionComparison"/> from one silo, like the product's agent: on known gaps, and periodically.</summary>
 internal sealed class SimulatedRepair(SimulatedSilo silo)
 {
-    /// <summary>Until then a comparison is under way; one whose answers never came is given up.</summary>
+    /// <summary>Deadline of the running comparison; one that gets no reply by then is abandoned.</summary>
     private long _busyUntil;
 
     private SimulatedSilo Silo => silo;
@@ -20,7 +17,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
 
     private SimulatedStore There => Simulation.StoreOf(Peer);
 
-    /// <summary>Receives what is missing, if anything is known to be.</summary>
+    /// <summary>Fetches missing state, if a gap is known.</summary>
     public void Receive()
     {
         var content = silo.Store.Content;
@@ -34,7 +31,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
         });
     }
 
-    /// <summary>Compares without any cause.</summary>
+    /// <summary>A periodic comparison, with no known gap.</summary>
     public void Look() => Begin(ComparisonScope.Lasting, _ => { });
 
     private void Begin(ComparisonScope scope, Action<PartitionComparison> done)
@@ -42,7 +39,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
         if (silo.World.Now < _busyUntil || !silo.IsAlive || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || Simulation.LinkIsCut)
             return;
         _busyUntil = silo.World.Now + 10_000_000;
-        // Small bounds, so that every way through the machine is taken.
+        // Small limits, to reach every path of the state machine.
         var limits = new ComparisonLimits { BucketsAtOnce = 1, GrainsAtOnce = 2, MaxDifferences = 2 };
         var comparison = new PartitionComparison(scope, limits, (ulong)silo.World.Random.NextInt64());
         silo.World.Note("compare", (long)scope, () => $"{silo} {scope} {silo.Store.Incarnation}");
@@ -52,8 +49,8 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
     }
 
     /// <summary>
-    /// First what is over there, so that nothing of it comes back while the rest is received. The other site learns what is over here: what
-    /// reminds this one of telling it goes now.
+    /// Exchange retired lives first, so that none of their data returns during the repair. The peer learns ours too, because the reminder
+    /// to tell it is cleared now.
     /// </summary>
     private void Learn(Turn turn) => turn.Reach(() =>
     {
@@ -72,9 +69,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
         }, _ => turn.BreakOff());
     });
 
-    /// <summary>
-    /// What is left of removed grains counts in no digest; without it, what was removed would come back with an event that is older.
-    /// </summary>
+    /// <summary>Digests ignore tombstones, so fetch them separately: otherwise an older event could bring removed data back.</summary>
     private void ReceiveTombstones(Turn turn, Action done) => turn.Call(
         () => There.Content.Graves.Keys.Order(StringComparer.Ordinal).Select(key => (key, There.Content.Grains.GetValueOrDefault(key))).ToArray(), graves =>
     {
@@ -111,7 +106,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
             case ComparisonStepKind.CompareBuckets:
                 turn.Call(() =>
                 {
-                    // First it is noted who asks, then anything is read: what is applied there later is owed to this site.
+                    // Record the requester before reading: whatever is applied there later is then owed to this site.
                     if (turn.Scope == ComparisonScope.Everything && Simulation.Options.Mutant != ReplicatedMutant.LateEventsNotOwed)
                         There.Update(There.Incarnation, c => c with { PeerIncarnation = turn.Incarnation });
                     return ComparisonReply.Differing(step.Marks, There.ReadDigests(), comparison.Salt);
@@ -218,14 +213,14 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
 
         public void BreakOff() => repair._busyUntil = 0;
 
-        /// <summary>Gets to the other site, if it can be reached then.</summary>
+        /// <summary>Reaches the other site, if it is reachable by then.</summary>
         public void Reach(Action there) => repair.Silo.Later(repair.Silo.World.Between(2, 10) / 1000.0, () =>
         {
             if (repair.Simulation.LinkIsCut || repair.There.IsAway) BreakOff();
             else there();
         });
 
-        /// <summary>Asks the other site; the answer is as old as its way.</summary>
+        /// <summary>Calls the other site; the reply is stale by its transit time.</summary>
         public void Call<T>(Func<T> there, Action<T> answer, bool goOn = true) => Reach(() =>
         {
             var result = there();

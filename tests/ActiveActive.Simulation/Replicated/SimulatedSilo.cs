@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Simulation.Replicated;
 
-/// <summary>One run of a silo. A killed one is gone with everything in its memory; what was on its way to it arrives nowhere.</summary>
+/// <summary>One run of a silo. Killing it loses its memory and every message on its way to it.</summary>
 internal sealed class SimulatedSilo
 {
     private readonly Dictionary<string, SimulatedActivation> _activations = new(StringComparer.Ordinal);
@@ -26,7 +26,7 @@ internal sealed class SimulatedSilo
     public int Run { get; }
     public bool IsAlive { get; private set; } = true;
 
-    /// <summary>Whether the whole process stands still: what is sent to it waits.</summary>
+    /// <summary>Whether the process is paused; messages to it queue up.</summary>
     public bool IsHalted { get; private set; }
     public SimulatedRelay Relay { get; }
     public SimulatedApplier Applier { get; }
@@ -52,16 +52,13 @@ internal sealed class SimulatedSilo
 
     public SimulatedActivation? Find(string grain) => _activations.GetValueOrDefault(grain);
 
-    /// <summary>
-    /// Ends idle activations, as an Orleans silo does: the next call reads the store. A life that they say they never wrote under goes to
-    /// the next grain.
-    /// </summary>
+    /// <summary>Deactivates idle grains, as Orleans does; the next call reads the store. An unused life goes to the next grain.</summary>
     public void Deactivate()
     {
         foreach (var (grain, activation) in _activations.Where(a => a.Value.Replica.IsIdle).ToArray())
         {
             _activations.Remove(grain);
-            // Where no life is ever retired it is harmless, and the schedules that showed a mistake once stay what they are.
+            // Harmless when no life is ever retired, and known failing seeds keep their schedules.
             if (Simulation.Options.Tombstones && activation.UnusedLife is { } life) _unused.Enqueue(life);
         }
     }
@@ -74,7 +71,7 @@ internal sealed class SimulatedSilo
         return null;
     }
 
-    /// <summary>The retired lives as this silo knows them: read once, and again when the store says that there are more.</summary>
+    /// <summary>This silo's cached retired lives, reread when the store reports more.</summary>
     public void WithRetired(Action<RetiredLives> then, Action<bool> failed)
     {
         var incarnation = Store.Incarnation;
@@ -103,7 +100,7 @@ internal sealed class SimulatedSilo
         while (!IsHalted && _held.TryDequeue(out var action)) Do(action);
     }
 
-    /// <summary>Does something in this process: now, when it goes on, or never.</summary>
+    /// <summary>Runs an action in this process: now, when it resumes, or never.</summary>
     public void Do(Action action)
     {
         if (IsHalted) _held.Enqueue(action);

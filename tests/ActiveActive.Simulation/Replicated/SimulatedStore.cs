@@ -5,8 +5,7 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// One site's store: what the scripts of replicated state do, with answers that get lost, and a tail that may be lost when it is not
-/// power-safe.
+/// One site's store: the replicated state scripts, with lost replies, and loss of the latest writes unless it is power-safe.
 /// </summary>
 internal sealed class SimulatedStore(World world, ReplicatedSimulation simulation, SiteId site)
 {
@@ -34,7 +33,7 @@ internal sealed class SimulatedStore(World world, ReplicatedSimulation simulatio
     /// <summary>Whether acknowledged writes survive the death of the store.</summary>
     public bool IsPowerSafe { get; init; }
 
-    /// <summary>Runs one script. The answer comes later, or never, or a failure that may or may not mean that it ran.</summary>
+    /// <summary>Runs one script. The reply comes later or never, or is a failure after which the script may have run.</summary>
     /// <param name="script">What it does; null answer when the incarnation is another one.</param>
     /// <param name="answer">Gets the answer.</param>
     /// <param name="failed">Gets whether it may have run.</param>
@@ -138,7 +137,7 @@ internal sealed class SimulatedStore(World world, ReplicatedSimulation simulatio
         return new GrainCommit(GrainCommitStatus.Committed, next.Version, next.Shipped);
     }
 
-    /// <summary>What a commit leaves that the store died in: the digest was changed, and the grain was not.</summary>
+    /// <summary>A torn commit: the digest changed, but the grain did not.</summary>
     public void Tear(GrainWrite write)
     {
         if (write.Incarnation != Incarnation || write.ExpectedVersion != (Content.Grains.GetValueOrDefault(write.Key)?.Version ?? 0))
@@ -147,7 +146,7 @@ internal sealed class SimulatedStore(World world, ReplicatedSimulation simulatio
         Content = Content with { Digests = Changed(write) };
     }
 
-    /// <summary>Digests of the buckets, counted anew if the server was started since.</summary>
+    /// <summary>Bucket digests, recomputed if the server has restarted since.</summary>
     public IReadOnlyList<long> ReadDigests()
     {
         if (Content.CountedSince != _starts) Recount();
@@ -303,7 +302,7 @@ internal sealed class SimulatedStore(World world, ReplicatedSimulation simulatio
         world.Note("incarnation", _incarnations, () => $"{site}: {all.Length - keep} changes lost, now {Incarnation}");
     }
 
-    /// <summary>Comes back without anything.</summary>
+    /// <summary>Restarts empty.</summary>
     public void Empty()
     {
         simulation.Lost(site, null);
@@ -312,7 +311,7 @@ internal sealed class SimulatedStore(World world, ReplicatedSimulation simulatio
         world.Note("emptied", _incarnations, () => $"{site} {Incarnation}");
     }
 
-    /// <summary>Whether it has this state now, or had it at some time since an instant.</summary>
+    /// <summary>Whether the store has held this state at any time since the given instant.</summary>
     public bool Had(string grain, ReadOnlyMemory<byte> state, long since) =>
         NameOf(StateOf(Content, grain)) == NameOf(state)
         || (_past.TryGetValue((grain, NameOf(state)), out var past) && past.Until >= since);

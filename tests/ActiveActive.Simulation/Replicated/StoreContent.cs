@@ -26,16 +26,16 @@ internal sealed record StoreContent
     public long Answered { get; init; }
     public string Whole { get; init; } = "";
 
-    /// <summary>Whether nothing is to be asked of the other site.</summary>
+    /// <summary>Whether nothing needs to be requested from the other site.</summary>
     public bool IsWhole => Whole == Incarnation && Asked <= Answered;
 
     public RetiredLives Retired { get; init; } = RetiredLives.None;
 
-    /// <summary>Tombstones, and since when they have been none other.</summary>
+    /// <summary>Tombstones, and since when each has been unchanged.</summary>
     public System.Collections.Immutable.ImmutableDictionary<string, long> Graves { get; init; } =
         System.Collections.Immutable.ImmutableDictionary<string, long>.Empty;
 
-    /// <summary>Whether lives were learned that grains may remember, and how often that was.</summary>
+    /// <summary>Whether grains may still refer to newly learned retired lives, and how often such lives were learned.</summary>
     public bool IsUnswept { get; init; }
     public long Learned { get; init; }
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Simulation.Sites;
 
-/// <summary>Prints what the silos have to say.</summary>
+/// <summary>Prints the silos' logs.</summary>
 internal sealed class SiloLog : ILoggerProvider
 {
     public ILogger CreateLogger(string categoryName) => new Category(categoryName);

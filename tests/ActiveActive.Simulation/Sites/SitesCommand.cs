@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace ActiveActive.Simulation.Sites;
 
-/// <summary><c>sites</c>: runs schedules until a number or a time is reached, or one breaks.</summary>
+/// <summary><c>sites</c>: runs schedules until a count or time limit is reached, or one fails.</summary>
 internal static class SitesCommand
 {
     public static Command Create()

@@ -17,7 +17,7 @@ internal enum SitesFault
     LoseStore,
 }
 
-/// <summary>One mishap.</summary>
+/// <summary>One fault.</summary>
 /// <param name="Fault">What breaks.</param>
 /// <param name="InA">In which site, where it is one's own.</param>
 /// <param name="Amount">How much of it, from 0 to 1.</param>
@@ -27,7 +27,7 @@ internal readonly record struct SitesStep(SitesFault Fault, bool InA, double Amo
     public override string ToString() => $"{Fault} {(InA ? "a" : "b")} {Amount:f2}, then {Calls} calls";
 }
 
-/// <summary>What breaks in one run, in order. It follows from the seed alone.</summary>
+/// <summary>The faults of one run, in order, determined by the seed.</summary>
 internal static class SitesSchedule
 {
     public static IReadOnlyList<SitesStep> Of(int seed)
@@ -37,7 +37,7 @@ internal static class SitesSchedule
             new SitesStep((SitesFault)random.Next((int)SitesFault.LoseStore + 1), random.Next(2) == 0, random.NextDouble(), random.Next(10, 60)))];
     }
 
-    /// <summary>Lets it happen. One site always runs, and no store is lost that alone has something.</summary>
+    /// <summary>Injects the fault. One site always runs, and a store with the only copy of something is never lost.</summary>
     public static async Task ApplyAsync(this TwoSites sites, SitesStep step, CancellationToken cancellationToken)
     {
         var (site, other) = step.InA ? (sites.A, sites.B) : (sites.B, sites.A);
@@ -79,7 +79,7 @@ internal static class SitesSchedule
         }
     }
 
-    /// <summary>Both sites run, nothing is in their way, and each has what was written in the other.</summary>
+    /// <summary>Restarts both sites, removes all faults, and waits for convergence.</summary>
     public static async Task CalmAsync(this TwoSites sites, CancellationToken cancellationToken)
     {
         sites.Heal();
@@ -89,7 +89,7 @@ internal static class SitesSchedule
             await sites.PassAsync(TimeSpan.FromSeconds(1));
     }
 
-    /// <summary>Lets time pass, and the silos do what is due then.</summary>
+    /// <summary>Advances time and lets the silos do what is due.</summary>
     public static async Task PassAsync(this TwoSites sites, TimeSpan time)
     {
         sites.Advance(time);

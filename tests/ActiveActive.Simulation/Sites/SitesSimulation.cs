@@ -2,7 +2,7 @@ using ActiveActive.Testing;
 
 namespace ActiveActive.Simulation.Sites;
 
-/// <summary>What came of one run.</summary>
+/// <summary>The result of one run.</summary>
 /// <param name="Seed">Its seed.</param>
 /// <param name="Calls">Calls that were answered.</param>
 /// <param name="Failed">Calls that failed, or of which nobody knows.</param>
@@ -10,8 +10,8 @@ namespace ActiveActive.Simulation.Sites;
 public sealed record SitesResult(int Seed, int Calls, int Failed, string? Violation);
 
 /// <summary>
-/// The product's own silos, two sites of them in this process, under a seeded schedule of faults while callers use both kinds of state. What is promised for them is checked
-/// at the end: G1, G2 and S1 to S5. Threads make each run of a seed a little different.
+/// Runs production silos in two in-process sites under a seeded fault schedule, while clients use both kinds of state. Checks G1, G2 and
+/// S1 to S5 at the end. Runs of one seed differ slightly because of threads.
 /// </summary>
 public sealed class SitesSimulation : IDisposable
 {
@@ -108,7 +108,7 @@ public sealed class SitesSimulation : IDisposable
         }
     }
 
-    /// <summary>A grain that could not be loaded while the store was away says so to the next caller, and is loaded again.</summary>
+    /// <summary>A grain that failed to load during a store outage tells its next caller, and is loaded again.</summary>
     private static async Task<long> ReadTallyAsync(TestSite site, int key)
     {
         try
@@ -121,7 +121,7 @@ public sealed class SitesSimulation : IDisposable
         }
     }
 
-    /// <summary>Reads a till, within five minutes: when its owner has died, another one has it when the lease has ended.</summary>
+    /// <summary>Reads a till within five minutes: if its owner died, another takes over when the lease expires.</summary>
     /// <returns>Why it cannot be read; null when it was.</returns>
     private async Task<string?> ReadTillAsync(TestSite site, int key)
     {

@@ -35,7 +35,7 @@ internal sealed class ArbiterMutations(StrongSimulation simulation, SiteId site,
         return tampered;
     }
 
-    /// <summary>Planted: the own store is shown in every set, or that take-overs need no word of an operator.</summary>
+    /// <summary>Mutants: this site's store appears in every in-sync set, or takeovers appear to need no operator.</summary>
     private ArbiterEntry Doctor(ArbiterEntry entry)
     {
         if (simulation.Options.Mutant == Mutant.TakeOverUnasked && entry.Key == OwnershipKeys.TakeOvers)

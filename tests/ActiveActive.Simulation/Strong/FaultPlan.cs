@@ -64,7 +64,7 @@ internal sealed class FaultPlan(StrongSimulation simulation)
                 simulation.Restart(killed);
                 break;
             case 8:
-                // A supervisor gave up on a process that only sleeps: its successor has the same name.
+                // A supervisor replaced a process that was only paused: its successor has the same name.
                 if (HolderOr(site) is not { } sleeper) break;
                 sleeper.Pause(_world.Between(3_000, 12_000));
                 simulation.Restart(sleeper);
@@ -115,7 +115,7 @@ internal sealed class FaultPlan(StrongSimulation simulation)
         });
     }
 
-    /// <summary>Mostly somebody who matters.</summary>
+    /// <summary>Usually pick a silo that matters.</summary>
     private SimulatedSilo? HolderOr(SiteId site)
     {
         var group = new GroupId(_world.Random.Next(simulation.Options.Groups));

@@ -5,7 +5,7 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Simulation.Strong;
 
 /// <summary>
-/// What a group's log means: one number, changed by writes, swaps and additions, and the results of the operations that changed it.
+/// The state that a group's log encodes: one number, changed by writes, swaps and additions, plus those operations' results.
 /// </summary>
 internal sealed class GroupState
 {
@@ -37,7 +37,7 @@ internal sealed class GroupState
         return body;
     }
 
-    /// <summary>Applies an entry; an operation whose result is known changes nothing a second time.</summary>
+    /// <summary>Applies an entry, unless its operation has been applied already.</summary>
     public OperationResult Apply(LogEntry entry, bool deduplicate = true)
     {
         if (entry.Body.IsEmpty) return default; // a hole that a planted mistake left

@@ -9,10 +9,10 @@ internal sealed class HostedGroup(GroupHolder holder)
 
     public GroupHolder Holder => holder;
 
-    /// <summary>What the committed entries mean: all that anybody may see.</summary>
+    /// <summary>State after the committed entries: the only state clients may see.</summary>
     public GroupState Committed { get; set; } = new();
 
-    /// <summary>What the submitted entries will mean once they are committed: what the next operation builds on.</summary>
+    /// <summary>State after all submitted entries: the next operation builds on it.</summary>
     public GroupState Speculative { get; set; } = new();
 
     public long OwnConfirmed { get; set; }

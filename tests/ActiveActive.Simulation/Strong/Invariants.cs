@@ -29,7 +29,7 @@ internal sealed class Invariants(StrongSimulation simulation)
 
     public void OnHold() => Holds++;
 
-    /// <summary>Something ran in a process: only then can a reader appear.</summary>
+    /// <summary>A process has run: only then can a new reader appear.</summary>
     public void OnProcess() => _isProcessDirty = true;
 
     /// <summary>A record was written at the arbiter.</summary>
@@ -56,7 +56,7 @@ internal sealed class Invariants(StrongSimulation simulation)
         Require(next.InSyncVersion > old.InSyncVersion, $"I4 {group}: the set changes and its version does not, {old} to {next}");
     }
 
-    /// <summary>I10: a silo wants a group. From the other site it may take one only when somebody has said that it may.</summary>
+    /// <summary>I10: a silo claims a group. It may take one from the other site only with permission.</summary>
     public void OnClaim(SiloIncarnation silo, ArbiterWrite write)
     {
         if (!simulation.Options.TakeOversByHand || simulation.IsHealing || write.Kind != ArbiterWriteKind.Put
@@ -83,13 +83,13 @@ internal sealed class Invariants(StrongSimulation simulation)
         for (var i = 1; i < log.Entries.Count; i++)
             Require(log.Entries[i - 1].Epoch <= log.Entries[i].Epoch,
                 $"I2 {group}: the epoch falls at place {i + 1} of {store.Incarnation}");
-        // Whoever goes on from this store gives the next places away again, and the states would take them for what they contain.
+        // A holder recovering from this store would reuse these log positions, and the states would treat the new entries as applied.
         Require(store.State(group).Place <= log.Last,
             $"I2 {group}: the states of {store.Incarnation} contain place {store.State(group).Place}, and its log ends at {log.Last}");
         _dirty.Add(group);
     }
 
-    /// <summary>A store took something from a sender of its epoch with another nonce; only a planted mistake lets it.</summary>
+    /// <summary>A store accepted a request with its own epoch but another nonce; only a mutant allows that.</summary>
     public static void OnForeignNonce(SiteId site, GroupId group, Epoch epoch) =>
         Require(false, $"I1 {group}: two holders of {epoch} write to the store of {site}");
 
@@ -108,7 +108,7 @@ internal sealed class Invariants(StrongSimulation simulation)
         _dirty.Add(group);
     }
 
-    /// <summary>After every event: whatever was touched is looked at again.</summary>
+    /// <summary>After every event, rechecks whatever it touched.</summary>
     public void Check()
     {
         foreach (var group in _dirty) CheckAcknowledged(group);
@@ -145,7 +145,7 @@ internal sealed class Invariants(StrongSimulation simulation)
         }
     }
 
-    /// <summary>The planted mistake of ignoring operation ids renames them: then this check says nothing.</summary>
+    /// <summary>The mutant that ignores operation ids renames them, so this check does not apply.</summary>
     private bool IsIgnored(GroupLog log, OperationId operation) =>
         simulation.Options.Mutant == Mutant.NoDeduplication && log.Last > 0 && !operation.IsNone;
 

@@ -1,6 +1,6 @@
 namespace ActiveActive.Simulation.Strong;
 
-/// <summary>What is reachable from where, direction by direction. A cut drops in silence.</summary>
+/// <summary>Reachability per direction. A cut drops messages silently.</summary>
 internal sealed class Links(World world)
 {
     private readonly HashSet<(string From, string To)> _cuts = [];
@@ -18,7 +18,7 @@ internal sealed class Links(World world)
 
     public bool IsCut(string from, string to) => _cuts.Contains((from, to));
 
-    /// <summary>Delivers after a delay, unless the way is cut when it sets out or when it would arrive.</summary>
+    /// <summary>Delivers after a delay, unless the link is cut on sending or on arrival.</summary>
     public void Send(string from, string to, Action deliver)
     {
         if (IsCut(from, to)) return;

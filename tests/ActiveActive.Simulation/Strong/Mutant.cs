@@ -1,12 +1,12 @@
 namespace ActiveActive.Simulation.Strong;
 
 /// <summary>
-/// Known ways to get strong state wrong. Each is planted in the wiring around the unchanged machines and must turn the simulation red: an
-/// invariant that no mutant ever broke would prove nothing.
+/// Known bugs in strong state. Each is injected into the wiring around the unchanged state machines, and must fail the simulation: an
+/// invariant that no mutant breaks proves nothing.
 /// </summary>
 public enum Mutant
 {
-    /// <summary>The product as it is.</summary>
+    /// <summary>No mutation.</summary>
     None = 0,
 
     /// <summary>Stores take writes of any epoch.</summary>
@@ -20,7 +20,7 @@ public enum Mutant
     /// <summary>A silo reads as long as any silo of its site has a lease.</summary>
     SiteWideLease,
 
-    /// <summary>Writes that wait for a silent peer are acknowledged when the shrink is wanted, not when it is confirmed.</summary>
+    /// <summary>Writes waiting for a silent peer are acknowledged when the shrink is requested, instead of confirmed.</summary>
     AcknowledgeBeforeShrink,
 
     /// <summary>The lease counts from the answer to a renewal.</summary>
@@ -35,7 +35,7 @@ public enum Mutant
     /// <summary>A take-over does not end the old holder's session.</summary>
     TakeOverWithoutTombstone,
 
-    /// <summary>The snapshot for a returning store is taken before it receives, and nobody notices the hole.</summary>
+    /// <summary>A returning store's snapshot is taken before it starts receiving, and the gap goes unnoticed.</summary>
     CopyBeforeReceipt,
 
     /// <summary>Reads show what is not committed yet.</summary>
@@ -44,7 +44,7 @@ public enum Mutant
     /// <summary>The arbiter applies writes without comparing.</summary>
     BlindPut,
 
-    /// <summary>A transaction that timed out is made again on whatever revisions there are now.</summary>
+    /// <summary>A timed-out transaction is retried against the current revisions.</summary>
     BlindRetry,
 
     /// <summary>Reads do not ask for the lease.</summary>
@@ -56,15 +56,15 @@ public enum Mutant
     /// <summary>A store that lost data keeps its incarnation.</summary>
     SameIncarnationAfterLoss,
 
-    /// <summary>What a new holder finds uncommitted is dropped.</summary>
+    /// <summary>A new holder drops uncommitted entries.</summary>
     DropUncommittedSuffix,
 
-    /// <summary>A store takes an append that came before its predecessor, behind whatever an earlier holder left there.</summary>
+    /// <summary>A store accepts an append that overtook its predecessor, after an earlier holder's leftover entries.</summary>
     AppendBehindForeignEntries,
 
-    /// <summary>The silos of one site wait for less than the others' leases last.</summary>
+    /// <summary>One site's silos wait less than the other site's lease duration.</summary>
     ImpatientChallenger,
 
-    /// <summary>Silos take over from the other site whatever operators have said. Shows with <see cref="StrongOptions.TakeOversByHand"/>.</summary>
+    /// <summary>Silos take over from the other site regardless of operators. Needs <see cref="StrongOptions.TakeOversByHand"/>.</summary>
     TakeOverUnasked,
 }

@@ -1,6 +1,6 @@
 namespace ActiveActive.Simulation.Strong;
 
-/// <summary>What came of one schedule.</summary>
+/// <summary>The result of one schedule.</summary>
 /// <param name="Seed">Its seed.</param>
 /// <param name="Violation">The first broken invariant with its instant; null when all held.</param>
 /// <param name="Undecided">Histories the checker could not decide.</param>

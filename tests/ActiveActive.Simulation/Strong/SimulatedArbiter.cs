@@ -3,9 +3,8 @@ using ActiveActive.Protocol.Arbiter;
 namespace ActiveActive.Simulation.Strong;
 
 /// <summary>
-/// The arbiter as one linearizable register with delays, lost requests, lost answers, stragglers and outages, per site. Its three members
-/// are abstracted into this: that an agreement protocol over three members behaves so is what the conformance suite checks on real ones;
-/// what matters here is everything a client of it can experience. Its total loss of memory is a separate mode, see
+/// The arbiter as one linearizable register, with per-site delays, lost requests and replies, stragglers and outages. It models what a
+/// client can observe; the conformance suite checks that three real members behave this way. Data loss is a separate mode: see
 /// <see cref="StrongOptions.ArbiterForgets"/>.
 /// </summary>
 internal sealed class SimulatedArbiter(World world, Links links, Mutant mutant, Invariants invariants)
@@ -15,7 +14,7 @@ internal sealed class SimulatedArbiter(World world, Links links, Mutant mutant, 
 
     public ArbiterRegister Register => _register;
 
-    /// <summary>No majority: nothing is answered, nothing is applied.</summary>
+    /// <summary>No quorum: nothing is answered or applied.</summary>
     public bool IsDown { get; set; }
 
     public bool KeepsHistory { get; init; }
@@ -29,7 +28,7 @@ internal sealed class SimulatedArbiter(World world, Links links, Mutant mutant, 
         Return(site, () => answer(outcome));
     });
 
-    /// <summary>Applies at once; for the operator before the schedule begins, and for planted mistakes.</summary>
+    /// <summary>Applies at once; for operator set-up and for mutants.</summary>
     public ArbiterCommit Apply(ArbiterTransaction transaction)
     {
         if (mutant == Mutant.BlindPut) transaction = Rebase(transaction);
@@ -44,7 +43,7 @@ internal sealed class SimulatedArbiter(World world, Links links, Mutant mutant, 
         return outcome;
     }
 
-    /// <summary>The same writes on whatever revisions there are now: a put without a comparison.</summary>
+    /// <summary>The same writes against the current revisions: an unconditional put.</summary>
     public ArbiterTransaction Rebase(
         ArbiterTransaction transaction) => transaction.Writes.Aggregate(ArbiterTransaction.Empty, (rebased, write) =>
         write.Kind == ArbiterWriteKind.Put ? rebased.Put(write.Key, _register.Read(write.Key).Revision, write.Value) : rebased);

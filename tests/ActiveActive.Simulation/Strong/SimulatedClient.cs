@@ -11,8 +11,8 @@ internal sealed record ClientRequest(
 internal readonly record struct ClientAnswer(RecordedOutcome Outcome, OperationResult Result);
 
 /// <summary>
-/// A client that does one operation after another and records what it is told. What is known not to have been applied it tries elsewhere;
-/// what it does not know it repeats with the same operation id, once or twice, and then leaves as unknown.
+/// A sequential client that records its results. It retries "not applied" elsewhere. It retries an unknown outcome once or twice with the
+/// same operation id, then records it as unknown.
 /// </summary>
 internal sealed class SimulatedClient
 {
@@ -103,7 +103,7 @@ internal sealed class SimulatedClient
         current.IsUnderWay = false;
         if (current.Tries >= 3 || _simulation.World.Chance(0.2))
         {
-            // A read that nobody answered says nothing at all.
+            // An unanswered read tells us nothing.
             Finish(current.MayHaveBeenApplied ? RecordedOutcome.Unknown : RecordedOutcome.NotApplied, default);
             return;
         }
@@ -136,9 +136,7 @@ internal sealed class SimulatedClient
         if (!isLast) _simulation.World.At(Pause(_simulation.World), Begin);
     }
 
-    /// <summary>
-    /// Where the next write is to come while one is under way, the clients come together every other time, within a few milliseconds.
-    /// </summary>
+    /// <summary>When writes should overlap, the clients synchronize on every other operation, to within a few milliseconds.</summary>
     private long Pause(World world) =>
         !_simulation.Options.OnlyWritesAreTorn || world.Chance(0.5)
         ? world.Between(20, 600) : Wave - (world.Now % Wave) + world.Between(0, 12);

@@ -5,9 +5,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Simulation.Strong;
 
 /// <summary>
-/// One process of a silo: the product's <see cref="SiloOwnership"/> with its holders, a clock of its own, and the thin wiring a real host
-/// has. May be paused, which keeps everything that arrives until it wakes, and killed. A name may have a paused process and its successor
-/// at once.
+/// One silo process: the product's <see cref="SiloOwnership"/> with its holders, its own clock, and a real host's thin wiring. It can be
+/// killed, or paused, which queues its input. A paused process and its successor can share a name.
 /// </summary>
 internal sealed class SimulatedSilo
 {
@@ -62,10 +61,10 @@ internal sealed class SimulatedSilo
         };
     }
 
-    /// <summary>Falls asleep right behind the next transaction or write that leaves: what comes of it is learned late.</summary>
+    /// <summary>Pauses right after sending its next transaction or write, so that it learns the outcome late.</summary>
     public void PauseAfterNextSend(long duration) => _pauseAfterSend = duration;
 
-    /// <summary>Dies in the middle of its next write: one store is sent it, the other is not.</summary>
+    /// <summary>Dies during its next write, after sending it to only one store.</summary>
     public void KillWithinNextWrite() => _diesWithinWrite = true;
 
     public bool Serves(GroupId group) => IsAlive && !IsPaused && WouldRead(group);
@@ -125,7 +124,7 @@ internal sealed class SimulatedSilo
         Write(hosted, request);
     });
 
-    /// <summary>The instant the machine is told; the same as the clock unless a mistake is planted.</summary>
+    /// <summary>The time given to the state machine; only a mutant makes it differ from the clock.</summary>
     private MonotonicTime MachineNow => Now - _clockShift;
 
     private void Write(HostedGroup hosted, ClientRequest request)
@@ -153,7 +152,7 @@ internal sealed class SimulatedSilo
         hosted.Wait(operation, request);
     }
 
-    /// <summary>One timer: while the process sleeps it comes due once, and not once per period.</summary>
+    /// <summary>A single timer: during a pause it fires once, not once per period.</summary>
     private void Tick() => Run(() =>
     {
         _ownership.Tick(MachineNow);
@@ -251,7 +250,7 @@ internal sealed class SimulatedSilo
             isAnswered = true;
             if (_simulation.Options.Mutant == Mutant.BlindRetry && outcome.Status == ArbiterCommitStatus.Unknown)
                 outcome = _simulation.Arbiter.Apply(_simulation.Arbiter.Rebase(transaction));
-            // Planted: the machine's clock is set back by the time the answer took, which is to count the lease from the answer.
+            // Mutant: set the clock back by the round trip, so that the lease counts from the reply.
             if (_simulation.Options.Mutant == Mutant.DeadlineFromAnswer && outcome.Status == ArbiterCommitStatus.Committed)
                 _clockShift = Now - sentAt;
             _ownership.OnCommit(commit.Request, _mutations.Doctor(outcome), MachineNow);
@@ -320,7 +319,7 @@ internal sealed class SimulatedSilo
             return;
         }
 
-        // The states are read after the log, and only the holder whose fence stands may; meanwhile the group is written to.
+        // States are read after the log, and only under a valid fence; writes continue meanwhile.
         var log = own.Log(group).Copy().UpTo(request.After);
         _world.At(_world.Between(0, 500), () => Run(() =>
         {

@@ -24,7 +24,7 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
 
     public GroupLog Log(GroupId group) => _logs[group.Value];
 
-    /// <summary>What the trimmed places mean: the grains' own states.</summary>
+    /// <summary>The grain states that the trimmed entries were folded into.</summary>
     public GroupState State(GroupId group) => _states[group.Value];
 
     /// <summary>Takes a request and answers, unless it is down when the request arrives or before the answer leaves.</summary>
@@ -57,14 +57,14 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
         });
     }
 
-    /// <summary>Comes back as another life, with only the beginning of what it had, and without a fence.</summary>
+    /// <summary>Restarts as a new incarnation, with only a prefix of its data and no fence.</summary>
     public void LoseTail()
     {
         if (mutant != Mutant.SameIncarnationAfterLoss) Incarnation = $"{site}{++_life}";
         for (var i = 0; i < _logs.Length; i++)
         {
             var had = _logs[i].Copy();
-            // What it still has is what it had at one instant: the states have not outlived the entries that came before them.
+            // The remaining data is a consistent snapshot: the states are never ahead of the log.
             var least = (int)Math.Max(0, _states[i].Place - had.Base);
             var kept = had with { Entries = [.. had.Entries.Take(world.Random.Next(least, had.Entries.Count + 1))], Committed = had.Base };
             _logs[i] = new GroupLog(Incarnation);
@@ -77,7 +77,7 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
     private LogReply Apply(GroupId group, StoreRequest request, GroupState? copied)
     {
         var log = _logs[group.Value];
-        // Planted: the store sees the sender it wants to see.
+        // Mutant: the store assumes that the sender is the expected one.
         if (mutant == Mutant.NoFence && request.Epoch <= log.FenceEpoch)
             request = request with { Epoch = log.FenceEpoch, Nonce = log.FenceNonce };
         if (mutant == Mutant.FenceWithoutNonce && request.Epoch == log.FenceEpoch)
@@ -89,7 +89,7 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
         if (mutant == Mutant.AppendBehindForeignEntries && request.Kind == StoreRequestKind.Append && !log.IsReceiving
             && request.After <= log.Last && request.Epoch >= log.FenceEpoch)
         {
-            // Planted: what stands there is taken for what the sender means.
+            // Mutant: the existing entries are assumed to be the sender's.
             var agreed = Math.Max(request.Committed, log.Base);
             LogEntry[] taken =
                 [.. log.Entries.Where(e => e.Sequence > agreed && e.Sequence <= request.After)
@@ -100,12 +100,12 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
         var before = log.Copy();
         var wasReceiving = log.IsReceiving;
         var reply = request.ApplyTo(log);
-        // The states are brought up to the place before the log lets go of it; to whoever looks they change together.
+        // States advance before the log is trimmed; observers see both change at once.
         if (log.Base > before.Base && request.Kind == StoreRequestKind.Trim)
             foreach (var entry in before.Entries.Take((int)(log.Base - before.Base))) _states[group.Value].Apply(entry);
         if (mutant == Mutant.CopyBeforeReceipt && request.Kind == StoreRequestKind.Install && reply.Status == LogStatus.Gap)
         {
-            // Planted: the hole between the early copy and the receipt goes unnoticed; nothing is what stands there.
+            // Mutant: the gap between the early copy and the first received entry goes unnoticed, and stays empty.
             LogEntry[] hole =
                 [.. Enumerable.Range((int)request.Copy.Last + 1, 50).Select(i => new LogEntry(request.Epoch, i, default, default))];
             for (var length = 1; length <= hole.Length && reply.Status == LogStatus.Gap; length++)
@@ -113,7 +113,7 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
                     log);
         }
 
-        // A copy that was put in place brings its states with it; one that came too late, or again, does not.
+        // An installed copy brings its states along; a late or repeated one does not.
         if (copied is not null && wasReceiving && !log.IsReceiving) _states[group.Value] = copied.Copy();
 
         return reply;

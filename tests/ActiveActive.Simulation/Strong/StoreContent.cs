@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Simulation.Strong;
 
-/// <summary>What a store was known to contain of one group, so that only what is new is looked at after each event.</summary>
+/// <summary>What a store is known to hold of one group, so that each event checks only what is new.</summary>
 internal sealed class StoreContent
 {
     private readonly List<LogEntry> _seen = [];
@@ -21,7 +21,7 @@ internal sealed class StoreContent
             while (same < _seen.Count && same < entries.Count && ReferenceEquals(_seen[same], entries[same])) same++;
         if (same < _seen.Count || same == 0)
         {
-            // Something was replaced, trimmed or cut off: everything is looked at anew.
+            // Entries were replaced, trimmed or truncated: recheck everything.
             (_log, _state, _base, _found) = (log, state, log.Base, 0);
             _seen.RemoveRange(same, _seen.Count - same);
             _operations.Clear();

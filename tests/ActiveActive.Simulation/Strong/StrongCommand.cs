@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ActiveActive.Simulation.Strong;
 
-/// <summary><c>strong</c>: runs schedules until a number or a time is reached, or one breaks.</summary>
+/// <summary><c>strong</c>: runs schedules until a count or time limit is reached, or one fails.</summary>
 internal static class StrongCommand
 {
     public static Command Create()

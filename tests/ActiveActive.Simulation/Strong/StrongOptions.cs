@@ -1,6 +1,6 @@
 namespace ActiveActive.Simulation.Strong;
 
-/// <summary>What one schedule is made of; everything else follows from the seed.</summary>
+/// <summary>The parameters of one schedule; everything else follows from the seed.</summary>
 /// <param name="Seed">The seed.</param>
 /// <param name="Mutant">What is planted.</param>
 public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
@@ -17,7 +17,7 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// <summary>Simulated time under faults.</summary>
     public TimeSpan Faults { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Simulated time after everything was healed; at its end all must be well again (I9).</summary>
+    /// <summary>Simulated time after healing; at its end everything must have recovered (I9).</summary>
     public TimeSpan Healing { get; init; } = TimeSpan.FromSeconds(25);
 
     /// <summary>
@@ -29,7 +29,7 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// <summary>Only the link between the sites fails, in one direction or both: then no group may change its holder (S7).</summary>
     public bool OnlyTheSiteLinkFails { get; init; }
 
-    /// <summary>Operators have kept it for themselves to say that a site is lost, and say so only when all is healed.</summary>
+    /// <summary>Only operators may declare a site lost, and they do so only after healing.</summary>
     public bool TakeOversByHand { get; init; }
 
     /// <summary>
@@ -38,10 +38,7 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// </summary>
     public bool OnlyWritesAreTorn { get; init; }
 
-    /// <summary>
-    /// F3: the only fault is that holders fall asleep in the middle of a write, for longer than their lease, and go on with it when they
-    /// wake.
-    /// </summary>
+    /// <summary>F3: the only fault is that holders pause mid-write for longer than their lease, then continue the write.</summary>
     public bool OnlyHoldersSleep { get; init; }
 
     /// <summary>Keeps the events as text.</summary>

@@ -6,8 +6,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Simulation.Strong;
 
 /// <summary>
-/// One schedule: two sites with silos, stores and links, an arbiter, clients, and faults drawn from the seed; then everything is healed and
-/// must become well again. The same options give the same trace, event by event.
+/// One schedule: two sites with silos, stores and links, an arbiter, clients, and faults drawn from the seed. After healing, everything
+/// must recover. The same options give the same trace.
 /// </summary>
 public sealed class StrongSimulation
 {
@@ -23,11 +23,11 @@ public sealed class StrongSimulation
         World = new World(options.Seed, options.Trace);
         Timings = new LeaseTimings
         {
-            // A small margin leaves mistakes less room to hide; it is legal as long as the set validates.
+            // A small margin exposes more bugs; it is legal as long as the timings validate.
             Margin = TimeSpan.FromMilliseconds(World.Chance(0.5) ? 50 : 500),
             JoinTimeout = TimeSpan.FromSeconds(3),
+            // No rebalancing when only the site link fails: no group may move then.
             RebalanceAfter = TimeSpan.FromSeconds(options.OnlyTheSiteLinkFails ? 0 : options.Seed % 2),
-            // its moves are needless in the sense of that option
         };
         Invariants = new Invariants(this);
         Links = new Links(World);
@@ -49,7 +49,7 @@ public sealed class StrongSimulation
         _ => AppendLimits.Default,
     };
 
-    /// <summary>The same everywhere, unless it is planted that the silos of one site wait less than the others' leases last.</summary>
+    /// <summary>The same for both sites, except under the mutant that shortens one site's wait.</summary>
     internal LeaseTimings TimingsOf(SiteId site) => Options.Mutant == Mutant.ImpatientChallenger && site == Sites[1]
         ? new LeaseTimings
         {
@@ -184,7 +184,7 @@ public sealed class StrongSimulation
     private void JudgeRecovery(GroupId group, IReadOnlyList<RecordedOperation> history)
     {
         var record = Invariants.Record(group);
-        // Every store that had everything has lost data: the group stays down until an operator decides. Nothing else may keep it down.
+        // Every in-sync store has lost data, so the group stays down until an operator decides. Nothing else may keep it down.
         if (!record.InSync.Any(m => Store(m.Site).Member == m)) return;
         if (!_processes.Any(p => p.Serves(group)))
             throw new InvariantBrokenException($"I9 {group}: nobody serves it {Options.Healing} after healing; recorded {record}");

@@ -1,8 +1,8 @@
 namespace ActiveActive.Simulation.Transactions;
 
 /// <summary>
-/// One strong state, with no more than S1 to S4 promise of it: an owner may lose it at any moment and not know, and a write whose outcome
-/// is unknown may turn up with a later take-over, unless another has been committed since.
+/// One strong state with only the guarantees S1 to S4: an owner may lose it at any time without knowing, and a write of unknown outcome
+/// may surface in a later takeover, unless another has committed since.
 /// </summary>
 /// <typeparam name="TStored">What the stores hold.</typeparam>
 /// <typeparam name="TOwner">What an owner makes of it.</typeparam>
@@ -28,7 +28,7 @@ internal sealed class SimulatedGroup<TStored, TOwner> where TStored : class wher
 
     private World World => _run.World;
 
-    /// <summary>The owner's lease ends. It hears of that later, and somebody else takes over.</summary>
+    /// <summary>The owner's lease expires. It finds out later, and another takes over.</summary>
     public void Lose()
     {
         if (_now is not { } lost) return;
@@ -38,7 +38,7 @@ internal sealed class SimulatedGroup<TStored, TOwner> where TStored : class wher
         World.At(World.Chance(0.7) ? World.Between(1, 60) : World.Between(60, 6_000), Take);
     }
 
-    /// <summary>A call over a network that delays, loses and repeats, to the owner or to whoever was.</summary>
+    /// <summary>A call to the current or a former owner, over a network that delays, drops and duplicates.</summary>
     public async Task<TResult> CallAsync<TResult>(Func<TOwner, Task<TResult>> call)
     {
         var isTwice = World.Mishap(0.02);
@@ -82,7 +82,7 @@ internal sealed class SimulatedGroup<TStored, TOwner> where TStored : class wher
         _now = (hold, _activate(hold));
     }
 
-    /// <summary>One owner's time.</summary>
+    /// <summary>One owner's term.</summary>
     [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Its source of cancellation has no timer.")]
     public sealed class Hold(SimulatedGroup<TStored, TOwner> group)
     {

@@ -5,8 +5,8 @@ using ActiveActive.Transactions;
 namespace ActiveActive.Simulation.Transactions;
 
 /// <summary>
-/// The product's <see cref="Participant"/> behind the simulated network. Its state is every value that was written to it, so that a write
-/// that is missing, or there twice, shows.
+/// The product's <see cref="Participant"/> behind the simulated network. Its state lists every value written, which exposes lost and
+/// duplicate writes.
 /// </summary>
 internal sealed class SimulatedRegister : ITransactionParticipant
 {

@@ -5,8 +5,8 @@ using ActiveActive.Transactions;
 namespace ActiveActive.Simulation.Transactions;
 
 /// <summary>
-/// Runs transactions, ordinary reads and ordinary writes, one after the other. One whose outcome it does not know it repeats, asks for, or
-/// leaves; and now and then it dies in the middle of one.
+/// Runs transactions, plain reads and plain writes in sequence. It retries, settles or abandons unknown outcomes, and sometimes dies
+/// mid-transaction.
 /// </summary>
 /// <param name="run">The schedule.</param>
 /// <param name="name">Its name.</param>
@@ -15,7 +15,7 @@ internal sealed class TransactionCaller(TransactionSimulation run, string name, 
 {
     private const int MostAttempts = 20;
 
-    /// <summary>Its clock is wrong, which may cost fairness and nothing else.</summary>
+    /// <summary>Its clock is skewed, which may affect fairness and nothing else.</summary>
     private readonly long _skew = run.World.IsCalm ? 0 : run.World.Between(-300, 300) * TimeSpan.TicksPerMicrosecond;
 
     private World World => run.World;

@@ -1,17 +1,15 @@
 namespace ActiveActive.Simulation.Transactions;
 
-/// <summary>
-/// Known ways to get transactions wrong. Each is planted in the wiring around the unchanged classes, and must turn a run red.
-/// </summary>
+/// <summary>Known bugs in transactions. Each is injected into the wiring around the unchanged classes, and must fail a run.</summary>
 public enum TransactionMutant
 {
-    /// <summary>The product as it is.</summary>
+    /// <summary>No mutation.</summary>
     None = 0,
 
     /// <summary>"Aborted" is said without a fence.</summary>
     NoFence,
 
-    /// <summary>The fence is kept in memory, where it does not stop an earlier owner's decision from coming back.</summary>
+    /// <summary>The fence is kept only in memory, so an earlier owner's decision can resurface.</summary>
     FenceNotStored,
 
     /// <summary>A state votes yes without storing what it has prepared.</summary>
@@ -23,13 +21,13 @@ public enum TransactionMutant
     /// <summary>An owner whose lease has ended goes on voting and confirming.</summary>
     NoLease,
 
-    /// <summary>Nobody checks that the lock of a state that was only read has held.</summary>
+    /// <summary>Locks on read-only states are not validated.</summary>
     ReadsNotChecked,
 
-    /// <summary>What was only read is unlocked before what was written is prepared, which an ordinary read does not wait for.</summary>
+    /// <summary>Read-only states are unlocked before the written ones are prepared, so a plain read does not wait.</summary>
     ReadsReleasedEarly,
 
-    /// <summary>A state takes the caller's word for which lock it had, and how often it was used.</summary>
+    /// <summary>A state trusts the caller about which lock it held, and how often it used it.</summary>
     LockNotCompared,
 
     /// <summary>An ordinary read does not wait for the outcome of a prepared state.</summary>
@@ -41,6 +39,6 @@ public enum TransactionMutant
     /// <summary>Commits are not remembered by their ids.</summary>
     NoDeduplication,
 
-    /// <summary>Whoever comes to a lock counts as the youngest, so that nobody ends a deadlock. Shows in a calm world.</summary>
+    /// <summary>Every lock requester counts as the youngest, so deadlocks are never broken. Needs a calm world.</summary>
     NobodyWounds,
 }

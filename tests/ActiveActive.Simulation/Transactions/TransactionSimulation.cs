@@ -85,7 +85,7 @@ public sealed class TransactionSimulation
         _history.Add(told);
     }
 
-    /// <summary>Notes work that has to end, and without a bug, although nobody may wait for it.</summary>
+    /// <summary>Tracks background work that must finish without a bug, even if nothing awaits it.</summary>
     internal (Task Begun, TTask Result) Watched<TTask>((Task Begun, TTask Result) work) where TTask : Task
     {
         _running.Add(work.Result);
@@ -156,7 +156,7 @@ public sealed record TransactionOptions(int Seed, TransactionMutant Mutant = Tra
     public bool Trace { get; init; }
 }
 
-/// <summary>What came of a schedule.</summary>
+/// <summary>The result of one schedule.</summary>
 /// <param name="Seed">Its seed.</param>
 /// <param name="Violation">The first promise that was broken; null when none was.</param>
 /// <param name="Digest">Of all its events.</param>

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace ActiveActive.Tests.AppHosts;
 
-/// <summary>What an app host knows of its two sites. The plan is the launcher's own, made in this process; nothing is started.</summary>
+/// <summary>The app host's model of its two sites. The launcher's plan is built in this process; nothing is started.</summary>
 public sealed class AppHostModelTests
 {
     private readonly string _folder = TestFolder.Create();
@@ -137,7 +137,7 @@ public sealed class AppHostModelTests
         resource.Annotations.OfType<ResourceRelationshipAnnotation>()
             .Any(relation => relation.Type == "Parent" && relation.Resource == parent);
 
-    /// <summary>Under another id the stores would seem to have lost everything, and nobody could own it.</summary>
+    /// <summary>With a different id the stores would look empty, and no silo could own their data.</summary>
     [Fact]
     public async Task ServiceId_IsThatOfSilosAndGroups_AndStaysTheSameForAFolder()
     {
@@ -154,7 +154,7 @@ public sealed class AppHostModelTests
     /// <summary>All that happens before the first process starts.</summary>
     private async Task StartAsync()
     {
-        // Aspire demands to know where its programs are, also from those who start none.
+        // Aspire requires the paths of its programs even if none is started.
         (_builder.Configuration["DcpPublisher:CliPath"], _builder.Configuration["DcpPublisher:DashboardPath"]) = ("none", "none");
         _builder.Services.Replace(ServiceDescriptor.Singleton<ILauncher>(new LauncherInProcess()));
         await using var app = _builder.Build();

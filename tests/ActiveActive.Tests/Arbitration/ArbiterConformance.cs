@@ -9,7 +9,7 @@ public abstract class ArbiterConformance
 {
     private readonly string _folder = $"conformance/{Guid.NewGuid():N}/";
 
-    /// <summary>The arbiter under test, reachable and healthy. Disposal is the subclass's business.</summary>
+    /// <summary>The arbiter under test, reachable and healthy. The subclass disposes of it.</summary>
     protected abstract ValueTask<IArbiter> ConnectAsync();
 
     private string Key(string name) => _folder + name;
@@ -208,7 +208,7 @@ public abstract class ArbiterConformance
         var counts = await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Task.Run(() => IncrementAsync(arbiter, Key("n"), Each))));
         var value = int.Parse(Text(await ReadOneAsync(arbiter, Key("n"))), System.Globalization.CultureInfo.InvariantCulture);
 
-        // On a machine too busy to answer in time some outcomes are unknown; those may count or not, and nothing else may.
+        // On a busy machine some outcomes are unknown. Only those may count either way.
         Assert.InRange(value, Callers * Each, Callers * Each + counts.Sum(c => c.Unknown));
         Assert.Equal(Callers * Each, counts.SelectMany(c => c.Revisions).Distinct().Count());
     }
@@ -272,7 +272,7 @@ public abstract class ArbiterConformance
                 isDoubtful |= c.Status == ArbiterCommitStatus.Unknown;
                 return c.Status is ArbiterCommitStatus.Committed or ArbiterCommitStatus.Conflict;
             });
-        // Then the conflict is with this very transaction, applied after it had been given up.
+        // The conflict is with this same transaction, applied after the client gave up on it.
         return isDoubtful && commit.Status == ArbiterCommitStatus.Conflict
             && transaction.Writes.Zip(commit.Current).All(w => IsDone(w.First, w.Second))
             ? ArbiterCommit.Committed(commit.Current.Max(e => e.Revision)) : commit;

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActiveActive.Tests.Arbitration;
 
 /// <summary>
-/// What a client of several members says about a request when members misbehave. S5: unknown stays unknown, and is never repeated.
+/// How a client of several members reports a request when members misbehave. S5: an unknown outcome stays unknown and is never retried.
 /// </summary>
 public sealed class ArbiterMembersTests
 {
@@ -16,7 +16,7 @@ public sealed class ArbiterMembersTests
     private static readonly TimeSpan Attempt = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Whole = TimeSpan.FromMilliseconds(1500);
 
-    // Stands still unless a test moves it: a member that answers has all the time it needs.
+    // Frozen unless a test advances it, so a responsive member never times out.
     private readonly FakeTimeProvider _clock = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -81,7 +81,7 @@ public sealed class ArbiterMembersTests
         Assert.Equal(7, read.Revision.Value);
     }
 
-    /// <summary>S7: a leader that needs longer than an attempt, because it is busy, is heard all the same, and not asked twice.</summary>
+    /// <summary>S7: a busy leader that takes longer than one attempt is still heard, and is not asked twice.</summary>
     [Fact]
     public async Task Read_LeaderIsSlowAndTheOthersDoNotLead_WaitsForTheLeader()
     {
@@ -168,7 +168,7 @@ public sealed class ArbiterMembersTests
         _ => new(MemberConduct.Answer, 500),
     };
 
-    /// <summary>Lets a span pass when the member is silent and has read the request.</summary>
+    /// <summary>Advances the clock once a silent member has read the request.</summary>
     private async Task<T> AnsweredAsync<T>(MemberConductCase conduct, ScriptedMember member, Task<T> asking, TimeSpan span)
     {
         await member.Asked.WaitAsync(LastResort.Limit, Cancellation);

@@ -7,8 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActiveActive.Tests.Arbitration;
 
 /// <summary>
-/// From release 3.5.28 on etcd lets only the role root compact. Whoever lacks it works as before, keeps its token, and says what will come
-/// of it.
+/// Since 3.5.28, etcd lets only the root role compact. A client without it keeps working, keeps its token, and warns of the consequences.
 /// </summary>
 public sealed class EtcdUserTests : IAsyncLifetime
 {

@@ -22,8 +22,8 @@ public sealed class RegisterStateMachineTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// S3: a leader that was cut off has put a command into its log; the next one's entry takes the place. Who waits must not take its
-    /// outcome for the own one.
+    /// S3: an isolated leader appended a command, and the next leader's entry overwrites it. The waiting caller must not take that entry's
+    /// outcome for its own.
     /// </summary>
     [Fact]
     public async Task Command_ItsPlaceWasTakenByAnotherLeadersEntry_IsNotAcknowledged()

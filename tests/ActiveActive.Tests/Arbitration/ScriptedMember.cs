@@ -10,10 +10,10 @@ internal enum MemberConduct
     /// <summary>Answers with the configured status and body.</summary>
     Answer,
 
-    /// <summary>Closes the connection without a word.</summary>
+    /// <summary>Closes the connection without replying.</summary>
     Close,
 
-    /// <summary>Says nothing and keeps the connection.</summary>
+    /// <summary>Never replies, and keeps the connection open.</summary>
     Silence,
 }
 
@@ -71,7 +71,7 @@ internal sealed class ScriptedMember : IAsyncDisposable
         }
         catch (Exception) when (_stop.IsCancellationRequested)
         {
-            // Whichever way it notices: a listener that was stopped between two connections says that it never began.
+            // The exception varies: a listener stopped between two connections reports that it was never started.
             await Task.WhenAll(open);
         }
     }

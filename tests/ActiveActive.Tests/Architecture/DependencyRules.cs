@@ -1,6 +1,6 @@
 namespace ActiveActive.Tests.Architecture;
 
-/// <summary>Which project may know which. Reads nothing itself, so that it can be shown a broken tree.</summary>
+/// <summary>Which project may reference which. Does no I/O, so that tests can give it a broken tree.</summary>
 internal static class DependencyRules
 {
     private static readonly string[] Hosts = ["Silo", "Gateway", "Client", "Operator", "LocalWorld"];
@@ -19,7 +19,7 @@ internal static class DependencyRules
         ("Client", "Grains", "callers know interfaces only"),
     ];
 
-    /// <summary>Every broken rule as a sentence; empty when the tree is in order.</summary>
+    /// <summary>One sentence per broken rule; empty if there is none.</summary>
     public static IReadOnlyList<string> Broken(IReadOnlyDictionary<string, ProjectFile> projects)
     {
         var broken = new List<string>();

@@ -2,9 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ActiveActive.Tests.Architecture;
 
-/// <summary>
-/// What could be wrong on paper is decided in the <c>Core</c> folders, which simulations run on a simulated clock, network and store.
-/// </summary>
+/// <summary>Protocol decisions live in the <c>Core</c> folders, which simulations run on a simulated clock, network and store.</summary>
 public sealed partial class PureMachinesTests
 {
     [Fact]

@@ -6,12 +6,10 @@ using Product = ActiveActive.Crdts.Fields<
 
 namespace ActiveActive.Tests.Crdts;
 
-/// <summary>
-/// G6: what a merge discards or combines is told alike in both sites, whatever travelled together, and can be written again.
-/// </summary>
+/// <summary>G6: both sites report the same conflicts, however deltas were batched, and discarded values can be replayed.</summary>
 public sealed class ConflictTests
 {
-    /// <summary>Kinds of steps that assign: what they write can be discarded, and is never taken back by its own site.</summary>
+    /// <summary>Step kinds that assign: their values can be discarded, and are never retracted by their own site.</summary>
     private static readonly int[] Assignments = [2, 4, 12];
 
     private static readonly GrainLife[] Lives = Step.Lives[..2];
@@ -128,7 +126,7 @@ public sealed class ConflictTests
         }
     });
 
-    /// <summary>Both sites write and hear nothing of each other.</summary>
+    /// <summary>Both sites write concurrently.</summary>
     private static (Causal<Document>[] States, List<Causal<Document>>[] Deltas) Apart(Step[] writes)
     {
         Causal<Document>[] states = [Causal<Document>.Empty, Causal<Document>.Empty];
@@ -143,7 +141,7 @@ public sealed class ConflictTests
         return (states, deltas);
     }
 
-    /// <summary>Deltas of the other site arrive, some merged with each other before.</summary>
+    /// <summary>Delivers the other site's deltas, some of them merged beforehand.</summary>
     private static Ledger Deliver(Causal<Document> state, List<Causal<Document>> deltas, Random random)
     {
         var conflicts = new Dictionary<string, MergeConflict>(StringComparer.Ordinal);

@@ -4,7 +4,7 @@ using CsCheck;
 namespace ActiveActive.Tests.Crdts;
 
 /// <summary>
-/// A set of lives behaves as a set, whatever its intervals are; what forgets lives forgets their writes and nothing else.
+/// A set of lives behaves as a set, however its intervals are split. Forgetting lives forgets their writes and nothing else.
 /// </summary>
 public sealed class LifeSetTests
 {
@@ -64,8 +64,8 @@ public sealed class LifeSetTests
         });
 
     /// <summary>
-    /// The claim that collection rests on: once everything written under a life is removed somewhere, whoever forgets the life comes to
-    /// what merging that removal would give.
+    /// Collection relies on this: once all writes of a life are removed somewhere, forgetting the life gives the same state as merging the
+    /// removal.
     /// </summary>
     [Fact]
     public void Without_LifeWhoseEveryWriteIsRemoved_IsWhatMergingTheRemovalGives() => Step.Execution.Sample(steps =>

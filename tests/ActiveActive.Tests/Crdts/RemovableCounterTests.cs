@@ -5,7 +5,7 @@ using Lines = ActiveActive.Crdts.ObservedRemoveMap<string, ActiveActive.Crdts.Re
 namespace ActiveActive.Tests.Crdts;
 
 /// <summary>
-/// G2, G3: a map of removable counters is a join, is exact under concurrent removals, and stays bounded; so does what was observed of it.
+/// G2, G3: a map of removable counters, and an observation of it, is a join, is exact under concurrent removals, and stays bounded.
 /// </summary>
 public sealed class RemovableCounterTests
 {

@@ -2,7 +2,7 @@ using ActiveActive.Crdts;
 
 namespace ActiveActive.Tests.Crdts;
 
-/// <summary>G2: what concurrent writes come to. Site a and b start from one state, write without seeing each other, and merge.</summary>
+/// <summary>G2: how concurrent writes merge. Sites a and b start from one state, write independently, and merge.</summary>
 public sealed class SemanticsTests
 {
     private static readonly GrainLife A = Step.Lives[0];

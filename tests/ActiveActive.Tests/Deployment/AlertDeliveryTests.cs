@@ -6,7 +6,8 @@ using Microsoft.AspNetCore.Builder;
 namespace ActiveActive.Tests.Deployment;
 
 /// <summary>
-/// O1: the first event of its kind reaches whoever is to be told, over a real Prometheus and Alertmanager with the supplied rules and routes.
+/// O1: the very first event of a kind alerts the right receiver, through a real Prometheus and Alertmanager with the supplied rules and
+/// routes.
 /// </summary>
 public sealed class AlertDeliveryTests : IAsyncLifetime
 {
@@ -69,7 +70,10 @@ public sealed class AlertDeliveryTests : IAsyncLifetime
         Assert.False(inbox.Told.ContainsKey(("ticket", "OwnershipMachineFailed")));
     }
 
-    /// <summary>Waits until Prometheus itself has both at 0: what begins at 1 is no rise. That it asked says little, for it may have got no answer in time.</summary>
+    /// <summary>
+    /// Waits until Prometheus has stored both at 0: a series that starts at 1 shows no increase. A scrape alone proves nothing, as it may
+    /// have timed out.
+    /// </summary>
     private static async Task SeenAtZeroAsync(string prometheus)
     {
         using var client = new HttpClient();
@@ -81,7 +85,7 @@ public sealed class AlertDeliveryTests : IAsyncLifetime
         });
     }
 
-    /// <summary>The supplied one, with the test's addresses, and looked at more often.</summary>
+    /// <summary>The supplied configuration, with the test's addresses and shorter intervals.</summary>
     private string WriteConfiguration(string alertmanager)
     {
         var supplied = File.ReadAllText(Path.Combine(Deploy, "prometheus", "prometheus.yml"));
@@ -97,7 +101,7 @@ public sealed class AlertDeliveryTests : IAsyncLifetime
 
     private void Start(string program, IEnumerable<string> arguments, Dictionary<string, string> environment)
     {
-        // What they say would fill a pipe that nobody reads.
+        // Their output would fill a pipe that nobody reads.
         var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" \"$@\" > /dev/null 2>&1", program, .. arguments]);
         foreach (var (name, value) in environment) start.Environment[name] = value;
         _processes.Add(Process.Start(start)!);

@@ -5,7 +5,7 @@ using ActiveActive.Tests.SiteLink;
 
 namespace ActiveActive.Tests.Deployment;
 
-/// <summary>The alert rules are what Prometheus takes, fire when they should, and are the ones the documents name (O1).</summary>
+/// <summary>The alert rules are valid for Prometheus, fire when they should, and match the docs (O1).</summary>
 public sealed partial class AlertRulesTests
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "deploy", "prometheus");
@@ -27,7 +27,7 @@ public sealed partial class AlertRulesTests
     [Fact]
     public void Rules_EachHaveACaseInWhichTheyFire() => Assert.Equal(Names(AlertName()), Names(FiringName()).Distinct());
 
-    /// <summary>What the rule files, their cases included, or another file name.</summary>
+    /// <summary>The names in the rule files, including their test cases, or in another file.</summary>
     private static IEnumerable<string> Names(Regex name, string? file = null) =>
         (file is null ? Directory.GetFiles(Path.Combine(Folder, "alerts"), "*.yml") : [file])
             .SelectMany(f => name.Matches(File.ReadAllText(f))).Select(m => m.Groups[1].Value).Order(StringComparer.Ordinal);

@@ -13,7 +13,7 @@ internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> S
     /// <summary>Everything on one machine.</summary>
     public const string OneMachine = "docker-compose.yml";
 
-    /// <summary>What an <c>.env</c> of an earlier release has otherwise.</summary>
+    /// <summary>The values that differ in an earlier release's <c>.env</c>.</summary>
     public static readonly (string, string)[] OfEarlierReleases =
         [("SECURITY", ""), ("ADMIN_KEY", "a-key-of-their-own"), ("SQL_PASSWORD", "sql"), ("STORE_PASSWORD", "store"),
             ("ADMIN_ADDRESS", "")];

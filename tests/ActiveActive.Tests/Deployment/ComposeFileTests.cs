@@ -10,11 +10,11 @@ using Microsoft.Extensions.Configuration;
 namespace ActiveActive.Tests.Deployment;
 
 /// <summary>
-/// Holds the compose files to what the hosts know, by the hosts' own validation, and to their own promises. No engine is needed.
+/// Checks the compose files with the hosts' own validation, and against their documented promises. Needs no container engine.
 /// </summary>
 public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixture<MadeSecrets>
 {
-    /// <summary>Services that cannot say whether they work, each with its reason in the compose file.</summary>
+    /// <summary>Services without a health check; the compose file gives the reason for each.</summary>
     private static readonly string[] Unprobed = ["hub-emulator-a", "hub-emulator-b"];
 
     /// <summary>All files that engines read, as they are written.</summary>
@@ -176,7 +176,7 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
             StringComparison.Ordinal);
     }
 
-    /// <summary>A host that was told to end ends with 0: after a planned reboot it has to come up like one that crashed.</summary>
+    /// <summary>A host exits with 0 on a planned stop, and must still come back after a reboot, as a crashed one does.</summary>
     [Fact]
     public async Task Services_ThatStay_HaveHealthChecksAndComeBackAfterAReboot()
     {
@@ -194,7 +194,7 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
     public async Task Logs_OfEveryService_AreBounded() =>
         Assert.All((await ComposeFile.ReadAsync()).Services.Values, s => Assert.Equal("50m", s.LogSize));
 
-    /// <summary>An engine that gave a silo's address to whoever comes first would keep the silo from starting.</summary>
+    /// <summary>If the engine gave a silo's address to another container, the silo could not start.</summary>
     [Fact]
     public async Task Addresses_OfSilos_AreNotGivenToOthers()
     {
@@ -209,7 +209,7 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
         }
     }
 
-    /// <summary>To change a network, an engine stops all that is in it. What was installed before there were such ranges has settings without them.</summary>
+    /// <summary>Changing a network stops all its containers. Installations that predate these ranges have no settings for them.</summary>
     [Fact]
     public async Task Networks_WithSettingsOfTheFirstReleases_StayAsTheyWere()
     {
@@ -309,7 +309,7 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
         Assert.Equal(Enumerable.Range(1, 3).Select(n => $"silo-{other}-{n}"), link.Peers[other].Select(peer => new Uri(peer).Host));
     }
 
-    /// <summary>With the files that make-secrets wrote for the service in the place of its <c>/secrets</c>.</summary>
+    /// <summary>Substitutes the service's files from make-secrets for its <c>/secrets</c>.</summary>
     private IConfigurationRoot Configuration(ComposeService service) => new ConfigurationBuilder()
         .AddInMemoryCollection(service.Environment.Select(e => KeyValuePair.Create(
             e.Key.Replace("__", ":", StringComparison.Ordinal),

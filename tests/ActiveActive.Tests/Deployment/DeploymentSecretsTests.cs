@@ -6,7 +6,7 @@ using ActiveActive.Tests.SiteLink;
 
 namespace ActiveActive.Tests.Deployment;
 
-/// <summary>What <c>deploy/make-secrets</c> writes is what the hosts read: two ends of a link come up on its certificates.</summary>
+/// <summary>The hosts can read what <c>deploy/make-secrets</c> writes: both ends of a link start with its certificates.</summary>
 public sealed class DeploymentSecretsTests
 {
     private const string AdminKey = "an-admin-key-of-enough-length";

@@ -7,7 +7,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Dns;
 
-/// <summary>Where the shop's name leads, by the picture that routes calls.</summary>
+/// <summary>DNS answers follow the same routing snapshot as calls.</summary>
 public sealed class DnsAnswerTests
 {
     private static readonly SiteId A = SiteId.Parse("a");

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.EventHubs;
 
-/// <summary>What a reader over AMQP does when the hub does not play along.</summary>
+/// <summary>How an AMQP reader handles a misbehaving hub.</summary>
 public sealed class AmqpReaderTests
 {
     /// <summary>A hub that was silent for longer than a request may take is asked again; its first answer counts.</summary>
@@ -29,7 +29,7 @@ public sealed class AmqpReaderTests
         options.RequestTimeout = LastResort.Limit;
         relay.Switch(broker.AmqpPort);
 
-        // What one of its tries may take was settled when it was made.
+        // Its per-attempt timeout was fixed when it was created.
         var answer = await Strong.Retry.WhileAsync(() => reader.IdentityAsync(cancelled), error => error is TimeoutException or OperationCanceledException
             or Azure.Messaging.EventHubs.EventHubsException { IsTransient: true });
         Assert.StartsWith("127.0.0.1/orders/", answer.Value, StringComparison.Ordinal);

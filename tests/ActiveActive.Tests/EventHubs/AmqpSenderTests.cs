@@ -8,7 +8,7 @@ using ActiveActive.Tests.LocalBroker;
 
 namespace ActiveActive.Tests.EventHubs;
 
-/// <summary>What all that write to a partition of a hub share over AMQP.</summary>
+/// <summary>The AMQP sender shared by all writers of a hub partition.</summary>
 public sealed class AmqpSenderTests
 {
     /// <summary>A grain that sends and then computes for long must not hold up what other grains send.</summary>

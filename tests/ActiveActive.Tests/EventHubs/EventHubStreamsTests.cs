@@ -24,7 +24,7 @@ public sealed class AmqpStreamsTests() : HubStreamsConformance(HubProtocol.Amqp)
         Assert.Contains("no consumer group 'site-a': create it", refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>It would be read until the silo starts again, and then never more: what is known of a place there is half of it.</summary>
+    /// <summary>It would work until the silo restarts and never again, because a checkpoint holds only half of a position there.</summary>
     [Fact]
     public async Task Start_OnAGeoReplicatedNamespace_IsRefused()
     {
@@ -36,7 +36,7 @@ public sealed class AmqpStreamsTests() : HubStreamsConformance(HubProtocol.Amqp)
     }
 }
 
-/// <summary>The provider as an application uses it: a grain produces, grains consume, things go wrong in between.</summary>
+/// <summary>The provider as an application uses it: one grain produces, others consume, and faults happen in between.</summary>
 public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
 {
     private readonly Journal _journal = new();
@@ -100,7 +100,8 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
         await ProduceAsync(world, 0, 0, 10);
         await ProduceAsync(world, 1, 0, 10);
 
-        // Far more attempts than one delivery time holds, so the agent has given up on the event, alone and in company, several times.
+        // Far more attempts than fit into one delivery timeout, so the agent has given up on the event several times, alone and in a
+        // batch.
         await _journal.WhenAsync("the other stream, and many attempts", () => Has(1, 10) && _journal.Attempts(_journal.Stream(0), 3) > 10);
         Assert.Equal([0, 1, 2], _journal.Received(_journal.Stream(0)).Distinct());
         Assert.True(await world.CheckpointAsync() is null or < 3);
@@ -295,7 +296,7 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
         Assert.Equal(CallOutcome.NotApplied, failed.Outcome);
     }
 
-    /// <summary>While an installation changes over, some write in one way and others read in the other.</summary>
+    /// <summary>During a migration, writers and readers may use different protocols.</summary>
     [Theory]
     [InlineData(HubProtocol.Kafka)]
     [InlineData(HubProtocol.Amqp)]
@@ -364,7 +365,7 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
 
     private bool Has(int stream, int count) => _journal.Received(_journal.Stream(stream)).Distinct().Count() == count;
 
-    /// <summary>Repetitions are allowed, and begin where something was not confirmed; what is new comes in order.</summary>
+    /// <summary>Duplicates are allowed and start at an unconfirmed event; new events arrive in order.</summary>
     private void AssertOrdered(string stream)
     {
         var received = _journal.Received(stream);

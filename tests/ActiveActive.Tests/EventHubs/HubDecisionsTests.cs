@@ -209,7 +209,7 @@ public sealed class HubDecisionsTests
         Assert.Equal((5, 9), (first.Offset, second.Offset));
         Assert.False(store.Asked.Reader.TryRead(out _), "there was nothing new, and it was written");
 
-        // The writer's own timer may not be there yet: time goes on until it asks.
+        // The writer's timer may not be armed yet, so keep advancing until it asks.
         async Task<(long Offset, TaskCompletionSource Answer)> AskedAsync()
         {
             using var enough = new CancellationTokenSource(LastResort.Limit);

@@ -15,8 +15,8 @@ public sealed class HubProducerTests
     private const string Hub = "orders";
 
     /// <summary>
-    /// The hub loses its data while an event is on its way: the client cannot tell whether to repeat it, and gives up for good. What comes
-    /// later must be taken all the same, or a site never ships again from that silo.
+    /// The hub loses its data while an event is in flight. The client cannot tell whether to retry, and fails permanently. Later events
+    /// must still be accepted, or that silo never ships again.
     /// </summary>
     [Fact]
     public async Task SendAsync_TheHubIsMadeAnewWhileItIsWrittenTo_GoesOnWithTheNewOne()
@@ -42,7 +42,7 @@ public sealed class HubProducerTests
         }
         catch (ActiveActiveException)
         {
-            // Unknown: the old hub had it. That the client has given up was told before this was.
+            // Unknown: the old hub had it. The client's fatal error was reported before this outcome.
         }
 
         await SendAsync(producer, 4);
@@ -50,7 +50,7 @@ public sealed class HubProducerTests
         Assert.Contains(fresh.Consume(new(Hub, 0, 0), 1), message => message.Message.Value is [4] or [3]);
     }
 
-    /// <summary>Whoever writes while the client gives up is answered, too: a lane that waits for ever ships nothing any more.</summary>
+    /// <summary>Sends that race with the client's fatal error complete too: a lane that waits forever ships nothing.</summary>
     [Fact]
     public async Task SendAsync_ManyWriteWhileTheHubIsMadeAnew_EachIsAnswered()
     {
@@ -90,7 +90,7 @@ public sealed class HubProducerTests
         }
     }
 
-    /// <summary>A hub refuses what came together for being too large, small events beside a large one, and many small ones.</summary>
+    /// <summary>A hub rejects oversized batches: small events next to a large one, or many small ones.</summary>
     [Fact]
     public async Task SendAsync_TheHubTakesLittleAtOnce_OnlyWhatIsTooLargeAloneIsRefused()
     {
@@ -122,7 +122,7 @@ public sealed class HubProducerTests
             }
             catch (ActiveActiveException)
             {
-                // What was under way when the client gave up.
+                // Sends that were in flight when the client gave up.
             }
         }
     }

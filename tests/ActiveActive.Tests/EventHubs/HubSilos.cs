@@ -67,7 +67,7 @@ internal sealed class HubSilos : IAsyncDisposable
             silo.UseLocalhostClustering(siloPort, gatewayPort, _primary);
             silo.Configure<ClusterMembershipOptions>(options =>
             {
-                // A silo that is killed here says so in the table. One that was only slow, and taken for dead, would end this process.
+                // A silo killed here marks itself dead in the table. One that was only slow and declared dead would exit this process.
                 (options.ProbeTimeout, options.MaxProbeTimeout, options.NumMissedProbesLimit) =
                     (TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(20), 3);
                 options.NumVotesForDeathDeclaration = 1;
@@ -104,7 +104,7 @@ internal sealed class HubSilos : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Asked for.
+            // Expected: the token was cancelled.
         }
         finally
         {
@@ -140,7 +140,7 @@ internal sealed class HubSilos : IAsyncDisposable
         await Broker.DisposeAsync();
     }
 
-    /// <summary>For whoever uses the hub in one way or the other.</summary>
+    /// <summary>For clients of either protocol.</summary>
     public void Reach(EventHubStreamOptions options, HubProtocol protocol)
     {
         options.Protocol = protocol;

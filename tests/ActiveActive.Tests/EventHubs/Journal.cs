@@ -38,7 +38,7 @@ internal sealed class Journal : IDisposable
         Look();
     }
 
-    /// <summary>Completes when the condition holds, looked at after every event.</summary>
+    /// <summary>Completes when the condition holds; checked after every event.</summary>
     public async Task WhenAsync(string what, Func<bool> reached)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -6,7 +6,7 @@ using Orleans.Streams;
 
 namespace ActiveActive.Tests.EventHubs;
 
-/// <summary>What may be called consumed, and what is handed out again (G3, G7, F18, F20).</summary>
+/// <summary>Which events count as consumed, and which are redelivered (G3, G7, F18, F20).</summary>
 public sealed class PartitionCacheTests
 {
     private static readonly StreamId A = StreamId.Create("s", "a");

@@ -5,11 +5,11 @@ internal sealed class Peak(string instrument, string provider, IServiceProvider 
 {
     private long _highest;
 
-    /// <summary>Looks now, and answers the highest value seen so far.</summary>
+    /// <summary>Samples now, and returns the highest value so far.</summary>
     public long Look() => _highest = Measured.Read(silo, instrument)
         .Where(series => series.Key.Split(',').Contains(provider)).Select(series => series.Value).Append(_highest).Max();
 
-    /// <summary>Looks again and again until the gauge has passed a value.</summary>
+    /// <summary>Polls until the gauge exceeds a value.</summary>
     public async Task WhenAboveAsync(long value)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));

@@ -6,7 +6,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Tests.EventHubs;
 
-/// <summary>The hub in memory keeps a part of what went through it, as real ones do.</summary>
+/// <summary>The in-memory hub has limited retention, like real ones.</summary>
 public sealed class VolatileHubTests
 {
     private const int Kept = 1000;

@@ -3,8 +3,8 @@ using ActiveActive.EventHubs;
 namespace ActiveActive.Tests.EventHubs;
 
 /// <summary>
-/// Checkpoints in memory that a test can wait for. That a subscriber has received an event says nothing of the checkpoint, which follows
-/// when the subscriber's answer has come back.
+/// In-memory checkpoints that a test can await. A checkpoint is written only after the subscriber has replied, so receiving an event does
+/// not imply it.
 /// </summary>
 internal sealed class WatchedCheckpoints : ICheckpointStore
 {

@@ -2,13 +2,13 @@ using ActiveActive.Tests.Architecture;
 
 namespace ActiveActive.Tests.Formats;
 
-/// <summary>Holds a format against what was captured of it; <c>README.md</c> beside this file says how to capture anew.</summary>
+/// <summary>Checks a format against its captured samples; <c>README.md</c> beside this file explains how to recapture.</summary>
 internal static class Capture
 {
     private static readonly bool IsCapturing = Environment.GetEnvironmentVariable("CAPTURE_FORMATS") == "1";
     private static readonly string Folder = Path.Combine(Repository.Root, "tests", "ActiveActive.Tests", "Formats", "Captured");
 
-    /// <summary>Checks that every captured version is read as what it meant, and that the newest one is what is written today.</summary>
+    /// <summary>Checks that every captured version still reads correctly, and that the newest matches what is written today.</summary>
     /// <param name="format">Name of the format.</param>
     /// <param name="version">The version written today.</param>
     /// <param name="written">What is written today.</param>

@@ -7,7 +7,7 @@ using Words = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec
 
 namespace ActiveActive.Tests.Formats;
 
-/// <summary>Replicated states as they lie in the stores and travel in events (G2, F21).</summary>
+/// <summary>Replicated states as stored and as sent in events (G2, F21).</summary>
 public sealed class CrdtFormatTests
 {
     private static readonly GrainLife[] Lives = [new(SiteId.Parse("a"), "a0", 1), new(SiteId.Parse("b"), "b0", 300)];

@@ -85,7 +85,7 @@ public sealed class EventFormatTests
     public void ConflictOfTheLedger() =>
         Capture.Holds("conflict-record", 1, Conflict.Encode(), bytes => Show(ConflictRecord.Decode(bytes)!), Show(Conflict));
 
-    /// <summary>How a stream's event lies in a message of a hub: its headers.</summary>
+    /// <summary>The headers that carry a stream event in a hub message.</summary>
     [Fact]
     public void HubMessage()
     {

@@ -9,7 +9,7 @@ using Older = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec
 
 namespace ActiveActive.Tests.Formats;
 
-/// <summary>F21: what newer code adds is kept by older code or left alone, and what older code wrote is read by newer code.</summary>
+/// <summary>F21: older code preserves or ignores what newer code adds, and newer code reads what older code wrote.</summary>
 public sealed class NewerCodeTests
 {
     private static readonly GrainLife Life = new(SiteId.Parse("a"), "a0", 1);
@@ -61,8 +61,8 @@ public sealed class NewerCodeTests
     }
 
     /// <summary>
-    /// A merge raises the schema of the grain's hash, the pending delta's among it, which otherwise stays as it is: nobody could read it
-    /// any more.
+    /// A merge raises the schema of the grain's whole hash, including the pending delta. If that were not rewritten, it would become
+    /// unreadable.
     /// </summary>
     [Fact]
     public void PendingDelta_OfOlderCode_IsWrittenAnewByTheFirstMergeOfNewerCode()

@@ -7,7 +7,7 @@ using Shop.Grains;
 
 namespace ActiveActive.Tests.Formats;
 
-/// <summary>How state classes store what JSON has no form of its own for (F21).</summary>
+/// <summary>How state classes store types that JSON has no native form for (F21).</summary>
 public sealed class StateClassFormatTests
 {
     [Fact]

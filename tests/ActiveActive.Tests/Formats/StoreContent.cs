@@ -7,10 +7,10 @@ namespace ActiveActive.Tests.Formats;
 /// <summary>Everything a redis-server holds, as text: one line per field, member or value, in order.</summary>
 internal sealed class StoreContent : IAsyncDisposable
 {
-    /// <summary>Stands for the name of the server process, which is another one each time.</summary>
+    /// <summary>Placeholder for the server's run id, which differs each time.</summary>
     private const string RunId = "<run id>";
 
-    /// <summary>Stands for the name of the history of its data, which is another one each time, too.</summary>
+    /// <summary>Placeholder for the id of the data's history, which also differs each time.</summary>
     private const string History = "<history>";
 
     private readonly ConnectionMultiplexer _connection;
@@ -58,7 +58,7 @@ internal sealed class StoreContent : IAsyncDisposable
         return text.Replace(_runId, RunId).Replace(_history, History).ToString();
     }
 
-    /// <summary>Replaces everything, at once: a store's sweeps go on meanwhile and take cells that no log names for left-overs.</summary>
+    /// <summary>Replaces everything atomically: a store's sweeps keep running, and would delete cells that no log refers to.</summary>
     public async Task WriteAsync(string text)
     {
         await _server.FlushDatabaseAsync();

@@ -88,7 +88,7 @@ public sealed class StoreFormatTests(PrivateRedis redis) : IClassFixture<Private
         await ExecuteAsync(StoreRequestKind.Append, request => request with { Committed = 1, Trim = 1, Entries = [Entry(1), Entry(2)] });
         await ExecuteAsync(StoreRequestKind.Trim, request => request with { Trim = 1 });
 
-        // The logs of the other groups were told the life of their store and hold nothing else.
+        // The other groups' logs hold only their store's incarnation.
         var written = await content.ReadAsync(
             key => !key.EndsWith("/log", StringComparison.Ordinal) || key.Contains("s0003", StringComparison.Ordinal));
         await Capture.HoldsAsync("store-strong", 1, written, ReadAsync, await ReadAsync(written));

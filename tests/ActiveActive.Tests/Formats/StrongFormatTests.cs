@@ -100,7 +100,7 @@ public sealed class StrongFormatTests
         },
         t => string.Join(' ', t.Reminders.Select(r => $"{r.Key} {r.Value.DueAt} {r.Value.Period}")), version: 2); // the first had no DueIn
 
-    /// <summary>What the first release does not know: when it came first, a schedule, the site of its grain.</summary>
+    /// <summary>Fields unknown to the first release: the first due time, a schedule, and the grain's site.</summary>
     [Fact]
     public void RemindersInFull() => HoldsState(
         "state-reminders-full",

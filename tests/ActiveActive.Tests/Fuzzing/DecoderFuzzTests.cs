@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace ActiveActive.Tests.Fuzzing;
 
-/// <summary>Whatever a decoder is given, it answers with a value or its typed error, within bounded memory (X2).</summary>
+/// <summary>For any input, a decoder returns a value or its typed error, in bounded memory (X2).</summary>
 /// <remarks>
 /// Seed and count are fixed. To look for new faults, set <c>FUZZ_SECONDS</c>, which all targets share, and <c>FUZZ_SEED</c>. An input that
 /// fails becomes a row of <see cref="FoundInputTests"/>, as it is printed.

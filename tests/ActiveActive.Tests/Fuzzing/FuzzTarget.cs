@@ -9,13 +9,13 @@ namespace ActiveActive.Tests.Fuzzing;
 /// <param name="Refusals">The errors that it may throw.</param>
 internal sealed record FuzzTarget(string Name, byte[][] Samples, Func<byte[], object?> Decode, params Type[] Refusals)
 {
-    /// <summary>Gives a changed sample the checksum or signature without which the decoder would not look at it.</summary>
+    /// <summary>Adds the checksum or signature that the decoder requires of a mutated sample.</summary>
     public Func<byte[], byte[]> Seal { get; init; } = bytes => bytes;
 
-    /// <summary>Writes a value; what it writes has to be read, and written the same again. Null where there is no encoder.</summary>
+    /// <summary>Encodes a value; the result must decode and re-encode identically. Null if there is no encoder.</summary>
     public Func<object, byte[]>? Encode { get; init; }
 
-    /// <summary>Whether a value has one encoding only, so that what is written has to be the input.</summary>
+    /// <summary>Whether each value has only one encoding, so that re-encoding must reproduce the input.</summary>
     public bool IsCanonical { get; init; }
 
     /// <summary>Whether the value is a record of ours that a serializer fills: see <see cref="MissingMembers"/>.</summary>
@@ -26,7 +26,7 @@ internal sealed record FuzzTarget(string Name, byte[][] Samples, Func<byte[], ob
     /// </summary>
     public bool KeepsUnknownMembers { get; init; }
 
-    /// <summary>Bytes that it may allocate for an input however short.</summary>
+    /// <summary>Bytes it may allocate regardless of input size.</summary>
     public long SpareBytes { get; init; } = 64 << 10;
 
     /// <summary>A decoder with its encoder.</summary>
@@ -43,7 +43,7 @@ internal sealed record FuzzTarget(string Name, byte[][] Samples, Func<byte[], ob
     public static FuzzTarget Text(string name, string[] samples, Func<string, object?> decode, params Type[] refusals) =>
         new(name, Utf8(samples), bytes => decode(Encoding.UTF8.GetString(bytes)), refusals);
 
-    /// <summary>A decoder of text whose values show themselves as it reads them.</summary>
+    /// <summary>A text decoder whose values print in the form it reads.</summary>
     public static FuzzTarget Shown(string name, string[] samples, Func<string, object?> decode, params Type[] refusals) =>
         Text(name, samples, decode, refusals) with { Encode = value => Encoding.UTF8.GetBytes($"{value}") };
 

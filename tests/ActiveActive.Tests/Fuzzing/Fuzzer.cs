@@ -45,7 +45,7 @@ internal static class Fuzzer
         try
         {
             var (value, allocated) = Decode(target, bytes);
-            // Code that runs for the first time fills caches: only what is allocated again counts.
+            // A first run fills caches, so only repeated allocations count.
             if (allocated > most && Decode(target, bytes).Allocated > most)
                 return new("allocates too much", $"{allocated} bytes for an input of {bytes.Length}; at most {most} are expected");
             if (value is null or false) return Verdict.Refused;
@@ -83,7 +83,7 @@ internal static class Fuzzer
     }
 }
 
-/// <summary>What came of one input. All but the two named here are faults.</summary>
+/// <summary>The result for one input. Anything but the two named here is a fault.</summary>
 internal sealed record Verdict(string Kind, string Detail = "")
 {
     public static Verdict Accepted { get; } = new("accepted");
@@ -91,5 +91,5 @@ internal sealed record Verdict(string Kind, string Detail = "")
     public static Verdict Refused { get; } = new("refused");
 }
 
-/// <summary>What came of a run; each fault names target, seed and input.</summary>
+/// <summary>The result of a run; each fault names its target, seed and input.</summary>
 internal sealed record FuzzReport(long Tried, long Accepted, IReadOnlyList<string> Faults);

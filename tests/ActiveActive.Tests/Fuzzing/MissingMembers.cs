@@ -4,7 +4,7 @@ using System.Reflection;
 
 namespace ActiveActive.Tests.Fuzzing;
 
-/// <summary>Finds a null where a record's type says there is none: whoever uses such a record fails far from the decoder.</summary>
+/// <summary>Finds a null in a non-nullable member of a record, which would fail far from the decoder.</summary>
 internal static class MissingMembers
 {
     private static readonly ConcurrentDictionary<Type, (PropertyInfo Property, bool MayBeNull)[]> Members = new();

@@ -4,7 +4,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>What operators see and change, and that nobody else does (X1).</summary>
+/// <summary>What operators can see and change, and that nobody else can (X1).</summary>
 public sealed class AdminTests(ShopGateway shop)
 {
     public static TheoryData<string, string> Guarded => new()
@@ -47,7 +47,7 @@ public sealed class AdminTests(ShopGateway shop)
         Assert.Equal(200, (await Answer.SendAsync(http, "GET", path)).Status);
     }
 
-    /// <summary>A cluster that does not name its silos within a second is shown without them: it is asked until it does.</summary>
+    /// <summary>A cluster that does not list its silos within a second is shown without them, so poll until it does.</summary>
     internal static Task<JsonElement> WholeWorldAsync(Func<Task<Answer>> ask) => Until.AnswerAsync(
         "both silos to be named", async () => (await ask()).Body,
         world => world.GetProperty("silos").EnumerateArray().Count(s => s.GetProperty("status").GetString() != "unknown") == 2);
@@ -236,7 +236,7 @@ public sealed class AdminTests(ShopGateway shop)
         using var deadline = new CancellationTokenSource(LastResort.Limit);
         do
         {
-            // Counts are shown of full seconds: the current one has to end first.
+            // Counts cover whole seconds, so the current one has to end first.
             sites = [.. (await Send(gateway, "GET", "/admin/traffic")).Body.GetProperty("sites").EnumerateArray()];
             Assert.False(deadline.IsCancellationRequested, "the calls never showed");
         }

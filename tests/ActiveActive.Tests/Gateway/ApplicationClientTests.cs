@@ -6,7 +6,7 @@ using Orleans.Streams;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>An ordinary web application that calls grains of both sites, and has all it needs for that from its settings.</summary>
+/// <summary>An ordinary web application that calls grains in both sites, configured by its settings alone.</summary>
 public sealed class ApplicationClientTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -19,8 +19,8 @@ public sealed class ApplicationClientTests
         var silos = await Task.WhenAll(StartSiloAsync(atA), StartSiloAsync(atB));
         await using var a = silos[0];
         await using var b = silos[1];
-        // What has calls go elsewhere is the silo that stops, and not a slow machine.
-        // Gateway:DataFolder is there for a gateway that reads the same file.
+        // Calls must move because the silo stops, not because the machine is slow. Gateway:DataFolder is for a gateway that reads the same
+        // file.
         await using var app = await StartAsync(
             null, ("Gateway:Site", "a"), ("Gateway:DataFolder", "data"),
             ("Gateway:AttemptTimeout", $"{LastResort.Limit}"), ("Gateway:CallTimeout", $"{LastResort.Limit}"),

@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>Whatever a caller can send wrong is answered 400 with the field named, and changes nothing.</summary>
+/// <summary>Any invalid input gets a 400 that names the field, and changes nothing.</summary>
 public sealed class BadInputTests(ShopGateway gateway)
 {
     private static readonly string Long = new('x', 201);
@@ -108,7 +108,7 @@ public sealed class BadInputTests(ShopGateway gateway)
     [Theory, MemberData(nameof(Paths))]
     public async Task Address_NotLegal_Is400WithTheField(string method, string path, string field)
     {
-        // As it is: an ordinary Uri would put the escapes right.
+        // Sent verbatim: a normal Uri would fix the escapes.
         var address = new Uri(
             gateway.Http.BaseAddress! + path.TrimStart('/'),
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
@@ -150,7 +150,7 @@ public sealed class BadInputTests(ShopGateway gateway)
         Assert.Equal(200, (await Put(content)).Status);
     }
 
-    /// <summary>Editors and some libraries write one; it says nothing that the media type does not.</summary>
+    /// <summary>Editors and some libraries write one; it adds nothing to the media type.</summary>
     [Fact]
     public async Task Body_BehindAByteOrderMark_IsTaken()
     {

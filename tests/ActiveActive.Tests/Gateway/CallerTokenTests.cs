@@ -5,7 +5,7 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>Callers' tokens, by which rules of the traffic policy hold against a caller's will.</summary>
+/// <summary>Caller tokens, which let traffic rules bind a caller regardless of its own preference.</summary>
 public sealed class CallerTokenTests(ShopGateway shop) : IAsyncLifetime
 {
     private const string Rule = """{"rules":[{"name":"acme-in-b","match":{"tenant":"acme"},"site":"b"}]}""";
@@ -38,7 +38,7 @@ public sealed class CallerTokenTests(ShopGateway shop) : IAsyncLifetime
         Assert.Equal((200, "a"), await SiteAsync());
         Assert.Equal((200, "a"), await SiteAsync("Tenant: acme"));
         Assert.Equal((200, "a"), await SiteAsync($"Authorization: Bearer {Token("umbrella", "shop")}", "Tenant: acme"));
-        // A token that does not hold is none.
+        // An invalid token counts as no token.
         Assert.Equal((200, "a"), await SiteAsync($"Authorization: Bearer {Token("acme", "another")}"));
         Assert.Equal((200, "a"), await SiteAsync("Authorization: Bearer nonsense"));
     }

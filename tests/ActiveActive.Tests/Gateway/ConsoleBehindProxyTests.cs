@@ -17,7 +17,7 @@ public sealed partial class ConsoleBehindProxyTests(ShopGateway gateway)
         var script = await page.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal((200, $"{proxy.Address}ops/"), ((int)page.StatusCode, page.RequestMessage!.RequestUri!.ToString()));
-        // Other applications of the proxy's host have no business with the operators' cookie.
+        // Other applications on the proxy's host must not receive the operators' cookie.
         Assert.Empty(cookies.GetCookies(proxy.Address));
         Assert.NotEmpty(cookies.GetCookies(new Uri(proxy.Address, "ops/admin/world")));
         var asked = Asked().Matches(script).Select(m => m.Groups[1].Value).Distinct().ToArray();

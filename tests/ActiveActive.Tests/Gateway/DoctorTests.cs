@@ -8,7 +8,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary><c>/admin/doctor</c>: the cause comes first and what follows from it is told with it, and not beside it.</summary>
+/// <summary><c>/admin/doctor</c>: the cause comes first, and its consequences are listed under it, not as separate findings.</summary>
 public sealed class DoctorTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(50);
@@ -53,7 +53,7 @@ public sealed class DoctorTests
         Assert.Equal(["hub-a is paused", "site a cannot send its writes: 7 writes would be lost if a died now"], finding.Follows);
     }
 
-    /// <summary>The gateway of the site died with it; what it said last is shown still, and is not true any more.</summary>
+    /// <summary>The site's gateway died with it; its last report is still shown, but is stale.</summary>
     [Fact]
     public void ASiteIsLostWithItsGateway_IsTheOnlyFinding()
     {
@@ -78,7 +78,7 @@ public sealed class DoctorTests
         Assert.Equal(["gateway-b does not answer the other gateway: connection refused", "gateway-b is down"], finding.Follows);
     }
 
-    /// <summary>What waits for an operator is not hidden behind its cause.</summary>
+    /// <summary>A pending operator decision is not hidden under its cause.</summary>
     [Fact]
     public void ASiteSeemsToBeLost_TheOperatorIsAskedFirst()
     {
@@ -155,7 +155,7 @@ public sealed class DoctorTests
         Assert.Single(findings[0].Follows);
     }
 
-    /// <summary>A cause is not folded below something that only looks alike: writes of one site do not wait for the hub of the other.</summary>
+    /// <summary>A cause is not grouped under a similar one: one site's writes do not wait for the other site's hub.</summary>
     [Fact]
     public void AHubOfTheOtherSite_ExplainsNothingHere()
     {
@@ -189,7 +189,7 @@ public sealed class DoctorTests
         Assert.Equal(("site a's store does not answer: store-a is down", Now.AddMinutes(-2)), (finding.What, finding.Since));
     }
 
-    /// <summary>It would not come back with the site, so it is not told as something that follows.</summary>
+    /// <summary>It would not come back with the site, so it is not listed as a consequence.</summary>
     [Fact]
     public void AProcessThatWasGivenUp_IsToldWithItsLastWordsAndTheCommand()
     {
@@ -205,7 +205,7 @@ public sealed class DoctorTests
         Assert.Equal(["no space left"], findings[1].LastWords);
     }
 
-    /// <summary>By a process of a local world or by a part of a site, and also when the fault itself is over.</summary>
+    /// <summary>Applies to a local world's process or a site's component, even after the fault has ended.</summary>
     [Theory]
     [InlineData("site:b")]
     [InlineData("silo:b")]

@@ -6,7 +6,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>What operators say about lost sites, what they are told, and what the gateways see and move.</summary>
+/// <summary>How operators declare sites lost, what they are told, and what the gateways observe and move.</summary>
 public sealed class FailoverTests(ShopGateway shop)
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -31,7 +31,7 @@ public sealed class FailoverTests(ShopGateway shop)
         Assert.Same(FailoverPolicy.Off, shop.Running.Traffic.Policy.Failover);
     }
 
-    /// <summary>The operator's way, on the command line: there, what it says, and back.</summary>
+    /// <summary>The operator's command-line round trip: fail over, check the status, fail back.</summary>
     [Fact]
     public async Task Command_TakesTheCallersOfASiteAwayAndGivesThemBack()
     {
@@ -71,8 +71,8 @@ public sealed class FailoverTests(ShopGateway shop)
     }
 
     /// <summary>
-    /// Both see the same at the same moment: it is decided once. Without the arbiter neither decides. One dies in the middle of the way back: the
-    /// other goes on.
+    /// Both see the failure at once, and only one decision is made. Without the arbiter neither decides. If one dies during failback, the
+    /// other continues.
     /// </summary>
     [Fact]
     public async Task TwoGateways_DecideOnce_AndOneGoesOnWhenTheOtherDies()
@@ -137,7 +137,7 @@ public sealed class FailoverTests(ShopGateway shop)
             "test", FailoverMode.Automatic, before, decide(before), needsArbiter: true, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>A silo that does not hear the arbiter takes all others for gone, and an older one says nothing.</summary>
+    /// <summary>A silo that cannot reach the arbiter considers all others gone, and an older silo reports nothing.</summary>
     [Fact]
     public void SecondWitness_SpeaksOnlyWhenItHearsTheArbiter()
     {
@@ -168,7 +168,7 @@ public sealed class FailoverTests(ShopGateway shop)
         var returning = lost.GiveBack(policy, "", DateTimeOffset.UnixEpoch);
         GroupOwnership[] groups = [.. Enumerable.Range(0, 20).Select(n => Group(n, owner: B, prefers: n % 2 == 0 ? A : B))];
 
-        // One that only its own store has stays: nobody else could serve it.
+        // A group that only its own store has stays: no other site could serve it.
         var alone = Group(20, B, B) with { InSync = [new(B, "b0")] };
         var (to, moved) = Assert.Single(FailoverGroups.Moves(lost, [.. groups, alone], policy.With(lost)));
         Assert.Equal((A, 20), (to, moved.Length));

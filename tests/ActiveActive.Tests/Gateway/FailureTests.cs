@@ -4,7 +4,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>S5, T4, T5: what callers are told when something fails, and that they are told the truth.</summary>
+/// <summary>S5, T4, T5: callers get an accurate account of every failure.</summary>
 public sealed class FailureTests(ShopGateway gateway)
 {
     [Fact]
@@ -49,7 +49,7 @@ public sealed class FailureTests(ShopGateway gateway)
         Assert.Equal(("a", 0), (home.Header("Site"), home.Body.GetProperty("items").GetArrayLength()));
     }
 
-    /// <summary>A caller notices nothing of a site that cannot read its own state. Its operators do.</summary>
+    /// <summary>A site that cannot read its own state is invisible to callers, but visible to operators.</summary>
     [Fact]
     public async Task Read_SiteCannotReadItsState_IsServedElsewhereAndLeavesATrace()
     {
@@ -119,7 +119,7 @@ public sealed class FailureTests(ShopGateway gateway)
         Assert.Equal(200, (await Until(() => Answer.SendAsync(small.Public, "GET", "/shop/carts/c"), a => a.Status == 200)).Status);
     }
 
-    /// <summary>Whoever sends slowly would keep everybody else out.</summary>
+    /// <summary>Otherwise slow senders could lock everybody else out.</summary>
     [Fact]
     public async Task Request_WhoseBodyIsNotThere_TakesNoPlace()
     {
@@ -161,7 +161,7 @@ public sealed class FailureTests(ShopGateway gateway)
             (await Until(() => Answer.SendAsync(small.Public, "GET", $"/shop/stock/{sku}"), a => a.Status == 200)).Text("onHand"));
     }
 
-    /// <summary>The server reads a request some time after it was sent: asks again until it has.</summary>
+    /// <summary>The server reads a request some time after it is sent, so poll until it has.</summary>
     private static async Task<Answer> Until(Func<Task<Answer>> ask, Func<Answer, bool> wanted)
     {
         using var deadline = new CancellationTokenSource(LastResort.Limit);
@@ -189,7 +189,7 @@ public sealed class FailureTests(ShopGateway gateway)
 
         protected override async Task SerializeToStreamAsync(Stream stream, System.Net.TransportContext? context)
         {
-            // The server ends a body that comes too slowly: this is enough for minutes.
+            // The server aborts slow bodies; this much data buys minutes.
             await stream.WriteAsync(System.Text.Encoding.ASCII.GetBytes("{\"onHand\":" + new string(' ', 60_000)));
             await stream.FlushAsync();
             _begun.TrySetResult();

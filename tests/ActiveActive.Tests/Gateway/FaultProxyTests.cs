@@ -5,7 +5,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>Faults are passed to the local world as they are, its answers to the operator as they are, and changes are audited.</summary>
+/// <summary>Fault requests and the local world's replies pass through unchanged, and changes are audited.</summary>
 public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
 {
     private readonly string _folder = TestFolder.Create();
@@ -68,7 +68,7 @@ public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
         Assert.Equal(["fault.end f2 done", "fault.start a-1 done"], audit.Select(Act));
     }
 
-    /// <summary>The record comes before the effect: when the world is asked it is on the disk, and what became of it follows.</summary>
+    /// <summary>The record precedes the effect: it is on disk when the world is called, and the outcome follows.</summary>
     [Fact]
     public async Task Fault_Started_IsRecordedBeforeTheWorldIsAsked()
     {
@@ -86,7 +86,7 @@ public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
     public async Task Fault_AuditCannotBeWritten_IsRefusedAndNotPassedOn()
     {
         await _gateway.DisposeAsync();
-        // It is full, and what is in the way of putting it aside stops root as well.
+        // The log is full, and the obstacle to rotating it stops root too.
         await File.WriteAllTextAsync(AuditFile, new string(' ', (int)AuditLog.MaxFileBytes), TestContext.Current.CancellationToken);
         Directory.CreateDirectory($"{AuditFile}.1/in the way");
         _gateway = await StartGatewayAsync();

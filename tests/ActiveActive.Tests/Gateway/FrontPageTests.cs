@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>Who opens the public address in a browser is told what is here.</summary>
+/// <summary>The public address shows a front page to browsers.</summary>
 public sealed partial class FrontPageTests(ShopGateway gateway)
 {
     [Fact]

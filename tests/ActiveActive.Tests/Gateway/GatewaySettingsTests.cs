@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>A configuration that cannot work is refused at the start, with key, value and remedy of everything that is wrong.</summary>
+/// <summary>An invalid configuration is refused at startup, with key, value and remedy for each problem.</summary>
 public sealed class GatewaySettingsTests
 {
     private static readonly Dictionary<string, string?> Good = new()

@@ -7,7 +7,7 @@ using ActiveActive.World;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>What the console's charts show: nothing short is hidden, and what is not known is not drawn as zero.</summary>
+/// <summary>The console's charts: short spikes stay visible, and missing data is not drawn as zero.</summary>
 public sealed class HistoryTests(ShopGateway shop)
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);

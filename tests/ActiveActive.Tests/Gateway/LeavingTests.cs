@@ -1,6 +1,6 @@
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>A gateway that is told to stop lets load balancers notice first.</summary>
+/// <summary>A stopping gateway gives load balancers time to notice.</summary>
 public sealed class LeavingTests(ShopGateway shop)
 {
     [Fact]

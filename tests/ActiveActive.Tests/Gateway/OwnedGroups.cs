@@ -38,7 +38,7 @@ internal sealed class OwnedGroups
     /// <summary>Holders that are asked from now on do not answer yet.</summary>
     public void Hold() => _held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Those that are asked from now on do; the others have to wait for what is returned.</summary>
+    /// <summary>Holders asked from now on answer; those asked earlier wait for the returned object.</summary>
     public TaskCompletionSource AnswerOthers() => Interlocked.Exchange(ref _held, null)!;
 
     private IStrongGroupGrain Holder(int group) =>

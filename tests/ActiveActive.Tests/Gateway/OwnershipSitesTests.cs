@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>What consoles that look each second cost the sites, and what they see.</summary>
+/// <summary>The load that consoles polling every second put on the sites, and what they see.</summary>
 public sealed class OwnershipSitesTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -50,7 +50,7 @@ public sealed class OwnershipSitesTests
         Assert.Equal(64, _groups.HoldersAsked);
     }
 
-    /// <summary>Also when somebody else's answer is under way that was asked for before the move.</summary>
+    /// <summary>Even while another caller's request from before the move is in flight.</summary>
     [Fact]
     public async Task Move_Done_IsSeenAtOnceByWhoeverAsks()
     {

@@ -4,7 +4,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>Which error of the contract a failure is.</summary>
+/// <summary>Which contract error each failure maps to.</summary>
 public sealed class ProblemMapTests
 {
     public static TheoryData<Exception, bool, int, string, string> Failures => new()
@@ -57,7 +57,7 @@ public sealed class ProblemMapTests
         { new InvalidOperationException("?"), "log of the gateway" },
     };
 
-    /// <summary>Who reads it may be an operator, and is told what to do; that somebody made a mistake in the code helps nobody.</summary>
+    /// <summary>The reader may be an operator, who needs a remedy, not the news that the code has a bug.</summary>
     [Theory, MemberData(nameof(Mendable))]
     public void Failure_NotOfTheContract_NamesTheRemedyAndBlamesNobody(Exception failure, string remedy)
     {

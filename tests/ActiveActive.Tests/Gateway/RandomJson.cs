@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>Texts that look like bodies of the shop and are legal for none of its endpoints: each carries a member nobody knows.</summary>
+/// <summary>Texts that resemble the shop's request bodies but are invalid for every endpoint: each has an unknown member.</summary>
 internal static class RandomJson
 {
     private static readonly Gen<string> Name = OneOf(

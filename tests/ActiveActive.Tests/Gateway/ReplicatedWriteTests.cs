@@ -101,7 +101,7 @@ public sealed class ReplicatedWriteTests(ShopGateway gateway)
         var cart = gateway.NewKey("cart");
         foreach (var site in gateway.Sites)
             for (var i = 0; i < 100; i++) site.Replicated.Arm("cart", cart, WriteFault.NotSent);
-        // The attempts run out, and not the time: what a busy machine cuts short is unknown, and pinned.
+        // Run out of attempts, not time: a call that a busy machine cuts short is unknown, and pinned.
         await using var patient = await RunningGateway.StartAsync(
             gateway.Sites, null, "Gateway:CallTimeout=00:01:00", "Gateway:AttemptTimeout=00:00:30");
         await patient.WaitForSitesAsync();

@@ -37,7 +37,7 @@ public sealed class ResponseHeaderTests(ShopGateway gateway)
         Assert.StartsWith("1.", answer.Header("Session"), StringComparison.Ordinal);
     }
 
-    /// <summary>Version and id; behind them is what the session has seen, which changes with every answer.</summary>
+    /// <summary>Version and id. The rest is what the session has seen, which changes with every response.</summary>
     private const int IdEnd = 24;
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ResponseHeaderTests(ShopGateway gateway)
         Assert.Matches("^1[.][A-Za-z0-9_-]{22}$", answer.Header("Session")!);
     }
 
-    /// <summary>Asks to be answered all the same: whether a site can say in time what it has is not the matter here.</summary>
+    /// <summary>Asks for an answer in any case: whether a site reports its freshness in time is not under test.</summary>
     [Theory]
     [InlineData("0")]
     [InlineData("86400000")]

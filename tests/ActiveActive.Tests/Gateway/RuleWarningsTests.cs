@@ -5,7 +5,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>A rule is said to match never only when that is so.</summary>
+/// <summary>A rule is reported as never matching only if that is true.</summary>
 public sealed class RuleWarningsTests
 {
     [Theory]

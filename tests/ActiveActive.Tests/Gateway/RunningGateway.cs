@@ -57,7 +57,7 @@ internal sealed class RunningGateway : IAsyncDisposable
             $"--Gateway:DataFolder={Path.Combine(folder, $"data-{home.Site}")}", "--Logging:LogLevel:Default=None",
             "--Logging:LogLevel:Microsoft=None",
             "--Logging:LogLevel:Microsoft.Hosting.Lifetime=None", "--Logging:LogLevel:Orleans=None",
-            // What ends a call early is asked for by the test, and is not the machine.
+            // Only the test may cut a call short, never a slow machine.
             $"--Gateway:AttemptTimeout={LastResort.Limit}", $"--Gateway:CallTimeout={LastResort.Limit}", "--Gateway:ProbeTimeout=00:01:00",
             "--Gateway:BusyLimit=1",
             .. sites.SelectMany(s => new[]

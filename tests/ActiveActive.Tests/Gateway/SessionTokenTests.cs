@@ -7,7 +7,7 @@ using CsCheck;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>The session's token carries the newest keyed writes and their sites; nothing malformed is taken for one.</summary>
+/// <summary>The session token carries the newest keyed writes and their sites; malformed tokens are never accepted.</summary>
 public sealed class SessionTokenTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -41,11 +41,11 @@ public sealed class SessionTokenTests
 
         var read = SessionToken.ReadOrIssue(presented).ToString();
 
-        // Either taken for what it says, or a new session that knows nothing.
+        // It is either accepted as it is, or starts an empty session.
         Assert.True(read == presented || read.Length == 24, $"{presented} was read as {read}");
     });
 
-    /// <summary>Whoever has a token could try guesses of a key that somebody chose. One that was made cannot be guessed.</summary>
+    /// <summary>A token's holder could brute-force a human-chosen key. A generated key cannot be guessed.</summary>
     [Theory, InlineData("summer-of-2026-00", false), InlineData("0123456789012345678901234567890123456789012", true)]
     public void Signature_OfAChosenKey_CostsEachGuessMoreThanAHash(string secret, bool isHash)
     {
@@ -55,7 +55,9 @@ public sealed class SessionTokenTests
         Assert.Equal(isHash, quick.StartsWith(new SessionToken.SessionKey(secret).Sign("token"), StringComparison.Ordinal));
     }
 
-    /// <summary>T3: what was written counts only when a gateway of this installation has signed it; where writes went counts anyway.</summary>
+    /// <summary>
+    /// T3: the record of what was written is trusted only if signed by this installation's gateways; where writes went is always used.
+    /// </summary>
     [Fact]
     public void Token_WithAllItCanHold_IsBelowAKilobyteAndSigned()
     {

@@ -45,7 +45,7 @@ public sealed class ShopContractTests(ShopGateway gateway)
         Problem(await Send("PUT", product, """{"name":"Lamp","priceCents":6}""", "Idempotency-Key: remove-1"), 409, "conflict");
     }
 
-    /// <summary>What is in a cart stays there; nobody gets what was removed for nothing because it has no price any more.</summary>
+    /// <summary>A removed product stays in carts, and must not be sold for free because it has lost its price.</summary>
     [Fact]
     public async Task Order_OfARemovedProduct_IsRefusedUntilItIsOutOfTheCart()
     {
@@ -176,9 +176,7 @@ public sealed class ShopContractTests(ShopGateway gateway)
         Problem(await Send("POST", "/shop/orders", $$"""{"orderId":"{{order}}-2","cart":"{{cart}}"}"""), 409, "conflict");
     }
 
-    /// <summary>
-    /// The catalogue of the caller's site may be behind: carts take what it does not know, and nothing is sold for nothing because of that.
-    /// </summary>
+    /// <summary>The caller's site may have a stale catalogue. Carts accept unknown products, which must not be sold for free.</summary>
     [Fact]
     public async Task Order_OfAProductThatOnlyAnotherSiteKnowsYet_CostsWhatItCostsThere()
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>Operators force a take-over at the arbiter, where no gateway is asked; every gateway's audit log has it all the same.</summary>
+/// <summary>A forced takeover goes straight to the arbiter, yet appears in every gateway's audit log.</summary>
 public sealed class TakeOverAuditTests
 {
     private static readonly SiteId A = SiteId.Parse("a");

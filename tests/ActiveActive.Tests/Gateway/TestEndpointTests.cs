@@ -40,7 +40,7 @@ public sealed class TestEndpointTests(ShopGateway gateway) : IAsyncLifetime
         Assert.Equal(409, (await Send("POST", counter, """{"delta":-8}""", "Idempotency-Key: k")).Status);
     }
 
-    /// <summary>What other registers are measured against: nothing of it is in the other site, and so no call of it may go there.</summary>
+    /// <summary>The baseline for other registers: the other site has none of its data, so no call may go there.</summary>
     [Fact]
     public async Task Plain_WhateverSiteIsPreferred_IsTheGatewaysOwn()
     {

@@ -123,7 +123,7 @@ public sealed class TrafficPolicyTests(ShopGateway shop)
         Assert.Equal(a.Traffic.Policy.Version, b.Traffic.Policy.Version);
     }
 
-    /// <summary>Waits until a gateway says of the arbiter what is wanted: a silo that was slow once is what it tells of until it asks again.</summary>
+    /// <summary>Waits for the wanted arbiter status: after one slow silo reply, a gateway reports trouble until its next poll.</summary>
     private static async Task TroubleAsync(RunningGateway gateway, Func<string, bool> wanted) => await Until.AnswerAsync(
         "the gateway's view of the arbiter",
         async () => (await Answer.SendAsync(gateway.Admin, "GET", "/admin/traffic")).Text("arbiterTrouble") ?? "", wanted);

@@ -42,7 +42,7 @@ public sealed class AzureClientTests
         Assert.StartsWith($"hub {Hub} 2 {broker.Store.Find(Hub)!.Created:yyyy-MM-ddTHH:mm:ss.fff}", said[0], StringComparison.Ordinal);
         var got = said.Where(line => line.StartsWith("got ", StringComparison.Ordinal)).Select(line => line.Split(' ')).ToList();
         Assert.All(got, parts => Assert.Equal("green", parts[2]));
-        // What is sent again after a lost answer comes twice; what is new comes in order.
+        // A resend after a lost reply is duplicated; new events arrive in order.
         Assert.Equal(Enumerable.Range(0, 300), got.Select(parts => int.Parse(parts[1], CultureInfo.InvariantCulture)).Distinct());
     }
 

@@ -2,9 +2,7 @@ using ActiveActive.LocalBroker;
 
 namespace ActiveActive.Tests.LocalBroker;
 
-/// <summary>
-/// Options that cannot work end the broker with exit code 2, before it touches its log, and without a word of a password.
-/// </summary>
+/// <summary>Invalid options end the broker with exit code 2, before it touches its log and without printing a password.</summary>
 public sealed class BrokerCommandTests
 {
     private readonly string _folder = TestFolder.Create();

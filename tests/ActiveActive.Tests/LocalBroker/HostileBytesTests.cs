@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.LocalBroker;
 
-/// <summary>Whatever arrives costs its sender the connection and nobody else anything (X2).</summary>
+/// <summary>Bad input closes the sender's connection and affects nobody else (X2).</summary>
 public sealed class HostileBytesTests
 {
     [Fact]

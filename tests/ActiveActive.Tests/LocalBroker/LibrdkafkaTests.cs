@@ -6,7 +6,7 @@ using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace ActiveActive.Tests.LocalBroker;
 
-/// <summary>Conformance: a client the broker did not grow up with must be content with it.</summary>
+/// <summary>Conformance: the broker works with an independently written client.</summary>
 public sealed class LibrdkafkaTests
 {
     private const string Topic = "orders";
@@ -99,7 +99,7 @@ public sealed class LibrdkafkaTests
     {
         await using var broker = RunningBroker.WithTopic(Topic, 2);
         var config = broker.Consumer();
-        // Longer than the test waits: only being woken ends it in time.
+        // Longer than the test's timeout, so only a wake-up ends it in time.
         (config.FetchWaitMaxMs, config.SocketTimeoutMs) = ((int)LastResort.Limit.TotalMilliseconds + 60_000, 300_000);
         using var producer = new ProducerBuilder<Null, byte[]>(broker.Producer()).Build();
         await producer.ProduceAsync(new TopicPartition(Topic, 0), new() { Value = [1] }, Cancelled);

@@ -3,9 +3,7 @@ using System.Net.Sockets;
 
 namespace ActiveActive.Tests.LocalBroker;
 
-/// <summary>
-/// Stands between a client and a hub, so that another hub can take the address of the first in the middle of a request.
-/// </summary>
+/// <summary>A proxy between a client and a hub, so that another hub can take over the address mid-request.</summary>
 internal sealed class Relay : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, FreePorts.Take());
@@ -95,7 +93,7 @@ internal sealed class Relay : IDisposable
         catch (Exception error)
             when (error is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
         {
-            // One of the two has gone; so does the other.
+            // One side has closed; close the other.
         }
 
         from.Close();

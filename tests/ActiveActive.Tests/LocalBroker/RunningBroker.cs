@@ -19,7 +19,7 @@ internal sealed class RunningBroker : IAsyncDisposable
     {
         _folder = TestFolder.Create();
         _configure = configure;
-        // It is to find the port free again after a restart.
+        // The port must still be free after a restart.
         _server = Start(FreePorts.Take());
     }
 

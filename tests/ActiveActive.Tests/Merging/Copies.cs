@@ -4,7 +4,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>What two sites have of one state of a class, without silos. Each change is later than all before it.</summary>
+/// <summary>Two sites' copies of one state, without silos. Each change is later than all before it.</summary>
 internal sealed class Copies<T> where T : class
 {
     private static readonly SiteId[] Names = [SiteId.Parse("a"), SiteId.Parse("b")];
@@ -31,7 +31,7 @@ internal sealed class Copies<T> where T : class
 
     public Causal<MergedValue> Change(int site, Func<T, T> change) => Change<T>(site, change);
 
-    /// <summary>Changes it as another version of the class has it.</summary>
+    /// <summary>Changes it through another version of the class.</summary>
     public Causal<MergedValue> Change<TOther>(int site, Func<TOther, TOther> change) where TOther : class =>
         Write(site, (now, m) => _classes.Change(now, change, m));
 
@@ -45,7 +45,7 @@ internal sealed class Copies<T> where T : class
     /// <summary>Leaves a new state in one site.</summary>
     public void Clear(int site) => Write(site, MergedClass.Clear);
 
-    /// <summary>Writes what is different between two objects, one of which was read before.</summary>
+    /// <summary>Writes the difference between an object read earlier and its changed version.</summary>
     public void Write(int site, T read, T written) => Write(site, (now, m) => _classes.Change<T>(now, _classes.Encode(read), _classes.Encode(written), m));
 
     /// <summary>Brings to a site what the other one has.</summary>
@@ -56,7 +56,7 @@ internal sealed class Copies<T> where T : class
         _states[to].Compare(before, arrived, _findings);
     }
 
-    /// <summary>Both sites get what the other one has; they have the same afterwards.</summary>
+    /// <summary>Both sites exchange their changes and converge.</summary>
     public T Meet()
     {
         var (a, b) = (_states[0], _states[1]);

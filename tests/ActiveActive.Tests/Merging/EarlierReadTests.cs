@@ -1,6 +1,6 @@
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>What a write does whose object was read before the other site's changes were merged.</summary>
+/// <summary>Writing an object that was read before the other site's changes were merged.</summary>
 public sealed class EarlierReadTests
 {
     private static readonly Line Tea = new("Green tea", 4.50m) { Quantity = 2 };

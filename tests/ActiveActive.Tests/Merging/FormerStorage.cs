@@ -3,7 +3,7 @@ using Orleans.Storage;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>What an application kept before it moved in, as a storage provider of Orleans gives it out.</summary>
+/// <summary>An application's data from before its migration, as an Orleans storage provider returns it.</summary>
 internal sealed class FormerStorage : IGrainStorage
 {
     private readonly ConcurrentDictionary<(string State, string Grain), object> _states = new();

@@ -5,7 +5,7 @@ using ActiveActive.Tests.Strong;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>What a grain may do with the object that it gets from <c>IPersistentState.State</c>, as it always could.</summary>
+/// <summary>A grain may use the object from <c>IPersistentState.State</c> as it always could.</summary>
 public sealed class HeldObjectTests
 {
     private readonly Merged _merged = new();
@@ -27,7 +27,7 @@ public sealed class HeldObjectTests
         Assert.Equal(15, _state.State.Visits);
     }
 
-    /// <summary>The caller may have it made in the other site: it must not be written with the next call's changes.</summary>
+    /// <summary>The caller may retry it in the other site, so it must not be written along with the next call's changes.</summary>
     [Fact]
     public async Task Write_AfterOneThatFailed_FailsUntilTheStateIsReadAnew()
     {

@@ -113,7 +113,7 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         Assert.Equal((0, 1, 1), (list.Code, unknown.Code, silent.Code));
     }
 
-    /// <summary>A site that is not asked would count as one that had nothing.</summary>
+    /// <summary>A site that is not queried would otherwise count as empty.</summary>
     [Fact]
     public async Task Site_WithoutTheStorage_HasToBeLeftOutByName()
     {
@@ -175,7 +175,7 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         await storage.ClearStateAsync(state, grain.GetGrainId(), held);
     }
 
-    /// <summary>What the application was before it moved in.</summary>
+    /// <summary>Runs the application as it was before its migration.</summary>
     private static async Task FillAsync(Action<ISiloBuilder> storage, Func<IGrainStorage, IGrainFactory, Task> write)
     {
         var ports = FreePorts.Take(2);

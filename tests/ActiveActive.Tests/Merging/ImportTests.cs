@@ -10,7 +10,7 @@ using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>Grains begin with what the application had stored before it moved in, whichever site has it and whichever is asked.</summary>
+/// <summary>Grains start from the application's pre-migration data, whichever site has it and whichever is called.</summary>
 public sealed class ImportTests
 {
     private readonly Dictionary<SiteId, FormerStorage> _former = new() { [SiteId.Parse("a")] = new(), [SiteId.Parse("b")] = new() };

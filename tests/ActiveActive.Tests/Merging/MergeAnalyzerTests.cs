@@ -8,7 +8,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>What is said while a class is typed is what the silo says when it starts.</summary>
+/// <summary>The analyzer reports the same problems as the silo does at startup.</summary>
 public sealed class MergeAnalyzerTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>Which classes a silo takes for replicated state.</summary>
+/// <summary>Which classes a silo accepts as replicated state.</summary>
 public sealed class MergeShapesTests
 {
     [Theory]

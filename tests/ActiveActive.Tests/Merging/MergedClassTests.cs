@@ -131,7 +131,7 @@ public sealed class MergedClassTests
         _baskets.Change(1, basket => basket.Route[0] = new("Rome", 3));
         var basket = _baskets.Meet();
 
-        // Of the quantity the removal takes what it saw.
+        // The removal subtracts only the quantity it had seen.
         Assert.Equal(new Line("Green tea", 5) { Wish = "hot" }, basket.Lines["tea"]);
         Assert.Equal([new("Rome", 3), new("Bern", 1)], basket.Route);
         Assert.Empty(_baskets.Conflicts);

@@ -4,12 +4,12 @@ using ActiveActive.Tests.Architecture;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>Microsoft's emulator of Azure Storage, of this test's own; skips its tests, saying why, where it is not installed.</summary>
+/// <summary>A private Azure Storage emulator. Skips its tests with a reason if it is not installed.</summary>
 public sealed partial class PrivateAzureStorage : IAsyncLifetime
 {
     private const string Account = "devstoreaccount1";
 
-    /// <summary>The emulator's own, which is in every manual of it.</summary>
+    /// <summary>The emulator's well-known key.</summary>
     private const string Key = "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw==";
 
     private static readonly string Folder = Path.Combine(Repository.Root, "tests", "ActiveActive.Tests", "Merging", "AzureStorage");

@@ -3,7 +3,7 @@ using ActiveActive.Operations;
 
 namespace ActiveActive.Tests.Operations;
 
-/// <summary>What a person meets before a host is there: its words on the command line, its files, its signals and exit codes.</summary>
+/// <summary>A program's behaviour before its host runs: arguments, files, signals and exit codes.</summary>
 public sealed class HostProgramTests
 {
     private static readonly string[] Sections = ["Silo", "Store"];
@@ -40,7 +40,7 @@ public sealed class HostProgramTests
             Assert.Single(Check(("Silo__Name", "a"), ("SILO__NAME", "b"))), StringComparison.Ordinal);
     }
 
-    /// <summary>A silo may live in an application whose culture counts years and writes numbers in its own way.</summary>
+    /// <summary>A silo may run in an application whose culture has a different calendar and number format.</summary>
     [Fact]
     public void Log_InAnApplicationOfAnotherCulture_IsWrittenAsEverywhere()
     {
@@ -107,7 +107,7 @@ public sealed class HostProgramTests
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stop);
     }));
 
-    /// <summary>The host of a program that does not look at the token hears of it all the same.</summary>
+    /// <summary>The host is stopped even if the program ignores the token.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -175,7 +175,7 @@ public sealed class HostProgramTests
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    /// <summary>Writes a number as the culture of the moment has it.</summary>
+    /// <summary>Formats a number in the current culture.</summary>
     private sealed class CultureWitness : ILoggerProvider, ILogger
     {
         public string Written { get; private set; } = "";

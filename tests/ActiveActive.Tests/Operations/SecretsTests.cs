@@ -7,12 +7,12 @@ using Microsoft.Extensions.Configuration;
 
 namespace ActiveActive.Tests.Operations;
 
-/// <summary>A secret in a configuration that cannot work is not told, whichever key it was put into.</summary>
+/// <summary>An invalid configuration never reveals a secret, whichever key holds it.</summary>
 public sealed class SecretsTests
 {
     private const string Secret = "hunter2";
 
-    /// <summary>Each as somebody would put it there: alone, where it is the whole value, and inside of what often carries one.</summary>
+    /// <summary>Ways to misplace a secret: as the whole value, or inside a value that often carries one.</summary>
     private static readonly string[] Disguises =
         ["redis:6379,password=hunter2", "Host=sql;Password=hunter2;Usernme=x", "Host=sql;Password=x;hunter2",
             "http://silo:hunter2@host:70000/path", "Endpoint=sb://x;SharedAccessKey=hunter2"];

@@ -4,7 +4,7 @@ using static ActiveActive.Tests.Ownership.OwnershipBench;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>S7: silos that come with another name each time leave nothing at the arbiter, and never a group that nobody can take.</summary>
+/// <summary>S7: silos with a new name on every start leave no records at the arbiter, and never strand a group.</summary>
 public sealed class ForgottenSiloTests
 {
     private static readonly LeaseTimings Timings = new() { ForgetSilosAfter = TimeSpan.FromSeconds(60) };

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>S2: how a holder keeps several appends under way and still counts only what is there.</summary>
+/// <summary>S2: a holder pipelines appends and counts only those that are stored.</summary>
 public sealed class GroupHolderTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -68,7 +68,7 @@ public sealed class GroupHolderTests
         Assert.Equal((3, 3), (_sent[B][^1].After, _sent[B][^1].Entries.Count));
     }
 
-    /// <summary>The second overtakes the first, where an earlier holder has left an entry that nobody else has.</summary>
+    /// <summary>The second overtakes the first, at a position where an earlier holder left an entry that no other store has.</summary>
     [Fact]
     public void Append_OvertakesItsPredecessor_IsSentAgainAndCommittedOnce()
     {
@@ -110,7 +110,7 @@ public sealed class GroupHolderTests
         Assert.Equal([1, 2, 3], _committed);
     }
 
-    /// <summary>A slow store would otherwise get the more to do the slower it is.</summary>
+    /// <summary>Otherwise a slow store would get more load the slower it is.</summary>
     [Fact]
     public void Append_StoreStaysSilent_IsSentAgainLessAndLessOften()
     {
@@ -127,7 +127,7 @@ public sealed class GroupHolderTests
         Assert.Equal([0, 250, 750, 1750], sentAfter);
     }
 
-    /// <summary>S7: whoever did not run for a while has not been left by the others. Their answers wait to be read.</summary>
+    /// <summary>S7: a silo that was paused has not lost its peers. Their replies are waiting to be read.</summary>
     [Fact]
     public void WantedSet_ThisSiloStoodStillItself_KeepsTheOtherStore()
     {
@@ -143,7 +143,7 @@ public sealed class GroupHolderTests
         Assert.Equal([new InSyncMember(A, "a0")], _holder.WantedSet(_now));
     }
 
-    /// <summary>Copies that come to nothing are made less and less often; a store that is not there yet is asked each second.</summary>
+    /// <summary>Failed copies back off; a store that is not up yet is polled every second.</summary>
     [Fact]
     public void Join_CopyFails_WaitsTwiceAsLongEachTime()
     {
@@ -166,7 +166,7 @@ public sealed class GroupHolderTests
         Assert.Equal([1, 2, 4, 8], begunAt);
     }
 
-    /// <summary>A store that lacks what it had confirmed is no member any more, however long it goes on answering.</summary>
+    /// <summary>A store that lacks entries it confirmed leaves the set, even if it keeps answering.</summary>
     [Fact]
     public void Append_StoreLacksWhatItConfirmed_IsWantedOutOfTheSet()
     {
@@ -182,7 +182,7 @@ public sealed class GroupHolderTests
         Assert.Equal([new InSyncMember(A, "a0")], _holder.WantedSet(_now));
     }
 
-    /// <summary>A store that is being copied to keeps whatever comes: it could not tell that something between was lost.</summary>
+    /// <summary>A store receiving a copy accepts every append, and cannot detect a gap.</summary>
     [Fact]
     public void Submit_WhileTheOtherStoreIsCopiedTo_GetsOneAppendAfterTheOther()
     {
@@ -204,8 +204,8 @@ public sealed class GroupHolderTests
     }
 
     /// <summary>
-    /// A store that is being copied to gets the states after the log. Were they ahead of what it has received, and the other site lost for
-    /// good, whoever goes on from it would give places to new writes that the states seem to contain already.
+    /// A store receiving a copy gets the states after the log. If they were ahead of its log and the other site were lost, the next holder
+    /// would assign new writes positions that the states already seem to contain.
     /// </summary>
     [Fact]
     public void Trimmable_WhileTheOtherStoreIsCopiedTo_IsNotAheadOfWhatThatOneHas()
@@ -230,7 +230,7 @@ public sealed class GroupHolderTests
         Reply(B, _sent[B][1]);
         Assert.Equal(2, _holder.Trimmable);
 
-        // Given up: it holds nothing back any more, and what is read from now on is not for this attempt.
+        // Abandoned: it no longer holds back trimming, and later reads are not for this attempt.
         for (var waited = TimeSpan.Zero; waited <= Timings.JoinTimeout; waited += Timings.ResendEvery)
         {
             Pass(Timings.ResendEvery);

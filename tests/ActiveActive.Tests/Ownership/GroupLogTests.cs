@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>S3, S5: what a store does with each request, in whatever order and however often it comes.</summary>
+/// <summary>S3, S5: how a store handles each request, in any order and however often it arrives.</summary>
 public sealed class GroupLogTests
 {
     private const string Life = "a0";
@@ -62,7 +62,7 @@ public sealed class GroupLogTests
     }
 
     /// <summary>
-    /// Several appends may be under way: the second must not settle behind what an earlier holder left where the first belongs.
+    /// With several appends in flight, the second must not land after an earlier holder's leftover entry in the first one's position.
     /// </summary>
     [Fact]
     public void Append_QuickerThanItsPredecessor_IsRefusedBehindAnEarlierHoldersEntry()

@@ -35,8 +35,7 @@ public sealed class HandOverTests
     }
 
     /// <summary>
-    /// S7: a group goes to the silo of the site that comes first for it, once that silo has stayed for a while; and never to one that does
-    /// not.
+    /// S7: a group moves to its preferred silo in the site once that silo has been stable for a while, and never to a flapping one.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -59,7 +58,7 @@ public sealed class HandOverTests
         else Assert.Equal(16, bench.Ownership.Holders.Count);
     }
 
-    /// <summary>Silos that stop together name each other: whoever gets a group while it leaves gives it away as well.</summary>
+    /// <summary>Silos that stop together hand groups to each other: a group that arrives during shutdown is passed on too.</summary>
     [Fact]
     public void Leave_AGroupArrivesMeanwhile_GoesToWhoeverStays()
     {
@@ -74,7 +73,7 @@ public sealed class HandOverTests
         Assert.True(bench.Ownership.HasEnded);
     }
 
-    /// <summary>There is nobody to give anything to: it waits a moment for somebody to come, and not for its lease to end.</summary>
+    /// <summary>With no successor, it waits briefly for one, not for its lease to expire.</summary>
     [Fact]
     public void Leave_NobodyIsLeft_EndsItsSessionAndTheNextRunServesAtOnce()
     {
@@ -92,11 +91,11 @@ public sealed class HandOverTests
         Assert.True(next.Serves);
     }
 
-    /// <summary>S1. Whoever sees that its session has ended takes its groups without waiting, and it learns of that later.</summary>
+    /// <summary>S1: a silo that sees the session end takes its groups at once, and the old holder only finds out later.</summary>
     [Fact]
     public void Leave_EndOfItsSessionIsUnderWay_ServesNothingAgainWhoeverComes()
     {
-        // Whoever comes is of the other site, whose store has nothing yet: nothing can be given to it.
+        // The newcomer is in the other site, whose store is still empty, so it cannot be handed anything.
         var arbiter = NewArbiterWithOwnStoreOnly(groups: 1);
         var bench = new OwnershipBench(Self, arbiter) { IsPeerSilent = true };
         bench.Run(TimeSpan.FromSeconds(1));

@@ -78,7 +78,7 @@ public sealed class InSyncSetTests
         Assert.Equal(2, bench.Holder.Required.Count);
     }
 
-    /// <summary>Copies of all groups at once would take link and stores from those who write.</summary>
+    /// <summary>Copying all groups at once would starve writers of link and store capacity.</summary>
     [Fact]
     public void Rejoin_ManyGroups_AreCopiedAFewAtATime()
     {
@@ -96,7 +96,7 @@ public sealed class InSyncSetTests
     }
 
     /// <summary>
-    /// F12: nothing is written that would notice, and still the hold is over; the other store, which has everything, may have the group.
+    /// F12: the hold ends even though no write detects the loss. The other store is complete, so its site may take the group.
     /// </summary>
     [Fact]
     public void OwnStore_IsAnotherLifeWhileNothingIsWritten_EndsTheHoldAndFreesTheGroup()
@@ -112,8 +112,8 @@ public sealed class InSyncSetTests
     }
 
     /// <summary>
-    /// The own store began another life, which the rest of the site knows already, and the set contains. A silo that has not heard from the
-    /// store since must not take it out again: the other site, lost now, would be the only one that counts.
+    /// This site's store has a new incarnation, which the other silos know and the set contains. A silo that has not heard from the store
+    /// since must not remove it: losing the other site would then lose the only member.
     /// </summary>
     [Fact]
     public void OwnStore_IsAnotherLifeThanThisSiloKnows_KeepsItsPlaceInTheSet()

@@ -13,7 +13,7 @@ public sealed class LeaseTimingsTests
     {
         var timings = new LeaseTimings();
 
-        // A slow holder's clock stretches its span, a fast challenger's shrinks its wait; true time decides.
+        // A slow clock stretches the holder's lease, and a fast one shortens the challenger's wait; compare them in true time.
         var holder = timings.HolderSpan / (1 - timings.DriftRate);
         var challenger = timings.ChallengerSpan / (1 + timings.DriftRate);
 

@@ -3,7 +3,9 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>One silo's ownership in hand: time moves when told, the arbiter answers when told, the own store is a real log.</summary>
+/// <summary>
+/// Drives one silo's ownership by hand: the test advances time and releases the arbiter's replies. The stores are real logs.
+/// </summary>
 internal sealed class OwnershipBench
 {
     public static readonly SiteId A = SiteId.Parse("a");
@@ -44,7 +46,7 @@ internal sealed class OwnershipBench
 
     public bool Serves => Ownership.Serves(Group, Now);
 
-    /// <summary>Which life the own store says it is.</summary>
+    /// <summary>The incarnation that the local store reports.</summary>
     public string OwnStore { get; set; } = "a0";
 
     /// <summary>Whether the own store does not answer.</summary>
@@ -117,7 +119,7 @@ internal sealed class OwnershipBench
 
     public void AnswerAll() => AnswerAfter(TimeSpan.Zero);
 
-    /// <summary>Answers what has waited for so long; with what the arbiter knows now.</summary>
+    /// <summary>Answers requests that have waited this long, from the arbiter's current state.</summary>
     public void AnswerAfter(TimeSpan wait)
     {
         while (_waiting.Where(o => Now - _askedAt[o] >= wait).ToArray() is { Length: > 0 } due)
@@ -145,7 +147,7 @@ internal sealed class OwnershipBench
         Collect();
     }
 
-    /// <summary>Has every listing that waits fail.</summary>
+    /// <summary>Fails every pending listing.</summary>
     public void RefuseRead(string reason)
     {
         foreach (var read in _waiting.OfType<ReadOwnership>().ToArray())

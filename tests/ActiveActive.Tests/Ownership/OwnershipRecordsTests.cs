@@ -3,10 +3,10 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>What is made of bytes at the arbiter that nobody here wrote.</summary>
+/// <summary>How foreign bytes at the arbiter are decoded.</summary>
 public sealed class OwnershipRecordsTests
 {
-    /// <summary>Notes inform only: strong state must not end everywhere because one was written by hand, or by later code.</summary>
+    /// <summary>Notes are informational: one written by hand or by newer code must not stop strong state everywhere.</summary>
     [Theory]
     [InlineData("no note")]
     [InlineData("null")]

@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>S2: what is done when the arbiter may have forgotten something.</summary>
+/// <summary>S2: recovery when the arbiter may have lost data.</summary>
 public sealed class OwnershipRepairTests
 {
     private static readonly SiteId A = SiteId.Parse("a");

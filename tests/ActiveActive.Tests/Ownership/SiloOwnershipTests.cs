@@ -85,7 +85,7 @@ public sealed class SiloOwnershipTests
         Assert.Equal([CloseReason.SessionEnded], bench.Closed);
     }
 
-    /// <summary>Nothing it sent would ever be accepted again, and what it knows is newer than anything it could be told.</summary>
+    /// <summary>The arbiter would reject all its writes, and its own view is newer than anything the arbiter could return.</summary>
     [Fact]
     public void Renew_ArbiterWasRestoredFromABackup_AnotherIncarnationBegins()
     {
@@ -101,7 +101,7 @@ public sealed class SiloOwnershipTests
         Assert.Equal([CloseReason.ArbiterForgot], bench.Closed);
     }
 
-    /// <summary>An election is answered at once by members that do not lead: it must not be met with a question a tick.</summary>
+    /// <summary>During an election, followers refuse at once. That must not cause a request on every tick.</summary>
     [Fact]
     public void Listing_IsRefusedAtOnceWhileCallersAskForNews_IsTriedOnceASecond()
     {
@@ -118,8 +118,7 @@ public sealed class SiloOwnershipTests
     }
 
     /// <summary>
-    /// S7: ended for it, the silo could not begin again before that session had expired, and what it was just given had no holder until
-    /// then.
+    /// S7: if the stale listing ended the silo, it could not restart until that session expired, leaving its new groups without a holder.
     /// </summary>
     [Fact]
     public void Start_ListingFromBeforeTheSessionComesAfterIt_IsNoNews()

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>F12, F13: when a store is the life that is recorded, and when it has begun another.</summary>
+/// <summary>F12, F13: when a store is still the recorded incarnation, and when it is a new one.</summary>
 public sealed class StoreIdentityTests
 {
     private static readonly StoreIdentityRecord Known = new("life", "run", IsSettled: true);
@@ -30,8 +30,7 @@ public sealed class StoreIdentityTests
         Assert.Equal("new run", Show(StoreIdentity.Judge(null, "life", "run", flushesFirst: true, isPromoted: false, "new")));
 
     /// <summary>
-    /// How the new process flushes says nothing about what the one before it had flushed, nor about what that acknowledged before it was
-    /// told to.
+    /// The new process's flush setting says nothing about what the old one flushed, or acknowledged before its setting changed.
     /// </summary>
     [Theory]
     [InlineData("", "life again settled")]
@@ -46,7 +45,7 @@ public sealed class StoreIdentityTests
         Assert.Equal(expected, Show(StoreIdentity.Judge(recorded, "life", "again", flushesFirst: true, isPromoted: false, "new")));
     }
 
-    /// <summary>F13: replication is asynchronous. Once it is known as what it is, a promoted replica is a store like others.</summary>
+    /// <summary>F13: replication is asynchronous. Once its new incarnation is recorded, a promoted replica is an ordinary store.</summary>
     [Theory]
     [InlineData("again", "new again")]
     [InlineData("run", "life run settled")]

@@ -4,7 +4,7 @@ using static ActiveActive.Tests.Ownership.OwnershipBench;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>When a silo takes what another one holds, and when it never may.</summary>
+/// <summary>When a silo may take over another's group, and when it may not.</summary>
 public sealed class TakeOverTests
 {
     [Fact]
@@ -22,7 +22,7 @@ public sealed class TakeOverTests
         Assert.True(OwnershipRecords.DecodeSession(arbiter.Read(OwnershipKeys.Session(B, "b-1")).Value.Span).IsTombstone);
     }
 
-    /// <summary>Operators may have kept the decision: then the word of one is needed, and it is enough.</summary>
+    /// <summary>With manual takeovers, an operator's decision is necessary and sufficient.</summary>
     [Fact]
     public void TakeOver_OperatorsKeepTheDecision_WaitsForTheirWord()
     {
@@ -43,8 +43,8 @@ public sealed class TakeOverTests
     }
 
     /// <summary>
-    /// S7: callers of a group that nobody holds ask for news all the time, and a busy arbiter needs longer to answer than they to ask
-    /// again. Its answers still count, and there are only so many questions.
+    /// S7: callers of an unheld group keep requesting refreshes, faster than a busy arbiter replies. Its replies still count, and requests
+    /// stay bounded.
     /// </summary>
     [Fact]
     public void TakeOver_CallersAskForNewsFasterThanTheArbiterAnswers_HappensAllTheSame()

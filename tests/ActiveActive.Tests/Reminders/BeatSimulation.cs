@@ -10,8 +10,8 @@ internal sealed record BeatRules(
 }
 
 /// <summary>
-/// One reminder of a minute in two sites whose clocks differ: it is handed over, nobody serves it for a while, a tick takes long, a clock is
-/// set back or runs far ahead. One seed is one course of events.
+/// Simulates a one-minute reminder in two sites with different clocks: handovers, periods without an owner, slow ticks, and clock jumps in
+/// both directions. A seed determines the run.
 /// </summary>
 internal sealed class BeatSimulation(BeatRules rules, int seed, bool areClocksWrong)
 {
@@ -25,7 +25,7 @@ internal sealed class BeatSimulation(BeatRules rules, int seed, bool areClocksWr
     private readonly List<(long At, long Place, bool IsLate)> _ticks = [];
     private long _now = Start;
 
-    /// <summary>Since when the reminder is served, and by one clock where clocks are wrong.</summary>
+    /// <summary>Since when the reminder has been served without a break, and on one clock if clocks are skewed.</summary>
     private long _calmSince = Start;
     private ClockChanges _sinceTick;
 
@@ -87,7 +87,7 @@ internal sealed class BeatSimulation(BeatRules rules, int seed, bool areClocksWr
     {
         var (at, place, _) = _ticks[^1];
         if (_ticks.Count < 2) return null;
-        // One that came late is followed by the next in less than a period, whatever the clocks do.
+        // After a late tick, the next comes in less than a period, whatever the clocks do.
         if (areClocksWrong) return !_ticks[^2].IsLate && _sinceTick == ClockChanges.SetBack && at - _ticks[^2].At < Period - (2 * Second)
             ? "came twice in a period when a clock was set back" : null;
         if (place <= _ticks[^2].Place) return "came twice for one period";

@@ -7,12 +7,12 @@ namespace ActiveActive.Tests.Reminders;
 public sealed class CronScheduleTests
 {
     [Theory]
-    // The clock is put forward from 2 to 3 o'clock: what was to come between comes as soon as there is such a time.
+    // Clocks go forward from 2:00 to 3:00: a tick in the gap fires right after it.
     [InlineData("30 2 * * *", "Europe/Berlin", "2026-03-28T12:00Z", "2026-03-29T01:00Z", "2026-03-30T00:30Z")]
-    // It is put back from 3 to 2 o'clock: what comes between comes once.
+    // Clocks go back from 3:00 to 2:00: a tick in the repeated hour fires once.
     [InlineData("30 2 * * *", "Europe/Berlin", "2026-10-24T12:00Z", "2026-10-25T00:30Z", "2026-10-26T01:30Z")]
     [InlineData("0 6 1 * *", "America/New_York", "2026-10-15T00:00Z", "2026-11-01T11:00Z", "2026-12-01T11:00Z")]
-    // Months without a 31st have none; the last day is another thing.
+    // Months without a 31st are skipped; "last day" is a different schedule.
     [InlineData("0 0 31 * *", "UTC", "2026-03-31T00:00Z", "2026-05-31T00:00Z", "2026-07-31T00:00Z")]
     [InlineData("0 0 L * *", "UTC", "2026-01-31T00:00Z", "2026-02-28T00:00Z", "2026-03-31T00:00Z")]
     public void Schedule_InAZone_ComesByItsWallClock(string cron, string zone, string from, string first, string second)

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Tests.Reminders;
 
-/// <summary>The reminders of a group as they are kept (S2, S9): in small tables, and in the one table of the first release.</summary>
+/// <summary>How a group's reminders are stored (S2, S9): in small tables, and in the first release's single table.</summary>
 public sealed class GroupRemindersTests
 {
     private static readonly GroupId Group = new(0);
@@ -71,7 +71,9 @@ public sealed class GroupRemindersTests
         Assert.Equal(400, (await OpenAsync(world["b-1"])).Count);
     }
 
-    /// <summary>What a silo of the first release set while it held the group counts, and what a lost holder was about to move.</summary>
+    /// <summary>
+    /// The first release's table wins: it has what a first-release holder set, and what a lost holder was about to move.
+    /// </summary>
     [Fact]
     public async Task Reminder_InTwoTables_IsThatOfTheFirst()
     {
@@ -93,7 +95,7 @@ public sealed class GroupRemindersTests
         Assert.Equal(0, (await OpenAsync(world["a-1"])).Count);
     }
 
-    /// <summary>S9: whoever removed a reminder does not find it again because it has just come.</summary>
+    /// <summary>S9: recording a tick does not bring back a reminder that was just removed.</summary>
     [Fact]
     public async Task Reminder_RemovedWhileItsTickIsWrittenDown_IsGone()
     {
@@ -111,7 +113,7 @@ public sealed class GroupRemindersTests
         }
     }
 
-    /// <summary>A grain that says its schedule whenever it is activated would else lose the tick that is due.</summary>
+    /// <summary>Otherwise a grain that sets its schedule on every activation would lose the due tick.</summary>
     [Fact]
     public async Task Schedule_SetAgain_KeepsWhatIsDue()
     {

@@ -2,7 +2,7 @@ using ActiveActive.Arbitration;
 
 namespace ActiveActive.Tests.Reminders;
 
-/// <summary>Which reminders of a group come now (S9), and which table they are kept in.</summary>
+/// <summary>Which of a group's reminders are due (S9), and which table holds them.</summary>
 public sealed class ReminderAgendaTests
 {
     private readonly ReminderAgenda _agenda = new();

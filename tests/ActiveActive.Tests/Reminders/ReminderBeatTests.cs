@@ -2,7 +2,7 @@ using ActiveActive.Arbitration;
 
 namespace ActiveActive.Tests.Reminders;
 
-/// <summary>S9: each tick comes once for each period, whoever owns the grain; one that was missed comes once.</summary>
+/// <summary>S9: one tick per period, whoever owns the grain; a missed tick fires once.</summary>
 public sealed class ReminderBeatTests
 {
     private const long Hour = 3_600_000;
@@ -14,7 +14,7 @@ public sealed class ReminderBeatTests
         Assert.Empty(
             Enumerable.Range(0, 500).Select(seed => new BeatSimulation(BeatRules.Real, seed, areClocksWrong).Run()).OfType<string>());
 
-    /// <summary>A rule that nobody misses when it is gone is none.</summary>
+    /// <summary>Every rule must be necessary: removing it has to fail the simulation.</summary>
     [Theory]
     [InlineData("from the end of a tick", "lost its beat")]
     [InlineData("not written down", "came twice for one period")]

@@ -5,7 +5,7 @@ using Names = ActiveActive.Crdts.ObservedRemoveMap<string, ActiveActive.Crdts.La
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>G6: where a grain keeps which conflict, and what falls out.</summary>
+/// <summary>G6: which slot a grain keeps each conflict in, and which conflicts are evicted.</summary>
 public sealed class ConflictMemoryTests
 {
     private static readonly GrainLife[] Lives = [new(SiteId.Parse("a"), "i", 1), new(SiteId.Parse("b"), "i", 1)];
@@ -70,7 +70,7 @@ public sealed class ConflictMemoryTests
         return entries;
     }
 
-    /// <summary>Both sites name so many keys without seeing each other.</summary>
+    /// <summary>Both sites write this many keys concurrently.</summary>
     private static IReadOnlyList<MergeConflict> Conflicts(int count)
     {
         var (a, b) = (Write(Lives[0], count, 1), Write(Lives[1], count, 2));

@@ -44,7 +44,7 @@ public sealed class ConflictSelectionTests
 
         var (items, next) = ConflictMerge.Combine(pages, 10);
 
-        // What site b has before 25 is not known yet, so y has to wait.
+        // Site b's entries before 25 are not known yet, so y has to wait.
         Assert.Equal(["x at a,b since 30", "z at b since 25"],
             items.Select(c => $"{c.Id} at {string.Join(',', c.RecordedAt)} since {c.At.ToUnixTimeMilliseconds()}"));
         Assert.Equal([(a, "x@30"), (b, "more")], next.OrderBy(n => n.Key).Select(n => (n.Key, n.Value)));

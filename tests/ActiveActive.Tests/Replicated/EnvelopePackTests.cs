@@ -2,7 +2,7 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>Events that travel in one message come out as they went in; what is no pack stays what it is.</summary>
+/// <summary>Packed events unpack unchanged; a message that is not a pack passes through.</summary>
 public sealed class EnvelopePackTests
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class EnvelopePackTests
         Assert.Equal([EnvelopePack.MostEnvelopes, 1], EnvelopePack.Pack(envelopes).Select(m => EnvelopePack.Unpack(m).Count));
     }
 
-    /// <summary>Damaged anywhere, it is one event that nobody can read, and is parked as such.</summary>
+    /// <summary>Damage anywhere turns the pack into one unreadable event, which is parked.</summary>
     [Fact]
     public void Pack_Damaged_IsOneThatNobodyCanRead()
     {

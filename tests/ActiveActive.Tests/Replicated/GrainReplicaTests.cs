@@ -8,7 +8,7 @@ namespace ActiveActive.Tests.Replicated;
 /// <summary>How one activation handles its store's replies, and a store that does not reply.</summary>
 public sealed class GrainReplicaTests
 {
-    /// <summary>How it ends for the changes that a retry waits with.</summary>
+    /// <summary>How the changes batched with a retry end.</summary>
     public enum Ending
     {
         NoLife,
@@ -17,7 +17,7 @@ public sealed class GrainReplicaTests
         Unknown,
     }
 
-    /// <summary>G3: what a life carries is retired with its grain; given to a second one, the life would take that one's with it.</summary>
+    /// <summary>G3: a life is retired with its grain. If a second grain reused it, that grain's data would be retired too.</summary>
     [Fact]
     public void UnusedLife_WriteMovedToItWhatOlderCodeHadLeftPending_IsNone()
     {
@@ -37,7 +37,7 @@ public sealed class GrainReplicaTests
         Assert.Null(replica.UnusedLife);
     }
 
-    /// <summary>S5: told "not applied", its caller would do it once more under another name, or give it up.</summary>
+    /// <summary>S5: told "not applied", the caller would repeat it under a new id, or give up.</summary>
     [Theory]
     [InlineData(Ending.NoLife)]
     [InlineData(Ending.OutboxFull)]
@@ -63,9 +63,7 @@ public sealed class GrainReplicaTests
         Assert.Equal(ending == Ending.Unknown ? ChangeOutcome.Unknown : ChangeOutcome.NotApplied, other.Outcome);
     }
 
-    /// <summary>
-    /// G3: another activation of the grain may have written since; what this one remembers to be empty would be removed with it.
-    /// </summary>
+    /// <summary>G3: another activation may have written since. Burying the cached empty state would remove that write.</summary>
     [Fact]
     public void Burial_OfWhatWasReadBeforeItWasAskedFor_IsReadAgain()
     {
@@ -80,7 +78,7 @@ public sealed class GrainReplicaTests
         Assert.Equal((ChangeOutcome.AlreadyApplied, BurialOutcome.Alive), (burial.Outcome, burial.Found));
     }
 
-    /// <summary>S5: an earlier attempt that is still on its way must not find later what the answered one did not find.</summary>
+    /// <summary>S5: a delayed earlier attempt must not have an effect that the acknowledged one did not have.</summary>
     [Fact]
     public void Operation_WithoutEffect_HasNoneLaterEither()
     {
@@ -101,9 +99,7 @@ public sealed class GrainReplicaTests
         Assert.Null(memory.Pending); // there is nothing to tell the other sites
     }
 
-    /// <summary>
-    /// S5: a store that is back a moment later says what became of the write, so that nobody has to be told that it is unknown.
-    /// </summary>
+    /// <summary>S5: a store that comes back quickly reveals the write's outcome, so the caller need not be told "unknown".</summary>
     [Fact]
     public void Settle_StoreRefusesEveryRead_IsTriedLessAndLessOftenForSomeSeconds()
     {
@@ -121,7 +117,7 @@ public sealed class GrainReplicaTests
         Assert.InRange(pauses.Aggregate((all, pause) => all + pause), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(8));
     }
 
-    /// <summary>S5: each attempt takes as long as the store is given, and callers are told before they give up themselves.</summary>
+    /// <summary>S5: each attempt takes the full store timeout, and callers get an answer before their own timeout.</summary>
     [Fact]
     public void Settle_StoreIsSilent_IsGivenUpWhileCallersWait()
     {
@@ -142,8 +138,8 @@ public sealed class GrainReplicaTests
     }
 
     /// <summary>
-    /// A write of unknown outcome holds up nobody else: what waits behind it was never sent, and its callers may go to another site, unless
-    /// they repeat what may have been done already (S5).
+    /// A write of unknown outcome blocks nobody: changes queued behind it were never sent, so their callers may try another site, unless
+    /// they repeat an operation that may have been applied (S5).
     /// </summary>
     [Theory]
     [InlineData(0, 4)]
@@ -193,7 +189,7 @@ public sealed class GrainReplicaTests
         Assert.Equal((ChangeOutcome.AlreadyApplied, ChangeOutcome.AlreadyApplied), (same.Outcome, done.Outcome));
     }
 
-    /// <summary>G3: a reading that began before the store was lost says nothing of the store that came back.</summary>
+    /// <summary>G3: a read that began before the store was lost says nothing about its new incarnation.</summary>
     [Fact]
     public void Expect_WhileAnEarlierIncarnationIsRead_IsReadAgainBeforeAnythingElse()
     {
@@ -210,9 +206,7 @@ public sealed class GrainReplicaTests
         Assert.Equal("a1", Next(replica).Write?.Incarnation);
     }
 
-    /// <summary>
-    /// G3: what was acknowledged can be read again, here and in the other sites, whatever it is made of and however the limit is set later.
-    /// </summary>
+    /// <summary>G3: acknowledged state stays readable in every site, whatever its shape and even if the size limit is lowered.</summary>
     [Theory]
     [InlineData(1, 500_000)]
     [InlineData(66_000, 4)]
@@ -243,9 +237,7 @@ public sealed class GrainReplicaTests
         Assert.InRange(Next(again).Write!.State.Length, 1, write.State.Length);
     }
 
-    /// <summary>
-    /// The store fails, and does not answer later what became of it. Returns how long is waited after each failure but the last.
-    /// </summary>
+    /// <summary>Fails the store and every attempt to settle the write. Returns the pauses between the failures.</summary>
     private static List<TimeSpan> Fail(GrainReplica<Words> replica, bool mayHaveHappened)
     {
         var pauses = new List<TimeSpan>();

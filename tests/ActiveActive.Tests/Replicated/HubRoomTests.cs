@@ -2,12 +2,12 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>G7: one event that the hub never takes holds nothing else up.</summary>
+/// <summary>G7: an event that the hub always rejects blocks nothing else.</summary>
 public sealed class HubRoomTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
 
-    /// <summary>Sends what there is to a hub until it has all that it can take.</summary>
+    /// <summary>Keeps sending until the hub has everything it can accept.</summary>
     [Theory]
     [InlineData(1 << 20)]
     [InlineData(256 << 10)]

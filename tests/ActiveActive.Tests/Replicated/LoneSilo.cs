@@ -53,7 +53,7 @@ internal sealed class LoneSilo : IAsyncDisposable
 
     public TimeSpan MaxMemoryAge => _runtime.Options.MaxMemoryAge;
 
-    /// <summary>Comparisons of what activations remember, by outcome, as they are exported.</summary>
+    /// <summary>Cache checks by outcome, as exported in the metric.</summary>
     public IReadOnlyDictionary<string, long> Comparisons =>
         Measured.Read(_services, "activeactive.replication.memory.comparisons");
 
@@ -70,13 +70,13 @@ internal sealed class LoneSilo : IAsyncDisposable
         return silo;
     }
 
-    /// <summary>States whose memory is compared ahead of their calls.</summary>
+    /// <summary>States whose cache is checked in the background.</summary>
     public int Kept => _runtime.Keeper.Count;
 
     /// <summary>Compares them once, those that need it.</summary>
     public Task KeepAsync() => _runtime.Keeper.TurnAsync();
 
-    /// <summary>Makes another activation of a grain, whether there is one or not.</summary>
+    /// <summary>Creates an activation of a grain, even if one exists.</summary>
     public async Task<Activation> ActivateAsync(string key, params string[] states)
     {
         var activation = new Activation(this, GrainId.Create("words", key), states is [] ? ["words"] : states);
@@ -147,7 +147,7 @@ internal sealed class LoneSilo : IAsyncDisposable
         public Task<bool> ApplyAsync(Func<Words, MutationContext, Words> mutation, int state = 0) =>
             CallAsync(Stub<IRequest>.Of((_, _) => new object()), () => _states[state].ApplyAsync(mutation));
 
-        /// <summary>Waits for a comparison that no call waits for.</summary>
+        /// <summary>Waits for a background cache check.</summary>
         public async Task ComparedAsync()
         {
             var began = TimeProvider.System.GetTimestamp();
@@ -156,7 +156,7 @@ internal sealed class LoneSilo : IAsyncDisposable
                     "what is remembered was never compared with the store.");
         }
 
-        /// <summary>Waits until what was called before has had its turn, up to where it waits for something.</summary>
+        /// <summary>Waits until earlier calls have run up to their first await.</summary>
         public Task TurnAsync() => InTurn(() => Task.FromResult(true));
 
         private Task<T> CallAsync<T>(IInvokable request, Func<Task<T>> turn) => InTurn(async () =>

@@ -4,7 +4,7 @@ using Words = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>G3: what a store should have had is there before what was asked for meanwhile.</summary>
+/// <summary>G3: state missing from a store is restored before the changes queued meanwhile.</summary>
 public sealed class MissingStateTests
 {
     [Fact]
@@ -15,7 +15,7 @@ public sealed class MissingStateTests
         there.Write("grain", (words, mutation) => words.Add(mutation, "removed"));
         here.Missing = there.Read("grain");
 
-        // The grain is read because of the removal, which therefore waits already.
+        // The removal triggers the read, so it is already queued.
         here.Write("grain", (words, mutation) => words.Remove(mutation, "removed"));
         there.Merge("grain", here.Read("grain"));
 

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>G3: what two sites hold differently is found, whatever it is, and exchanged until it is the same.</summary>
+/// <summary>G3: any difference between two sites is found and exchanged until they converge.</summary>
 public sealed class PartitionComparisonTests
 {
     private const int Buckets = 16;

@@ -3,7 +3,7 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>The silos of a site share the partitions out among themselves, each by itself.</summary>
+/// <summary>Each silo of a site computes the partition assignment independently.</summary>
 public sealed class PartitionMapTests
 {
     private static readonly SiloAddress[] Silos =
@@ -24,7 +24,7 @@ public sealed class PartitionMapTests
         Assert.InRange(owned.Values.Max(), 1, 2 * ReplicatedKeys.Partitions / silos);
     }
 
-    /// <summary>What a silo ships goes out in few events.</summary>
+    /// <summary>A silo's shipments are batched into few events.</summary>
     [Fact]
     public void PartitionsOfTheHub_HaveOneSiloEach() =>
         Assert.All(Dealt(Silos[..3], 8).Select((silo, partition) => (silo, partition)).GroupBy(p => p.partition % 8),
@@ -33,7 +33,7 @@ public sealed class PartitionMapTests
     [Fact]
     public void Silos_InAnyOrder_ComeToTheSameAnswer() => Assert.Equal(Dealt(Silos[..5], 8), Dealt([.. Silos[..5].Reverse()], 8));
 
-    /// <summary>What moves between others has to be shipped by a silo that does not have the grains.</summary>
+    /// <summary>A partition that moves between existing silos is shipped by one that does not host its grains.</summary>
     [Fact]
     public void Silo_Joins_LittleMovesBetweenTheOthers()
     {

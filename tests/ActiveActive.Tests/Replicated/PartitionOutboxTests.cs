@@ -3,10 +3,10 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>G7 at the site that ships: what no event can be made of stops only itself.</summary>
+/// <summary>G7 at the shipping site: a grain that cannot be encoded as an event blocks only itself.</summary>
 public sealed class PartitionOutboxTests
 {
-    /// <summary>A number that is missing would have the other site ask for the whole partition.</summary>
+    /// <summary>A gap in the numbers would make the other site request the whole partition.</summary>
     [Fact]
     public void ReturnNumber_NoEventCouldBeMadeOfAGrain_NextEventFollowsTheOneBefore()
     {

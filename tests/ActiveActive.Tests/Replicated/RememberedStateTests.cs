@@ -6,9 +6,7 @@ using ActiveActive.Tests.Silo;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>
-/// G8: what an activation remembers may be behind its store, because another one of the same grain wrote; and is not for long.
-/// </summary>
+/// <summary>G8: an activation's cache may be stale because a duplicate activation wrote, but only briefly.</summary>
 public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<PrivateRedis>
 {
     [Fact]
@@ -72,7 +70,7 @@ public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<Pri
         Assert.Equal(Counts(same: 900), silo.Comparisons);
     }
 
-    /// <summary>The store sheds what is asked beyond that, and all the others would go without an answer.</summary>
+    /// <summary>The store sheds requests beyond that limit, which would leave the rest unchecked.</summary>
     [Fact]
     public async Task Values_OfMoreGrainsThanMayWaitForTheStore_AreAllCompared()
     {
@@ -119,7 +117,7 @@ public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<Pri
 
         Assert.Equal(0, silo.Kept);
         Assert.Equal(Counts(same: 0), silo.Comparisons);
-        // Its next call makes it one in use again.
+        // Its next call makes it active again.
         await activation.ReadAsync();
         Assert.Equal(1, silo.Kept);
     }
@@ -156,7 +154,7 @@ public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<Pri
         Assert.Equal(Counts(same: 1), silo.Comparisons);
     }
 
-    /// <summary>The caller, told that the word is removed, would find it there again.</summary>
+    /// <summary>Otherwise the caller would be told that the word is removed, and then see it again.</summary>
     [Fact]
     public async Task Removal_OfWhatAnotherActivationAdded_TakesIt()
     {
@@ -169,7 +167,7 @@ public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<Pri
         Assert.Empty(await (await silo.ActivateAsync("grain")).ReadAsync());
     }
 
-    /// <summary>The gateway asks the other site then. What is remembered is kept, and good again as soon as the store says so.</summary>
+    /// <summary>The gateway then tries the other site. The cache is kept, and is valid again once the store confirms it.</summary>
     [Fact]
     public async Task Call_StoreDoesNotSayWhatItHas_IsRefusedAsNotAppliedAndWhatAnswersNobodyIsNot()
     {
@@ -186,12 +184,14 @@ public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<Pri
 
         Assert.Equal(CallOutcome.NotApplied, refusal.Outcome);
         Assert.Equal(1, silo.Comparisons["failed"]);
-        // A tick that was refused would be its timer's last.
+        // Refusing a tick would stop its timer.
         Assert.Equal(["kept"], await activation.TickAsync());
         Assert.Equal(["kept"], await activation.ReachAsync());
     }
 
-    /// <summary>Refused as if the store did not answer, a grain that is in use would never be read again, which is what mends it.</summary>
+    /// <summary>
+    /// If this were refused like an unresponsive store, an active grain would never be reread, and rereading is what repairs it.
+    /// </summary>
     [Fact]
     public async Task Value_WhatTheStoreSaysOfTheGrainIsDamaged_IsMendedAndShown()
     {
@@ -205,10 +205,7 @@ public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<Pri
         Assert.Equal(["kept"], await (await silo.ActivateAsync("grain")).ReadAsync());
     }
 
-    /// <summary>
-    /// Those that queued behind the first would otherwise wait one after the other, each for as long, and their callers would give them up
-    /// without an answer.
-    /// </summary>
+    /// <summary>Otherwise each queued call would wait out its own timeout in turn, and callers would give up without an answer.</summary>
     [Fact]
     public async Task Calls_StoreIsSilent_WaitForItOnceAndNotEachInItsTurn()
     {

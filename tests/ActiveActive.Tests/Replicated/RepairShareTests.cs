@@ -2,7 +2,7 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>How far a site is with receiving what is missing, as operators are told.</summary>
+/// <summary>The repair progress that operators see.</summary>
 public sealed class RepairShareTests
 {
     [Fact]

@@ -28,7 +28,7 @@ internal static class ReplicaBench
         string site, params string[] words) => Causal<Words>.Empty.Mutate(new GrainLife(SiteId.Parse(site), $"{site}0", 1), (_, m) =>
     {
         var sets = words.Select(word => Words.Empty.Add(m, word)).ToList();
-        // Two by two, or it would take as long as it is large, squared.
+        // Join pairwise to avoid quadratic time.
         while (sets.Count > 1)
             sets = [.. sets.Chunk(2).Select(
                 pair => pair.Length == 1 ? pair[0] : pair[0].Join(pair[1], CausalContext.Empty, CausalContext.Empty))];

@@ -6,7 +6,7 @@ namespace ActiveActive.Tests.Replicated;
 /// <summary>How one activation checks its cached state against the store.</summary>
 public sealed class ReplicaComparisonTests
 {
-    /// <summary>G8: what is remembered goes on being used, and nothing was sent but a question.</summary>
+    /// <summary>G8: the cached state stays in use, and only a check was sent.</summary>
     [Fact]
     public void Comparison_StoreHasWhatIsRemembered_ChangesNothing()
     {
@@ -23,10 +23,7 @@ public sealed class ReplicaComparisonTests
         Assert.Equal(confirmed + 1, replica.Confirmations);
     }
 
-    /// <summary>
-    /// G8: also a store that lost something and has given the same version to another write since; of two tombstones not even the digests
-    /// differ.
-    /// </summary>
+    /// <summary>G8: includes a store that lost a write and reused its version. Two tombstones even have the same digest.</summary>
     [Theory]
     [InlineData(4, "1.2", 7, "a0")]
     [InlineData(2, "1.2", 7, "a0")]
@@ -45,7 +42,7 @@ public sealed class ReplicaComparisonTests
         Assert.Equal(new ReplicaStep(ReplicaStepKind.Read), Next(replica));
     }
 
-    /// <summary>What is remembered may be as good as before, and what came meanwhile is written as if nothing had been asked.</summary>
+    /// <summary>The cache may still be valid, and changes queued meanwhile are written as usual.</summary>
     [Fact]
     public void Comparison_StoreDoesNotAnswer_DropsNeitherStateNorQueue()
     {
@@ -63,7 +60,7 @@ public sealed class ReplicaComparisonTests
         Assert.Equal(ReplicaStepKind.Write, Next(replica).Kind);
     }
 
-    /// <summary>How a change comes to no write.</summary>
+    /// <summary>Why a change results in no write.</summary>
     public enum Futility
     {
         FindsNothingToDo,
@@ -72,8 +69,8 @@ public sealed class ReplicaComparisonTests
     }
 
     /// <summary>
-    /// G8: a second activation wrote what the change is about. Judged by what is remembered it would be acknowledged without having been
-    /// done, or refused for no reason.
+    /// G8: a second activation wrote the data that the change refers to. Judged by the cache, it would be acknowledged without effect, or
+    /// wrongly refused.
     /// </summary>
     [Theory]
     [InlineData(Futility.FindsNothingToDo)]
@@ -102,7 +99,7 @@ public sealed class ReplicaComparisonTests
         Assert.Equal(2, Next(replica).Write?.ExpectedVersion);
     }
 
-    /// <summary>G8: without the store nobody knows whether there was nothing to do.</summary>
+    /// <summary>G8: only the store can confirm that a change is a no-op.</summary>
     [Fact]
     public void Change_ThatComesToNoWriteAndStoreDoesNotAnswer_IsNotApplied()
     {

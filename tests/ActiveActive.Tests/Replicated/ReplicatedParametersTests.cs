@@ -5,7 +5,7 @@ using Orleans.Concurrency;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>A silo does not start with a grain class whose replicated state could not work, and says what to change.</summary>
+/// <summary>A silo refuses to start with an invalid replicated grain class, and says what to change.</summary>
 [SuppressMessage("Performance", "CA1812", Justification = "The grain classes are looked at, never made.")]
 public sealed class ReplicatedParametersTests
 {

@@ -8,7 +8,7 @@ namespace ActiveActive.Tests.Replicated;
 public sealed class ReplicationHostingTests
 {
     /// <summary>
-    /// What configures may draw a key or read a file: once, whatever needs the options; and what others configure besides counts as well.
+    /// The callback may generate a key or read a file, so it runs once for all consumers. Other configuration still applies.
     /// </summary>
     [Fact]
     public void Configure_OfReplicatedState_RunsOnceForItselfAndEveryHub()

@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>T3: up to when everything is elsewhere is never said too late, whatever waits and whoever is behind.</summary>
+/// <summary>T3: the watermark never claims more than has replicated, whatever is queued or lagging.</summary>
 public sealed class SettledHistoryTests
 {
     private static readonly DateTimeOffset Begin = DateTimeOffset.UnixEpoch.AddYears(50);

@@ -2,7 +2,7 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>What is shipped goes out at once while that is fast, and together where all have much to do.</summary>
+/// <summary>Events ship immediately while that is fast, and in batches under load.</summary>
 public sealed class ShippingPaceTests
 {
     private static readonly DateTimeOffset Begin = DateTimeOffset.UnixEpoch + TimeSpan.FromDays(20_000);

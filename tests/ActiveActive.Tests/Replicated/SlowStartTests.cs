@@ -3,9 +3,7 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>
-/// A silo that joins a busy site gets its part of the grains in steps: its first calls wait while it compiles what they need.
-/// </summary>
+/// <summary>A silo that joins a busy site gets its share of grains gradually, because its first calls wait for the JIT.</summary>
 public sealed class SlowStartTests
 {
     private static readonly TimeSpan Lasts = TimeSpan.FromSeconds(15);
@@ -23,7 +21,7 @@ public sealed class SlowStartTests
         Assert.InRange(few.Length, 1, all.Length / 8);
         Assert.InRange(some.Length, all.Length / 4, all.Length / 2);
         Assert.Equal(all, rest);
-        // What it has got it keeps.
+        // It keeps the share it has.
         Assert.Subset(some.ToHashSet(), few.ToHashSet());
     }
 
@@ -46,7 +44,7 @@ public sealed class SlowStartTests
         Assert.Null(Seen(by: Old, [Old]).UntilNextStep(TimeSpan.Zero));
     }
 
-    /// <summary>Somebody has to ship each partition: the first silo of a site, and one whose elders are gone.</summary>
+    /// <summary>Every partition needs a shipper: a site's first silo takes all at once, as does one whose predecessors are gone.</summary>
     [Fact]
     public void Silo_Alone_GetsAllAtOnce()
     {

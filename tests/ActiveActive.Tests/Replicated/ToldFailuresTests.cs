@@ -5,8 +5,7 @@ using ActiveActive.Store;
 namespace ActiveActive.Tests.Replicated;
 
 /// <summary>
-/// Whoever calls a grain with replicated state needs no type but those of ActiveActive.Abstractions to understand a failure, and learns the
-/// same of its outcome.
+/// Callers of a replicated grain need only the types of ActiveActive.Abstractions to understand a failure and its outcome.
 /// </summary>
 public sealed class ToldFailuresTests
 {

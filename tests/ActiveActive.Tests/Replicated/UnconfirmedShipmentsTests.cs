@@ -2,7 +2,7 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>What would be lost with the site, of what is in its hub (G1).</summary>
+/// <summary>Which events in a site's hub would be lost with the site (G1).</summary>
 public sealed class UnconfirmedShipmentsTests
 {
     private readonly UnconfirmedShipments _shipments = new();

@@ -6,7 +6,7 @@ using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>G2, G3: what one site lacks without anybody having noticed is found by comparing, and repaired.</summary>
+/// <summary>G2, G3: anti-entropy finds and repairs undetected differences.</summary>
 public sealed class AntiEntropyTests
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class AntiEntropyTests
         await Assert.ThrowsAsync<InvalidRequestException>(() => sites.A.Operations.RepairAsync(0, sites.A.Id));
         await Assert.ThrowsAsync<InvalidRequestException>(() => sites.A.Operations.RepairAsync(64, sites.B.Id));
 
-        // A command that ran out of time is given again, and goes on: what it found and did not mend is found once more.
+        // A timed-out command is repeated and resumes: it finds again what it had not repaired.
         async Task RepairAsync(int partition, long sent, long received)
         {
             var results = new List<RepairResult>();
@@ -54,7 +54,7 @@ public sealed class AntiEntropyTests
         }
     }
 
-    /// <summary>G3: whoever reads a grain while a repair stores something of it waits until that is there.</summary>
+    /// <summary>G3: a read during a repair of the same grain waits until the repair is stored.</summary>
     [Fact]
     public async Task State_BroughtByARepair_IsThereBeforeTheGrainAnswers()
     {
@@ -74,7 +74,7 @@ public sealed class AntiEntropyTests
         Assert.True((await repair)[0] <= MergeAnswer.AlreadyApplied);
     }
 
-    /// <summary>Puts a grain's state into a site's store that nothing will ever ship, as a mistake would.</summary>
+    /// <summary>Writes a grain's state to a site's store without shipping it, as a bug would.</summary>
     /// <returns>Its partition.</returns>
     internal static async Task<int> PlantAsync(ReplicatedSites.Site site, string like, string key)
     {

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>G6 on two sites: what a merge discards is on record in both, and can be written again.</summary>
+/// <summary>G6 on two sites: a value that a merge discards is recorded in both, and can be replayed.</summary>
 public sealed class ConflictLedgerTests
 {
     [Fact]

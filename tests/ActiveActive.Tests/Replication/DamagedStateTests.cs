@@ -5,9 +5,7 @@ using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>
-/// G2, G3, G7: what one site's store has damaged is taken from where it is whole, or the call says what an operator can do.
-/// </summary>
+/// <summary>G2, G3, G7: damaged state is restored from an intact copy, or the call tells the operator what to do.</summary>
 public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFixture<DamagedStateTests.World>
 {
     private ReplicatedSites Sites => world.Sites;
@@ -29,7 +27,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
 
         await DamageAsync(Sites.A, key, field, damage);
 
-        // The other site is asked for what is whole, and may be slow to answer: then the call says so, and is made again.
+        // The intact copy comes from the other site, which may be slow: the call then fails and is retried.
         var id = OperationId.Parse($"another/{field}/{damage is null}");
         Assert.True(await ReplicatedSites.AnswerAsync(() => Words(Sites.A, key).Add("another", id, Ack.Local)));
         Assert.Equal(["another", "word"], (await ReplicatedSites.AnswerAsync(() => Words(Sites.A, key).Read())).Order(StringComparer.Ordinal));
@@ -37,7 +35,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
         Assert.Equal(["another", "word"], (await Words(Sites.B, key).Read()).Order(StringComparer.Ordinal));
     }
 
-    /// <summary>What still is a state, and another one than was written, is damaged as well.</summary>
+    /// <summary>State that still decodes but differs from what was written is damaged too.</summary>
     [Fact]
     public async Task State_OfWhichALetterHasChanged_IsNeitherShownNorSpread()
     {
@@ -57,7 +55,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
     {
         string[] keys = [.. Enumerable.Range(0, 4).Select(i => $"repair/{i}")];
         foreach (var key in keys) await WriteAsync(key, rests: false);
-        // Activations that know better are there, and are to write it.
+        // Activations with the intact state exist, and should write it back.
         await DamageAsync(Sites.A, keys[0], "s", "no state");
         await DamageAsync(Sites.A, keys[1], "v", "no version");
         await DamageAsync(Sites.B, keys[2], "s", "no state");
@@ -101,7 +99,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
             "it is mended once the other site answers", async () => (await Words(Sites.A, "alone").Read()).SequenceEqual(["word"]));
     }
 
-    /// <summary>What was to be shipped is damaged, or the state that it is part of: either is made whole from the other.</summary>
+    /// <summary>If either the pending delta or the state is damaged, it is restored from the other.</summary>
     [Theory]
     [InlineData("d")]
     [InlineData("s")]
@@ -137,7 +135,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
         if (rests) await Sites.A.RestAsync($"test.words/{key}");
     }
 
-    /// <summary>Waits until both stores hold the same of a grain, whole, and nothing of it is to be shipped.</summary>
+    /// <summary>Waits until both stores hold the same intact state of a grain, with nothing left to ship.</summary>
     private async Task UntilSameAsync(string key)
     {
         var (a, b) = (await Sites.A.ReaderAsync(), await Sites.B.ReaderAsync());
@@ -199,7 +197,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
         public async ValueTask InitializeAsync() =>
             Sites = await ReplicatedSites.StartAsync(settings: new()
             {
-                // Nothing finds the damage but what a test does: no comparison in the background, of sites or of memory and store.
+                // Only the test may discover the damage: no background anti-entropy and no cache checks.
                 ["Replication:ComparePeriod"] = "1.00:00:00", ["Replication:MaxGrainsKeptRecent"] = "0",
             });
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>What the application does when a grain is activated, or while it works, concerns no merge (G7).</summary>
+/// <summary>Merges do not depend on the application's activation code or running calls (G7).</summary>
 public sealed class IdleGrainTests
 {
     [Fact]
@@ -35,7 +35,7 @@ public sealed class IdleGrainTests
         Assert.Equal(0, await sites.B.ParkedAsync());
     }
 
-    /// <summary>The grain is active, and its code blocks until the test is over: its own callers wait, and nobody else.</summary>
+    /// <summary>The grain's code blocks until the test ends; only its own callers wait.</summary>
     [Fact]
     public async Task Merge_IntoAGrainWhoseCodeBlocks_IsStoredWithoutIt_AndHoldsUpNoOther()
     {

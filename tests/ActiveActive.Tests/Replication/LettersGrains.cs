@@ -24,7 +24,7 @@ public interface ILettersGrain : IGrainWithStringKey
     Task<string> Read();
 }
 
-/// <summary>The grain's type in silos that run this version of it; elsewhere the class stands for nothing.</summary>
+/// <summary>The grain's type in silos that run this version; other silos ignore the class.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class LettersVersionAttribute(int version) : Attribute, IGrainTypeProviderAttribute
 {

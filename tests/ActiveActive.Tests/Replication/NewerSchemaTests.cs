@@ -3,8 +3,7 @@ using ActiveActive.Replication;
 namespace ActiveActive.Tests.Replication;
 
 /// <summary>
-/// F21 on its whole way: newer code at one site, older at the other, the newer taken back, both brought up. Nothing is lost and nothing is
-/// rewritten away (G3, G7).
+/// F21 end to end: newer code at one site and older at the other, a rollback, then both upgraded. Nothing is lost or overwritten (G3, G7).
 /// </summary>
 public sealed class NewerSchemaTests
 {

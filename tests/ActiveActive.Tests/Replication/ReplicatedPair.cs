@@ -23,7 +23,7 @@ internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
         return answer!;
     }
 
-    /// <summary>Waits until something holds, and says what it was when it never did.</summary>
+    /// <summary>Waits for a condition, and names it on timeout.</summary>
     public static async Task UntilAsync(string what, Func<Task<bool>> holds)
     {
         var deadline = DateTime.UtcNow + LastResort.Limit;
@@ -36,7 +36,7 @@ internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
             catch (Exception error)
                 when (error is ActiveActiveException or OrleansException or TimeoutException && DateTime.UtcNow < deadline)
             {
-                // Something is away just now.
+                // Something is temporarily unavailable.
             }
 
             if (DateTime.UtcNow > deadline) throw new TimeoutException($"within {LastResort.Limit} it never came to pass that {what}.");
@@ -67,15 +67,14 @@ internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
     }
 
     /// <summary>
-    /// Waits until each site has received what a store that is new may lack: from then on only what differs without a cause is left to be
-    /// found.
+    /// Waits until both new stores have finished their initial repair. After that, only periodic anti-entropy finds differences.
     /// </summary>
     public Task UntilNothingIsMissingAsync() => UntilAsync("both sites have compared every partition", async () =>
     {
         foreach (var (site, peer) in new[] { (A, B), (B, A) })
         {
             var store = await site.ReaderAsync();
-            // It only reads, and nothing else tells it that the store lost everything meanwhile.
+            // This connection only reads, so nothing else tells it that the store was wiped.
             await store.ExpectAsync(site.Incarnation);
             var inboxes = await Task.WhenAll(
                 Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => store.ReadInboxAsync(partition, peer.Id)));
@@ -127,7 +126,7 @@ internal abstract class ReplicatedSite
     /// <summary>Ends a grain's activation.</summary>
     public Task RestAsync(string grain) => RestAsync(grain, replicas => replicas.Find(grain, "words") is null);
 
-    /// <summary>Ends activations until those that are meant have gone.</summary>
+    /// <summary>Deactivates grains until the expected ones are gone.</summary>
     public Task RestAsync(string what, Func<ReplicaDirectory, bool> haveGone) => ReplicatedPair<ReplicatedSite>.UntilAsync(
         $"{what} is at rest", async () =>
         {

@@ -44,9 +44,7 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
     /// <summary>What events are signed with.</summary>
     public EnvelopeKeys Keys => _world.Keys;
 
-    /// <summary>
-    /// Starts both, and returns when each has everything the other has: until then a grain is loaded with the other site's help, or not at all.
-    /// </summary>
+    /// <summary>Starts both sites and waits for their initial sync. Before that, loading a grain needs the other site.</summary>
     /// <param name="silos">Silos of each site.</param>
     /// <param name="settings">Settings of all silos.</param>
     /// <param name="hubPartitions">Partitions of each hub.</param>
@@ -116,7 +114,7 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
 
         public Task StopSiloAsync(int silo) => site.EndSiloAsync(silo, isInOrder: true);
 
-        /// <summary>Writes to the site's hub what no silo would.</summary>
+        /// <summary>Writes events to the site's hub that no silo would write.</summary>
         public void Publish(int partition, params byte[][] events) => site.Memory.Hub.Append(
             partition % site.Memory.Hub.Partitions,
             events.Select(single => new HubMessage(StreamId.Create($"replication/{Id}", $"{partition}"), EventEncoding.Raw, single)));

@@ -7,7 +7,7 @@ using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>Replicated state between two sites on real stores and hubs (G1 to G5, G7).</summary>
+/// <summary>Replicated state between two sites (G1 to G5, G7).</summary>
 public sealed class ReplicatedStateTests
 {
     [Fact]
@@ -264,7 +264,7 @@ public sealed class ReplicatedStateTests
         await ReplicatedSites.UntilAsync("only the one that cannot be shipped waits", async () => await sites.A.DirtyAsync() == 1);
     }
 
-    /// <summary>Writes to a grain as code did that took any id, and tells the relay.</summary>
+    /// <summary>Writes to a grain as older code did, which accepted any id, and notifies the relay.</summary>
     private static async Task LeaveAsync(ReplicatedSites.Site site, string grain)
     {
         var runtime = site.Services.GetRequiredService<ReplicationRuntime>();

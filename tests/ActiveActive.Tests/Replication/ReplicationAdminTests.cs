@@ -116,12 +116,12 @@ public sealed class ReplicationAdminTests
         using var http = new HttpClient();
         var text = "";
 
-        // Values are not looked at: the silos of both sites are in this process, and a meter of one name is one to the exporter.
+        // Values are not checked: both sites run in this process, and the exporter merges meters of the same name.
         await ReplicatedSites.UntilAsync("the silo has counted what waits", async () =>
             (text = await http.GetStringAsync(new Uri($"{sites.A.OperationsUrl}/metrics"))).Contains(
                 "\nactiveactive_replication_store_durability{", StringComparison.Ordinal));
 
-        // Every series that an alert names is one a silo has, or comes into being with the first event.
+        // Every series that an alert uses exists already, or appears with the first event.
         string[] later =
             ["activeactive_replication_lag_milliseconds_bucket", "activeactive_replication_state_pending"];
         var named = System.Text.RegularExpressions.Regex.Matches(

@@ -5,7 +5,7 @@ using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>What operators see of replicated state, and what they do to it (G1, G2, G4).</summary>
+/// <summary>What operators see of replicated state, and how they act on it (G1, G2, G4).</summary>
 public sealed class ReplicationOperationsTests
 {
     [Fact]
@@ -48,7 +48,7 @@ public sealed class ReplicationOperationsTests
             });
         Assert.True((await sites.A.Operations.GetReportAsync()).Outbox.OldestMilliseconds > 0);
 
-        // In the hub, and nobody there to read it, nor to say that it was read.
+        // The events are in the hub, with no silo to read or confirm them.
         await sites.B.StopSiloAsync(0);
         await sites.A.StartHubAsync();
         await ReplicatedSites.UntilAsync("what is shipped and not applied counts", async () =>
@@ -76,7 +76,7 @@ public sealed class ReplicationOperationsTests
 
         await sites.A.StopSiloAsync(0);
         await sites.A.StartSiloAsync(0);
-        // Nobody is there to say how far the other site is: then the number is a lower bound, and says so.
+        // The other site cannot report its progress, so the number is flagged as a lower bound.
         Assert.False((await sites.A.Operations.GetReportAsync()).LostIfDied.IsComplete);
 
         await sites.B.StartSiloAsync(0);
@@ -131,10 +131,10 @@ public sealed class ReplicationOperationsTests
     public async Task Parked_WhatOlderCodeCouldNotApply_IsAppliedByAReplay()
     {
         await using var sites = await ReplicatedSites.StartAsync(settings: new() { ["Replication:ComparePeriod"] = "1.00:00:00" });
-        // Nothing but the replay brings it over.
+        // Only the replay can deliver it.
         await sites.A.KillHubAsync();
         await Words(sites.A, "upgraded").Add("kept", default, Ack.Local);
-        // As it is left behind by code that did not know the schema; the code that runs now does.
+        // As parked by code that did not know the schema; the running code does.
         var (partition, id) = await ParkAsync(sites, "test.words/upgraded", "words", schema: 1, MergeAnswer.SchemaTooNew);
 
         var result = await sites.B.Operations.ReplayAsync(partition, id);
@@ -190,9 +190,9 @@ public sealed class ReplicationOperationsTests
     public async Task Parked_PartitionFull_ShowsAndGoesOnWhenSomeWereDropped()
     {
         await using var sites = await ReplicatedSites.StartAsync(settings: new() { ["Replication:MaxParked"] = "2" });
-        // Nothing but the hub brings over what is written.
+        // Only the hub can deliver the writes.
         var name = Enumerable.Range(0, 1000).Select(i => $"behind/{i}").First(n => ReplicatedKeys.PartitionOf($"test.words/{n}") == 5);
-        // One batch: what has room is parked, and is not parked again with what has none.
+        // One batch: events that fit are parked once, and not again when the rest is redelivered.
         sites.A.Publish(5, [9, 0], [9, 1], [9, 2]);
 
         await ReplicatedSites.UntilAsync(
@@ -208,14 +208,14 @@ public sealed class ReplicationOperationsTests
             await sites.B.Operations.DropAsync(entry.Partition, entry.Id);
         await ReplicatedSites.UntilAsync(
             "the partition flows again", async () => (await Words(sites.B, name).Read()).SequenceEqual(["flows"]));
-        // What can be applied of a delivery is, before the rest of it is parked.
+        // The applicable part of a delivery is applied before the rest is parked.
         await ReplicatedSites.UntilAsync(
             "what waited is parked",
             async () => (await sites.B.Operations.ListParkedAsync("", 10)).Items.Select(e => e.Id)
             .SequenceEqual([ParkedEvent.IdOf([9, 2])]));
     }
 
-    /// <summary>G3, G7: an event that waits is delivered again and again, and so is the gap before it.</summary>
+    /// <summary>G3, G7: a blocked event is redelivered repeatedly, and so is the gap before it.</summary>
     [Fact]
     public async Task Gap_BeforeAnEventThatHasNowhereToBeParked_IsAskedForOnceAndThePartitionBecomesWhole()
     {
@@ -228,7 +228,7 @@ public sealed class ReplicationOperationsTests
         var store = await sites.B.ReaderAsync();
         var (asked, duplicates) = ((await store.ReadInboxAsync(5, sites.A.Id)).Asked, await DuplicatesAsync());
 
-        // Together, so that what is known of the first tells how often they were delivered.
+        // One batch, so that the first event's count shows how often both were delivered.
         var known = await EnvelopeAsync(sites, $"test.words/{names[0]}", "words", 1, new ShipNumber(1, 0), $"test.words/{names[0]}");
         var waits = await EnvelopeAsync(sites, unknown, "words", 1, new ShipNumber(1_000_002, 1_000_001), $"test.words/{names[0]}");
         sites.A.Publish(5, EnvelopePack.Pack([known, waits]).Single());
@@ -256,7 +256,7 @@ public sealed class ReplicationOperationsTests
         return (partition, ParkedEvent.IdOf(content));
     }
 
-    /// <summary>A genuine event of site A that says of a grain what site A has of one like it.</summary>
+    /// <summary>A genuine event from site A that gives a grain the state of a similar grain at A.</summary>
     private static async Task<byte[]> EnvelopeAsync(
         ReplicatedSites sites, string grain, string state, int schema, ShipNumber number, string like)
     {

@@ -2,10 +2,10 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>What operators are told of a site that cannot answer has neither the types nor the words of a library.</summary>
+/// <summary>Errors from an unavailable site reach operators without a library's types or wording.</summary>
 public sealed class StoreAwayTests
 {
-    /// <summary>A gateway has no store's client, and could not even read an error that has one of its types as a cause.</summary>
+    /// <summary>A gateway has no store client, and could not deserialize an error whose cause is one of its types.</summary>
     [Fact]
     public async Task Operations_WhileTheStoreIsAway_SayThatItDoesNotAnswer()
     {

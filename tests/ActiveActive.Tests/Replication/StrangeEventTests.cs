@@ -9,10 +9,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>Somebody writes to a site's hub who should not.</summary>
+/// <summary>An unauthorized writer publishes to a site's hub.</summary>
 public sealed class StrangeEventTests
 {
-    /// <summary>It may be of a key that is on its way; it must not be waited for until somebody comes.</summary>
+    /// <summary>The key may still be rolling out, but the wait must end without an operator.</summary>
     [Fact]
     public async Task Event_UnderAKeyThatNobodyHas_HoldsItsPartitionUpForAWhileAndNotForEver()
     {

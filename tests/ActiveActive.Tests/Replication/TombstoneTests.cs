@@ -2,9 +2,7 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>
-/// G3, O1: grains that were emptied are forgotten in both sites, on real stores and hubs, and nothing of them comes back.
-/// </summary>
+/// <summary>G3, O1: emptied grains are forgotten in both sites, and their data never returns.</summary>
 public sealed class TombstoneTests
 {
     private static readonly Dictionary<string, string> Soon = new() { ["Replication:TombstoneAge"] = "00:00:01" };
@@ -44,7 +42,7 @@ public sealed class TombstoneTests
         var known = await sites.A.Operations.RemoveSiteAsync(sites.B.Id, "test", "it will not come back");
         Assert.Equal(["a", "b: it will not come back"], known.Select(s => s.IsRegistered ? s.Site.Value : $"{s.Site}: {s.Reason}"));
         await ReplicatedSites.UntilAsync("it is forgotten without the other site", async () => (await sites.A.SnapshotAsync()).Count == 1);
-        // What the hub has would tell the other site of the removal; without it, only comparing does.
+        // The hub's events would tell the other site of the removal; without them, only anti-entropy does.
         await sites.A.KillHubAsync();
         sites.A.LoseHub();
         await sites.A.StartHubAsync();

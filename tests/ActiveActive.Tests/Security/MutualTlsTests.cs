@@ -14,7 +14,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Security;
 
-/// <summary>X1: a silo and the gateways of an application of somebody's own, with section <c>Tls</c>, on real sockets.</summary>
+/// <summary>X1: a silo and a custom application's gateways with section <c>Tls</c>, on real sockets.</summary>
 public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo>
 {
     private TestSecrets Secrets => site.Secrets;
@@ -145,14 +145,14 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
     }
 
     /// <summary>
-    /// Whether the silo answers Orleans' greeting. With TLS 1.3 a client's handshake ends before the server has judged it.
+    /// Whether the silo answers the Orleans preamble. With TLS 1.3, a client's handshake ends before the server has verified it.
     /// </summary>
     private async Task<bool> IsAdmittedAsync(string port, string? certificate)
     {
         try
         {
             await using var connection = await ConnectAsync(port, certificate);
-            // A silo greets another one first. At the clients' port the client does.
+            // On the silo port the silo greets first; on the client port the client does.
             if (port == "Silo:GatewayPort") await connection.WriteAsync(site.Greeting());
             return await connection.ReadAsync(new byte[1]).AsTask().WaitAsync(LastResort.Limit) == 1;
         }

@@ -9,7 +9,7 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
 {
     private HttpClient Admin => guarded.Gateway.Admin;
 
-    /// <summary>Every route there is, so that a new one has to be given its place. The bodies are wrong, so nothing is changed.</summary>
+    /// <summary>Covers every route, so that a new one must be classified. The bodies are invalid, so nothing changes.</summary>
     [Fact]
     public async Task Routes_ThatChangeSomething_AreClosedToLookAndTheDangerousOnesToOperate()
     {

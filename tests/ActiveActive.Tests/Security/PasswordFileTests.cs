@@ -27,7 +27,7 @@ public sealed class PasswordFileTests : IDisposable
         await server.InitializeAsync();
         await using var admin = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString()},allowAdmin=true");
         await admin.GetServers()[0].ExecuteAsync("ACL", "SETUSER", "silo", "on", ">old", "~*", "&*", "+@all");
-        // Or whoever shows a wrong password would go on as this user.
+        // Otherwise a client with a wrong password would continue as this user.
         await admin.GetServers()[0].ExecuteAsync("ACL", "SETUSER", "default", "off");
         var connection = $"{server.ConnectionString()},user=silo";
         using var silo = new TestSilo(store: connection) { ["Store:PasswordFile"] = _secrets.Write("store", "old\n") };

@@ -5,7 +5,7 @@ using static ActiveActive.Tests.Security.GuardedGateway;
 
 namespace ActiveActive.Tests.Security;
 
-/// <summary>X4: the page that asks for a key gives what the key in an address gives, and no more.</summary>
+/// <summary>X4: the sign-in page grants the same access as a key in the URL, and no more.</summary>
 public sealed class SignInTests(GuardedGateway guarded) : IClassFixture<GuardedGateway>
 {
     private const string SameOrigin = "Sec-Fetch-Site: same-origin";

@@ -8,7 +8,7 @@ using ActiveActive.Security;
 namespace ActiveActive.Tests.Security;
 
 /// <summary>
-/// A folder with an authority, and the certificates and keys that a test asks for. They come by an intermediate, as a bank's do.
+/// A folder with a certificate authority, and the certificates and keys that a test requests. They are issued through an intermediate.
 /// </summary>
 internal sealed class TestSecrets : IDisposable
 {

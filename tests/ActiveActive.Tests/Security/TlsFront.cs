@@ -7,7 +7,7 @@ using ActiveActive.Security;
 
 namespace ActiveActive.Tests.Security;
 
-/// <summary>Ends mutual TLS before a server that has none.</summary>
+/// <summary>Terminates mutual TLS in front of a server without it.</summary>
 internal sealed class TlsFront : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

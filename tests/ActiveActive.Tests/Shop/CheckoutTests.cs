@@ -5,7 +5,7 @@ using Shop.Grains;
 
 namespace ActiveActive.Tests.Shop;
 
-/// <summary>An order is all or nothing, once, whatever fails on the way.</summary>
+/// <summary>An order takes effect atomically and exactly once, whatever fails.</summary>
 public sealed class CheckoutTests(ShopSilo silo)
 {
     [Fact]
@@ -77,7 +77,7 @@ public sealed class CheckoutTests(ShopSilo silo)
         Assert.Empty((await world.Cart.Get()).Items);
     }
 
-    /// <summary>The order is decided; what is left of it the reminder does, and it takes nothing that came since.</summary>
+    /// <summary>The order is decided. Its reminder finishes the remaining steps, and leaves later cart additions alone.</summary>
     [Theory]
     [InlineData("cart")]
     [InlineData("stock")]
@@ -128,7 +128,7 @@ public sealed class CheckoutTests(ShopSilo silo)
     }
 
     /// <summary>
-    /// A coordinator that lost its order while a reservation was under way: what arrives when the order is finished changes nothing.
+    /// A coordinator lost its order with a reservation in flight: arriving after the order has finished, it changes nothing.
     /// </summary>
     [Fact]
     public async Task Reservation_ArrivesAfterItsOrderWasFinished_ChangesNothing()
@@ -146,7 +146,7 @@ public sealed class CheckoutTests(ShopSilo silo)
         Assert.Equal((0L, 3L), (await world.ReservedAsync("tea"), await other.ReservedAsync("tea")));
     }
 
-    /// <summary>Orders' ids are no secret, and reservations can be given back by whoever names them.</summary>
+    /// <summary>Order ids are not secret, and anyone who can name a reservation can release it.</summary>
     [Fact]
     public async Task Order_SomebodyGivesBackWhatItsIdStandsFor_KeepsItsStock()
     {
@@ -165,8 +165,8 @@ public sealed class CheckoutTests(ShopSilo silo)
     }
 
     /// <summary>
-    /// Orders that older code placed hold reservations whose ids can be worked out. Such an order was confirmed to its customer, so that it
-    /// takes its stock anew as far as there is any.
+    /// Older code's orders have predictable reservation ids. Such an order was confirmed to its customer, so it takes stock again as far
+    /// as any is left.
     /// </summary>
     [Theory]
     [InlineData(0, 3, "taken-again")]

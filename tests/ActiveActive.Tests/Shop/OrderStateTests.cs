@@ -19,7 +19,7 @@ public sealed class OrderStateTests
         Assert.Equal(500, Placed.ToOrder("o1")!.TotalCents);
     }
 
-    /// <summary>Bytes as first stored; they stay readable for good.</summary>
+    /// <summary>The first stored format, which must stay readable.</summary>
     [Fact]
     public void State_CapturedBytes_AreReadAndWrittenTheSame()
     {
@@ -73,7 +73,7 @@ public sealed class OrderStateTests
             () => new OrderState().Place(
                 new OrderPlacement("c1", new ObservedCart(new Cart([], 1), "seen"), new Dictionary<string, long>())));
 
-    /// <summary>Each site keeps the limit on what it sees: together they may have added more than stock can be asked for.</summary>
+    /// <summary>Each site enforces the limit on its own view, so together they may exceed what stock accepts.</summary>
     [Fact]
     public void Order_OfMoreThanTheLimitOfOneSku_IsRefusedAndNotPlaced()
     {

@@ -162,7 +162,7 @@ public sealed class ReplicatedShopTests(ShopGateway gateway)
     [Fact]
     public void Catalogue_Full_TakesAProductAgainAfterARemoval()
     {
-        // By many lives, which then merge: one after the other each addition would copy all there are.
+        // Write under many lives and merge: sequential additions would each copy the whole state.
         var full = Enumerable.Range(0, ShopLimits.CatalogueSize).Chunk(100)
             .Select((part, i) => part.Aggregate(Causal<TextSet>.Empty, (c, sku) =>
                 c.Mutate(new GrainLife(A.Site, A.Incarnation, (ulong)i + 1), (s, m) => s.Register(m, $"{sku:00000}")).State))

@@ -4,7 +4,7 @@ using Shop.Grains;
 
 namespace ActiveActive.Tests.Shop;
 
-/// <summary>Each confirmed order counts once among the best sellers, however often it is told.</summary>
+/// <summary>Each confirmed order counts once among the best sellers, however often it is reported.</summary>
 public sealed class SalesTests(ShopSilo silo)
 {
     private static readonly DateOnly Today = new(2026, 5, 2);
@@ -36,8 +36,8 @@ public sealed class SalesTests(ShopSilo silo)
     }
 
     /// <summary>
-    /// An order is finished behind its answer. When its activation ends meanwhile, as it does when a silo leaves, its reminder has to do it again: what
-    /// would be taken for a hub that is away would be missing for good.
+    /// An order is finished after its response. If the activation ends meanwhile, as when a silo leaves, the reminder must redo it.
+    /// Mistaking this for an unavailable hub would lose the sale for good.
     /// </summary>
     [Fact]
     public async Task ConfirmedOrder_ToldByAnActivationThatHasEnded_IsNotTakenForTold()
@@ -49,9 +49,7 @@ public sealed class SalesTests(ShopSilo silo)
         await Assert.ThrowsAsync<ObjectDisposedException>(() => orders.TellAsync("o1", Today, []));
     }
 
-    /// <summary>
-    /// The first of the shop's streams does not exist here, so that this also shows an order that is told to the next one.
-    /// </summary>
+    /// <summary>The shop's first stream provider does not exist here, so this also covers the fallback to the next.</summary>
     [Fact]
     public async Task ConfirmedOrder_WhoseCountWasStoredWithoutAnAnswer_IsCountedOnce()
     {

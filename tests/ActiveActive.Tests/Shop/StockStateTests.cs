@@ -43,7 +43,7 @@ public sealed class StockStateTests
         });
     }
 
-    /// <summary>Bytes as first stored; they stay readable for good.</summary>
+    /// <summary>The first stored format, which must stay readable.</summary>
     [Fact]
     public void State_CapturedBytes_AreReadAndWrittenTheSame()
     {

@@ -5,8 +5,8 @@ using Orleans.Storage;
 namespace ActiveActive.Tests.Shop;
 
 /// <summary>
-/// Grain storage in memory with ETags and faults to order. Keeps the bytes of the silo's serializer, so that nothing is shared by reference
-/// and every state of the shop passes through its stored form.
+/// In-memory grain storage with ETags and injectable faults. It keeps serialized bytes, so that nothing is shared by reference and every
+/// shop state passes through its stored form.
 /// </summary>
 public sealed class VolatileGrainStorage : IGrainStorage
 {
@@ -19,16 +19,16 @@ public sealed class VolatileGrainStorage : IGrainStorage
     private readonly StateSerializer _serializer = new(4 * 1024 * 1024);
     private int _etags;
 
-    /// <summary>How many writes of that state of that grain key there were.</summary>
+    /// <summary>The number of writes of this state and key.</summary>
     public int WritesOf(string stateName, string key) => _writes.GetValueOrDefault($"{stateName}/{key}");
 
     /// <summary>How many writes there were, of anything.</summary>
     public int Writes => _writes.Values.Sum();
 
-    /// <summary>The next write of that state to that grain key meets this fault; several are met in turn.</summary>
+    /// <summary>Injects a fault into the next write of this state and key; several faults queue up.</summary>
     public void Arm(string stateName, string key, WriteFault fault) => _faults.GetOrAdd($"{stateName}/{key}", _ => new()).Enqueue(fault);
 
-    /// <summary>The next write of that state to that grain key begins and does not end until it is released.</summary>
+    /// <summary>Holds the next write of this state and key until it is released.</summary>
     public HeldWrite Hold(string stateName, string key) => _held[$"{stateName}/{key}"] = new HeldWrite();
 
     /// <summary>Lets the write arrive that was armed as <see cref="WriteFault.LostAndLate"/>.</summary>
@@ -38,7 +38,7 @@ public sealed class VolatileGrainStorage : IGrainStorage
         write();
     }
 
-    /// <summary>The next read of that state of that grain key fails.</summary>
+    /// <summary>Fails the next read of this state and key.</summary>
     public void ArmRead(string stateName, string key) => _unreadable[$"{stateName}/{key}"] = 0;
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
@@ -122,7 +122,7 @@ public enum WriteFault
     /// <summary>It is refused before it is sent: known not applied.</summary>
     NotSent,
 
-    /// <summary>It is never applied, and nobody says so.</summary>
+    /// <summary>It is not applied, and the caller gets no reply.</summary>
     Lost,
 
     /// <summary>
@@ -130,6 +130,6 @@ public enum WriteFault
     /// </summary>
     LostAndLate,
 
-    /// <summary>It is applied, and nobody says so.</summary>
+    /// <summary>It is applied, and the caller gets no reply.</summary>
     AppliedUnconfirmed,
 }

@@ -57,7 +57,7 @@ public sealed class ConnectionGateTests : IDisposable
 
         await connection.ArriveAsync(2);
 
-        // The pipe continues its reader on the writer's thread: what was going to come through has come.
+        // The pipe resumes its reader on the writer's thread, so anything that would pass has passed.
         Assert.False(receiving.IsCompleted);
         _gate.Set(ConnectionFault.Open, TimeSpan.Zero);
         Assert.Equal(2, await receiving.WaitAsync(Deadline));
@@ -106,7 +106,7 @@ public sealed class ConnectionGateTests : IDisposable
         Assert.Equal(ConnectionFault.Open, _gate.Current.Fault);
     }
 
-    /// <summary>A connection through the gate, with both its ends in hand.</summary>
+    /// <summary>A connection through the gate, with access to both ends.</summary>
     private sealed class Connection : IAsyncDisposable
     {
         private readonly DefaultConnectionContext _context;

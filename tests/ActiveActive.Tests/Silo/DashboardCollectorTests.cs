@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>What the Orleans dashboard shows of a silo is collected while somebody looks, and at no other time.</summary>
+/// <summary>Orleans dashboard data is collected only while somebody is watching.</summary>
 public sealed class DashboardCollectorTests
 {
     [Fact]

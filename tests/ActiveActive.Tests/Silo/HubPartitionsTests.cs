@@ -3,9 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>
-/// A hub for events of the application that has more partitions than are set: what lies in the others nobody would ever hear of.
-/// </summary>
+/// <summary>An application hub with more partitions than configured: events in the extra ones would never be read.</summary>
 public sealed class HubPartitionsTests
 {
     private static readonly StreamsSection Section = new() { Hub = "events", Partitions = 4 };
@@ -26,7 +24,7 @@ public sealed class HubPartitionsTests
         Assert.StartsWith("Streams:Partitions = '4': the hub 'events' of site b has 8 partitions", refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Without the hub a silo starts as it always did, and learns of it later.</summary>
+    /// <summary>A silo starts without the hub, and checks it later.</summary>
     [Fact]
     public async Task Hub_AwayAtTheStart_IsLookedAtWhenItIsBack()
     {

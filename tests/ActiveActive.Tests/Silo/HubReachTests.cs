@@ -5,7 +5,7 @@ using Confluent.Kafka;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>What clients of a hub are told of section <c>Replication:Hubs:{site}</c>. Nobody is asked for a token here.</summary>
+/// <summary>How section <c>Replication:Hubs:{site}</c> configures hub clients. No token is requested here.</summary>
 public sealed class HubReachTests
 {
     [Theory]

@@ -5,9 +5,7 @@ using Orleans.Configuration;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>
-/// What Orleans expects of a membership table, asked through its own provider; every database the silo supports passes it.
-/// </summary>
+/// <summary>What Orleans expects of a membership table, tested through its own provider against every supported database.</summary>
 public abstract class MembershipConformance
 {
     private static readonly DateTime Start = new(2026, 1, 2, 3, 4, 5, 600, DateTimeKind.Utc);

@@ -3,7 +3,7 @@ using ActiveActive.Operations;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>An application whose silos are listed where it says, and in no database of ours.</summary>
+/// <summary>An application with its own membership provider instead of our database.</summary>
 public sealed class OtherMembershipTests : IDisposable
 {
     private readonly TestSilo _silo = new();

@@ -39,7 +39,7 @@ public sealed class OwnApplicationTests : IAsyncLifetime
     {
         Assert.Equal("hello", await _http.GetStringAsync($"{_own}/hello", TestContext.Current.CancellationToken));
         Assert.Equal("hello", await _http.GetStringAsync($"{_silo.OperationsUrl}/hello", TestContext.Current.CancellationToken));
-        // Otherwise the server warns that it passes over an address on which it listens.
+        // Otherwise the server warns that it overrides an address it listens on.
         Assert.Equal("", _app.Configuration["urls"]);
     }
 

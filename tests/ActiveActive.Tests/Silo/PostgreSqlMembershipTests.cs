@@ -26,7 +26,7 @@ public sealed class PostgreSqlMembershipTests(
         await ApplyAsync(new NpgsqlConnectionStringBuilder(_connectionString) { Username = "silo" }.ConnectionString);
     }
 
-    /// <summary>An application that moves in may go on with the database that it has.</summary>
+    /// <summary>A migrating application may keep its existing database.</summary>
     [Fact]
     public async Task Schema_DatabaseHasTheStatesOfGrains_AddsItsQueriesToTheirs()
     {
@@ -65,7 +65,7 @@ public sealed class PostgreSqlMembershipTests(
         return await command.ExecuteScalarAsync(TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Without patience: what is refused once stays refused.</summary>
+    /// <summary>No retries: a refusal is final.</summary>
     private static Task ApplyAsync(string connectionString) =>
         new MembershipSchema(
             MembershipDialect.Create(MembershipDialect.PostgreSql, connectionString), TimeProvider.System,

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>A PostgreSQL server of this test's own, from installed binaries; skips its tests, saying why, where there are none.</summary>
+/// <summary>A private PostgreSQL server, from installed binaries. Skips its tests with a reason if there are none.</summary>
 public sealed class PrivatePostgreSql : IAsyncLifetime
 {
     private string? _binaries;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>A redis-server of this test's own; skips its tests, saying why, where it is not installed.</summary>
+/// <summary>A private redis-server. Skips its tests with a reason if it is not installed.</summary>
 public sealed class PrivateRedis : IAsyncLifetime
 {
     private Process? _server;

@@ -47,7 +47,7 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
         Assert.Contains("Arbiter:Kind", unowned.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>As behind the published ports of a container, whose host has the address that others know.</summary>
+    /// <summary>As behind a container's published ports, where others know the host's address.</summary>
     [Fact]
     public async Task Silo_ReachedUnderAnotherAddressThanItsOwn_TellsThatOneAndListensOnItsOwn()
     {
@@ -62,7 +62,7 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
         await Assert.ThrowsAsync<SocketException>(() => known.ConnectAsync(IPAddress.Parse("127.77.0.1"), port));
     }
 
-    /// <summary>What a store did wrong is told from silo to silo in its own words.</summary>
+    /// <summary>A store's error travels between silos with its original message.</summary>
     [Fact]
     public async Task Failure_OfTheStoresClient_ReachesOtherSilos()
     {
@@ -95,7 +95,7 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
         Assert.Equal(expected, app.Services.GetService<IArbiter>()?.GetType());
     }
 
-    /// <summary>Grains of an application need its services, and are told of by name when nobody registered one.</summary>
+    /// <summary>Grains get their application's services; a missing one is reported by name.</summary>
     [Fact]
     public async Task Grain_NeedsAServiceOfItsApplication_GetsWhatWasRegistered()
     {
@@ -117,8 +117,8 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
     private static MissingServices Missing(SiloHost host) => ActivatorUtilities.CreateInstance<MissingServices>(host.App.Services);
 
     /// <summary>
-    /// Orleans has two more settings, by which it keeps the rows for an hour or for a moment. Less than is good for them was legal in the first
-    /// releases, and is no reason for a silo not to start.
+    /// Two more Orleans settings would keep the rows for an hour, or hardly at all. The first releases allowed values that are too short,
+    /// so those must not stop a silo from starting.
     /// </summary>
     [Theory]
     [InlineData("00:30:00", 30)]
@@ -286,8 +286,8 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
     }
 
     /// <summary>
-    /// S5: a store that refuses before it looks at a command has not carried it out. It is made busy here by a script that does not end;
-    /// one that reads its log at start answers in the same way.
+    /// S5: a store that refuses before reading a command has not run it. Here an endless script keeps it busy; a store loading its log
+    /// refuses the same way.
     /// </summary>
     [Fact]
     public async Task Silo_StoreRefusesAtTheDoor_SaysThatNothingWasApplied()

@@ -2,7 +2,7 @@ using ActiveActive.Silo;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>State that splits is told of when the silo starts, and told of once.</summary>
+/// <summary>Site-local state is reported once, when the silo starts.</summary>
 public sealed class SiteLocalStatesTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using Orleans.Storage;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>G9 for grain state in the site's store: what a grain is told through a provider that wraps every failure.</summary>
+/// <summary>G9 for grain state in the site's store: the errors a grain sees through a provider that wraps every failure.</summary>
 public sealed class StateClassStorageTests
 {
     private static readonly GrainId Grain = GrainId.Create("note", "tea");
@@ -46,7 +46,7 @@ public sealed class StateClassStorageTests
         await Assert.ThrowsAsync<TimeoutException>(() => _storage.WriteStateAsync("note", Grain, new Holder<Measure> { State = new() }));
     }
 
-    /// <summary>A member of newer code goes on with the state that takes the place of the one that was read.</summary>
+    /// <summary>A member known only to newer code carries over to the state that replaces the one read.</summary>
     [Fact]
     public async Task Write_OfACopyOfWhatWasRead_KeepsWhatTheClassDoesNotHave()
     {

@@ -34,7 +34,7 @@ internal sealed class TestSilo : IDisposable
         };
     }
 
-    /// <summary>For a store that answers: what ends a call to it early would be a busy machine.</summary>
+    /// <summary>Long timeouts, for a working store: only a busy machine could cut a call short.</summary>
     public TestSilo WithPatience()
     {
         (_settings["Store:CommandTimeout"], _settings["Silo:ResponseTimeout"]) = ("1m", "5m");

@@ -3,8 +3,8 @@ using ActiveActive.Simulation.Replicated;
 namespace ActiveActive.Tests.Simulation;
 
 /// <summary>
-/// Replicated state under simulated faults: G1 to G7 as invariants. The long runs are the simulation's own command; here are few schedules,
-/// and the proof that it can fail.
+/// Replicated state under simulated faults, with G1 to G7 as invariants. Runs a few schedules and the mutants; use the simulation's
+/// command for long runs.
 /// </summary>
 public sealed class ReplicatedSimulationTests
 {
@@ -32,10 +32,7 @@ public sealed class ReplicatedSimulationTests
         Assert.InRange(results.Sum(r => r.Incarnations), 20, int.MaxValue);
     }
 
-    /// <summary>
-    /// What is known to be missing is repaired without waiting for the next comparison that has no cause. The mistakes below are looked for
-    /// like this.
-    /// </summary>
+    /// <summary>Known gaps are repaired without periodic anti-entropy. The mutants below run in this mode.</summary>
     [Fact]
     public void Run_SitesCompareOnlyForACause_BreaksNoInvariant() =>
         Assert.All(Enumerable.Range(1, 8),
@@ -65,12 +62,12 @@ public sealed class ReplicatedSimulationTests
             [.. Enumerable.Range(1, 12).Select(seed => ReplicatedSimulation.Run(new ReplicatedOptions(seed) { Memory = true }))];
 
         Assert.All(results, r => Assert.True(r.Violation is null, $"seed {r.Seed}: {r.Violation}"));
-        // Some were behind, or nothing was proven.
+        // Some reads were stale, or the test proves nothing.
         Assert.InRange(results.Sum(r => r.Reads.All), 1_000, int.MaxValue);
         Assert.InRange(results.Sum(r => r.Reads.Old), 20, int.MaxValue);
     }
 
-    /// <summary>Schedules that showed a mistake once.</summary>
+    /// <summary>Seeds that once exposed a bug.</summary>
     [Theory]
     [InlineData(10, "what a site had shipped before its store lost something came back to it only by chance")]
     [InlineData(175, "two activations wrote the same bytes, and both took the one write for theirs")]
@@ -84,9 +81,7 @@ public sealed class ReplicatedSimulationTests
         Assert.True(result.Violation is null, $"{mistake}: {result.Violation}");
     }
 
-    /// <summary>
-    /// Each begins with the first schedule that finds it today; those behind it are for the day on which schedules change.
-    /// </summary>
+    /// <summary>Each starts at the first seed that kills it today; later seeds are a fallback for when schedules change.</summary>
     public static TheoryData<ReplicatedMutant, int, int> Mutants { get; } = new()
     {
         { ReplicatedMutant.OutboxAfterState, 12, 20 },

@@ -3,8 +3,8 @@ using ActiveActive.Simulation.Strong;
 namespace ActiveActive.Tests.Simulation;
 
 /// <summary>
-/// The protocol of strong state under simulated faults: S1 to S7 as invariants I1 to I10. The long runs are the simulation's own command;
-/// here are few schedules, and the proof that it can fail.
+/// Strong state under simulated faults, with S1 to S7 as invariants I1 to I10. Runs a few schedules and the mutants; use the simulation's
+/// command for long runs.
 /// </summary>
 public sealed class StrongSimulationTests
 {
@@ -34,7 +34,7 @@ public sealed class StrongSimulationTests
         Assert.InRange(results.Sum(r => r.Acknowledged), 6_000, int.MaxValue);
     }
 
-    /// <summary>S7: both sites reach the arbiter, so nobody has a reason to take anything over.</summary>
+    /// <summary>S7: both sites reach the arbiter, so there is no reason for a takeover.</summary>
     [Fact]
     public void Run_OnlyTheSiteLinkFails_NoGroupChangesItsHolder()
     {
@@ -48,9 +48,7 @@ public sealed class StrongSimulationTests
         }
     }
 
-    /// <summary>
-    /// What a dead holder left in one store alone is in the way of the next one's writes, of which several are under way.
-    /// </summary>
+    /// <summary>An entry that a dead holder left in only one store conflicts with the next holder's pipelined writes.</summary>
     [Fact]
     public void Run_OnlyWritesAreTorn_BreaksNoInvariant()
     {
@@ -61,7 +59,7 @@ public sealed class StrongSimulationTests
         }
     }
 
-    /// <summary>F3, S3: whoever wakes has been succeeded, does not know it yet, and writes.</summary>
+    /// <summary>F3, S3: a holder wakes up after being replaced, and writes before it finds out.</summary>
     [Fact]
     public void Run_OnlyHoldersSleep_BreaksNoInvariant()
     {
@@ -72,7 +70,7 @@ public sealed class StrongSimulationTests
         }
     }
 
-    /// <summary>Sites come and go, and each keeps its groups until somebody says that it is lost. Then all is well again.</summary>
+    /// <summary>Sites come and go, and each keeps its groups until an operator declares it lost. Then everything recovers.</summary>
     [Fact]
     public void Run_OperatorsKeepTheDecision_NothingIsTakenOverFromTheOtherSite()
     {
@@ -87,7 +85,7 @@ public sealed class StrongSimulationTests
 
     private static StrongOptions Torn(int seed, Mutant mutant) => new(seed, mutant) { OnlyWritesAreTorn = true, Groups = 1, Clients = 8 };
 
-    /// <summary>What the stores promise even when the arbiter does not keep its word: S3.</summary>
+    /// <summary>S3 holds at the stores even when the arbiter loses data.</summary>
     [Fact]
     public void Run_ArbiterForgets_StoresStillTakeOneHolderPerEpoch()
     {
@@ -121,9 +119,7 @@ public sealed class StrongSimulationTests
         { Mutant.TakeOverUnasked, 20 },
     };
 
-    /// <summary>
-    /// Every known mistake turns the simulation red within a bounded number of schedules, and by an invariant, not by a crash.
-    /// </summary>
+    /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>
     [Theory]
     [MemberData(nameof(Mutants))]
     public void Run_PlantedMistake_IsFound(Mutant mutant, int schedules)

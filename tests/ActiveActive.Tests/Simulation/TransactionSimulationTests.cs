@@ -31,7 +31,7 @@ public sealed class TransactionSimulationTests
     {
         var isOfWaiting = mutant == TransactionMutant.NobodyWounds;
 
-        // A mistake against safety has to show as that, and not as something that is left over.
+        // A safety mutant must fail as a safety violation, not as leftover work.
         Assert.Contains(
             Enumerable.Range(1, 2_000),
             seed => TransactionSimulation.Run(new(seed, mutant) { IsCalm = isOfWaiting }).Violation is { } violation

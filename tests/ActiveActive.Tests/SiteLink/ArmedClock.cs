@@ -4,8 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActiveActive.Tests.SiteLink;
 
 /// <summary>
-/// A simulated clock that tells when somebody has begun to wait on it, and for how long, so that a test moves time only after the wait is
-/// armed.
+/// A fake clock that reports each new timer and its duration, so that a test advances time only after the wait is armed.
 /// </summary>
 internal sealed class ArmedClock : FakeTimeProvider
 {
@@ -22,7 +21,7 @@ internal sealed class ArmedClock : FakeTimeProvider
         return timer;
     }
 
-    /// <summary>Completes once for every wait of at most so long that began.</summary>
+    /// <summary>Completes once per armed timer of at most this duration.</summary>
     public async Task ArmedAsync(TimeSpan longest)
     {
         try
@@ -38,7 +37,7 @@ internal sealed class ArmedClock : FakeTimeProvider
         }
     }
 
-    /// <summary>Moves time to the end of every wait of at most so long, as soon as it has begun, until a task completes.</summary>
+    /// <summary>Fires every timer of at most this duration as soon as it is armed, until the task completes.</summary>
     public async Task PassUntilAsync(Task done, TimeSpan longest)
     {
         while (await Task.WhenAny(done, _armed.Reader.WaitToReadAsync().AsTask()) != done)

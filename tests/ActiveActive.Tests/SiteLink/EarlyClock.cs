@@ -2,9 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.SiteLink;
 
-/// <summary>
-/// A simulated clock whose timers come a little early, as those of the system do: they go by a coarser clock than the one that is read.
-/// </summary>
+/// <summary>A fake clock whose timers fire slightly early, like system timers, which run on a coarser clock.</summary>
 internal sealed class EarlyClock(DateTimeOffset start) : FakeTimeProvider(start)
 {
     public static readonly TimeSpan Early = TimeSpan.FromMilliseconds(4);

@@ -2,7 +2,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Tests.SiteLink;
 
-/// <summary>X1: who may speak, decided on what is proven and what is claimed.</summary>
+/// <summary>X1: admission, decided from what a peer proves and what it claims.</summary>
 public sealed class LinkAdmissionTests
 {
     private static readonly SiteId A = SiteId.Parse("a");

@@ -2,7 +2,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Tests.SiteLink;
 
-/// <summary>Records what a link says, and lets a test wait for the first event of a kind, past ones included.</summary>
+/// <summary>Records a link's events, and lets a test wait for the first of a kind, including past ones.</summary>
 internal sealed class LinkEvents
 {
     private readonly List<SiteLinkEvent> _seen = [];

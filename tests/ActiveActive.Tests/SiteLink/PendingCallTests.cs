@@ -6,12 +6,10 @@ using static ActiveActive.Tests.SiteLink.LinkHost;
 
 namespace ActiveActive.Tests.SiteLink;
 
-/// <summary>Calls use pooled objects: what is meant for one call must not reach the next one that uses its object.</summary>
+/// <summary>Calls use pooled objects: nothing meant for one call may reach the next user of its object.</summary>
 public sealed class PendingCallTests
 {
-    /// <summary>
-    /// The system's timers come some milliseconds early. A call without an answer must end all the same, and its handler with it.
-    /// </summary>
+    /// <summary>System timers fire a few milliseconds early. An unanswered call must still time out, and its handler with it.</summary>
     [Fact]
     public async Task Timeout_TimersAreEarly_EndsTheCallAndItsHandler()
     {
@@ -64,8 +62,8 @@ public sealed class PendingCallTests
     }
 
     /// <summary>
-    /// The timer finds a call overdue while that call ends otherwise and its object begins the next one. Who gets the object's lock after
-    /// the look is up to the machine: many rounds are played, in which others want it as badly as can be.
+    /// The timer finds a call overdue just as it completes and its object is reused. Who gets the lock next is up to the scheduler, so the
+    /// test runs many rounds under heavy contention.
     /// </summary>
     [Fact]
     public async Task Timeout_CallEndsMeanwhileAndItsObjectIsUsedAgain_LeavesTheNextCallAlone()
@@ -87,8 +85,7 @@ public sealed class PendingCallTests
             var call = clock.Call!;
             ValueTask next = default;
             using var trying = new ManualResetEventSlim();
-            // Having to wake this one keeps the timer's thread for a moment each time it has let go of the lock. The other one does not
-            // sleep, and is there first.
+            // Waking this thread delays the timer's thread after each unlock. The other thread spins, and gets there first.
             var sleeper = new Thread(() =>
             {
                 Monitor.Enter(call);
@@ -125,7 +122,7 @@ public sealed class PendingCallTests
             peer.CallAsync("test", new byte[1], new ArrayBufferWriter<byte>(), deadline, cancel);
     }
 
-    /// <summary>A request that keeps the one writer of its connection until the test lets it go on.</summary>
+    /// <summary>A request that blocks its connection's only writer until the test releases it.</summary>
     private sealed class SlowRequest : MemoryManager<byte>
     {
         private readonly TaskCompletionSource _reading = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -153,7 +150,7 @@ public sealed class PendingCallTests
         protected override void Dispose(bool disposing) => _goOn.Dispose();
     }
 
-    /// <summary>Knows the pooled object by its timer, and tells once when somebody who holds its lock looks at the time.</summary>
+    /// <summary>Finds the pooled object by its timer, and signals once when a thread holding its lock reads the time.</summary>
     private sealed class LookedAtClock(DateTimeOffset start) : FakeTimeProvider(start)
     {
         private Action? _look;

@@ -7,7 +7,7 @@ namespace ActiveActive.Tests.SiteLink;
 /// <summary>Losing and finding the other site: fail-over between endpoints, silence, planned stops.</summary>
 public sealed class SiteLinkConnectionTests
 {
-    /// <summary>Between two attempts to connect. An attempt may take longer: while it is under way time stands still.</summary>
+    /// <summary>The longest pause between connection attempts. An attempt may take longer; the clock is frozen during it.</summary>
     private static readonly TimeSpan LongestPause = new SiteLinkOptions().ReconnectMaxDelay;
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class SiteLinkConnectionTests
         Assert.Equal(2, pair.Peer.Status.Connections);
     }
 
-    /// <summary>A ping may queue behind many requests. Answers show as well that the other end lives.</summary>
+    /// <summary>A ping may queue behind many requests. Replies also prove that the peer is alive.</summary>
     [Fact]
     public async Task Connection_PingIsStuckWhileAnswersCome_IsKeptUntilTheyEnd()
     {

@@ -24,7 +24,7 @@ public sealed class SiteLinkPartitionTests
         pair.Clock.Advance(TimeSpan.FromMilliseconds(500));
         var failure = await Assert.ThrowsAsync<SiteLinkException>(() => call.WaitAsync(Limit));
 
-        // A cut network does not say whether the request arrived: neither does a cut on command.
+        // A real cut does not reveal whether the request arrived, and neither does an injected one.
         Assert.Equal((SiteLinkError.DeadlineExceeded, CallOutcome.Unknown), (failure.Error, failure.Outcome));
         Assert.Empty(handler.Seen);
         pair.Dialling.Faults.HealAll();

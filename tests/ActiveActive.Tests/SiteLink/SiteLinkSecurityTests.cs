@@ -6,7 +6,7 @@ using static ActiveActive.Tests.SiteLink.LinkHost;
 
 namespace ActiveActive.Tests.SiteLink;
 
-/// <summary>X1 under F29: who is not the peer it claims to be is refused and logged, and nothing it sent reaches a handler.</summary>
+/// <summary>X1 under F29: an impostor is refused and logged, and nothing it sent reaches a handler.</summary>
 public sealed class SiteLinkSecurityTests
 {
     private readonly string _folder = TestFolder.Create();
@@ -168,7 +168,7 @@ public sealed class SiteLinkSecurityTests
         Assert.Equal(1, (await pair.Peer.CallAsync("sitelink.echo", new byte[1], Deadline)).Length);
     }
 
-    /// <summary>As in a volume of Kubernetes: names lead through one link to a folder, and only that link is replaced.</summary>
+    /// <summary>As in a Kubernetes volume: the paths go through one symlink, and only that link is replaced.</summary>
     [Fact]
     public async Task Certificates_ReplacedBehindALink_AreTakenUp()
     {

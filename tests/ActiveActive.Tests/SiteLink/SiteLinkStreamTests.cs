@@ -169,8 +169,8 @@ public sealed class SiteLinkStreamTests
     }
 
     /// <summary>
-    /// Waits until a count has grown and then stayed the same for a while. On a machine so slow that it only seems to, the test sees less
-    /// of the growth than there would be, and fails no sooner.
+    /// Waits until a count has grown and then stayed flat for a while. If a slow machine only makes it look flat, the test sees less
+    /// growth, which cannot make it fail.
     /// </summary>
     private static async Task StandingStillAsync(Func<int> count)
     {

@@ -3,7 +3,7 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Tests.SiteLink;
 
-/// <summary>A call handler that answers one call for each turn the test gives.</summary>
+/// <summary>A call handler that answers one call each time the test lets it.</summary>
 internal sealed class TurnstileHandler : ISiteLinkHandler, IDisposable
 {
     /// <summary>Released once for every call that has come.</summary>

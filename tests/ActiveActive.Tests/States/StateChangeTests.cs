@@ -66,7 +66,7 @@ public sealed class StateChangeTests
         Assert.Equal((OperationId.Parse("op-1"), default), (read["a"], read["b"]));
     }
 
-    /// <summary>Older code wrote what can be seen of a number, and not the number.</summary>
+    /// <summary>Older code wrote a number's public properties instead of its value.</summary>
     [Fact]
     public void TypeThatOlderCodeLost_IsReadAsItReadIt() =>
         Assert.Equal((0, default),

@@ -13,7 +13,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.States;
 
-/// <summary>G9: what a state class holds after a write it holds after a load, or it is refused before.</summary>
+/// <summary>G9: a state class loads exactly what was written, or the write is refused.</summary>
 public sealed class StateMemberTests
 {
     private static readonly StateCodec Codec = new();

@@ -9,7 +9,7 @@ public sealed class StateRefusalTests
 {
     private static readonly StateCodec Codec = new();
 
-    /// <summary>What a type alone tells, when the silo starts.</summary>
+    /// <summary>Problems detected from the type alone, at silo startup.</summary>
     [Theory]
     [InlineData(typeof(Box<IShape>), "Value", "[JsonDerivedType(typeof(…), \"a name\")]")]
     [InlineData(typeof(Box<List<AbstractShape>>), "Value[]", "[JsonDerivedType(typeof(…), \"a name\")]")]
@@ -39,7 +39,7 @@ public sealed class StateRefusalTests
         Assert.Contains(remedy, problem, StringComparison.Ordinal);
     }
 
-    /// <summary>What the value decides, with each write.</summary>
+    /// <summary>Problems detected from the value, on each write.</summary>
     public static TheoryData<string, Action, string> Values => new()
     {
         { "NaN", () => Codec.Write(new Box<double> { Value = double.NaN }),

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace ActiveActive.Tests.Store;
 
-/// <summary>One address that leads to one server after the other, as a name or a virtual address does that follows a master.</summary>
+/// <summary>One address that moves between servers, like a DNS name or virtual IP that follows a master.</summary>
 internal sealed class MovingAddress : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

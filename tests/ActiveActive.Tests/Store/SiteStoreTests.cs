@@ -7,7 +7,7 @@ using StackExchange.Redis;
 namespace ActiveActive.Tests.Store;
 
 /// <summary>
-/// Grain state of a whole silo while another server takes the place of its site's store, and what is shown of the way to the store.
+/// Grain state in a whole silo while its store is replaced by another server, and what is revealed about the store connection.
 /// </summary>
 public sealed class SiteStoreTests : IAsyncLifetime
 {
@@ -26,7 +26,7 @@ public sealed class SiteStoreTests : IAsyncLifetime
         await _second.DisposeAsync();
     }
 
-    /// <summary>The server before is well, and a replica now.</summary>
+    /// <summary>The old server is healthy, and now a replica.</summary>
     [Fact]
     public async Task Address_MovesAndOldConnectionsStayOpen_WritesGoOnAtTheOther()
     {

@@ -3,7 +3,9 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Store;
 
-/// <summary>How a store is reached, as people write it. What cannot be read is refused without a word of it: any may be a secret.</summary>
+/// <summary>
+/// Store connection strings as people write them. Invalid ones are refused without quoting them, since any part may be a secret.
+/// </summary>
 public sealed class StoreConnectionStringTests
 {
     [Theory]

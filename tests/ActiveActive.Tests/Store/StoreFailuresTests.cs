@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Store;
 
-/// <summary>S5: not applied is said only when it is known, and then it is said.</summary>
+/// <summary>S5: "not applied" is reported exactly when it is known.</summary>
 public sealed class StoreFailuresTests
 {
     [Theory]
@@ -25,7 +25,7 @@ public sealed class StoreFailuresTests
     [InlineData("NOPERM this user has no permissions to run the 'evalsha' command", CallOutcome.NotApplied)]
     [InlineData("NOPERM this user has no permissions to access one of the keys used as arguments", CallOutcome.NotApplied)]
     [InlineData("ERR Script killed by user with SCRIPT KILL... script: 1f, on @user_script:1.", CallOutcome.NotApplied)]
-    // In the middle of a script, which may have written: so says Redis, and so says Garnet.
+    // Errors in mid-script, which may have written already, as Redis and Garnet word them.
     [InlineData("ERR The user executing the script can't run this command or subcommand script: 1f, on @user_script:1.", CallOutcome.Unknown)]
     [InlineData("NOPERM this user has no permissions to run the command", CallOutcome.Unknown)]
     [InlineData("WRONGTYPE Operation against a key holding the wrong kind of value script: 1f, on @user_script:1.", CallOutcome.Unknown)]
@@ -35,7 +35,7 @@ public sealed class StoreFailuresTests
     public void ServerError_ByItsFirstWord_SaysWhatIsKnown(string answer, CallOutcome expected) =>
         Assert.Equal(expected, StoreFailures.OutcomeOf(new RedisServerException(answer)));
 
-    /// <summary>So the client library shows it when it happens in the middle of an answer.</summary>
+    /// <summary>How the client library reports a break in mid-reply.</summary>
     [Fact]
     public void Connection_BrokenAsTheSystemTellsIt_IsAFailureOfTheStore()
     {

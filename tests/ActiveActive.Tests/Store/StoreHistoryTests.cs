@@ -3,7 +3,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Store;
 
-/// <summary>F12, F13: the same process may have been another's replica meanwhile, and then it has that one's data.</summary>
+/// <summary>F12, F13: the same process may have been a replica in between, and then holds another server's data.</summary>
 public sealed class StoreHistoryTests
 {
     [Theory]
@@ -15,9 +15,7 @@ public sealed class StoreHistoryTests
     public void Continues_ByProcessAndHistory_TellsWhetherNothingCanBeMissing(string run, string history, bool isPromoted, bool expected) =>
         Assert.Equal(expected, Facts(run, history, isPromoted).Continues(Facts("run", "history", isPromoted: false)));
 
-    /// <summary>
-    /// A record that older code wrote names no history: then the process alone decides, and nothing begins anew for an upgrade.
-    /// </summary>
+    /// <summary>Older code recorded no history. Then only the process counts, so an upgrade starts no new incarnation.</summary>
     [Theory]
     [InlineData("history", "history", true, "life")]
     [InlineData("history", "another", false, "life")]

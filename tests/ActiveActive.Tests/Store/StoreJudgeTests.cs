@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace ActiveActive.Tests.Store;
 
-/// <summary>A store that hangs or refuses is known by what becomes of its writes, and nothing less takes a site out.</summary>
+/// <summary>A hung or refusing store is detected from its writes, and nothing weaker takes a site out.</summary>
 public sealed class StoreJudgeTests
 {
     private readonly StoreJudge _judge = new();
@@ -30,7 +30,7 @@ public sealed class StoreJudgeTests
     {
         for (var look = 0; look < 1_000; look++)
         {
-            // The one that is slow makes a doubt when nobody else writes, and the trial resolves it.
+            // With no other writes, the slow command raises a doubt, which the trial write resolves.
             _judge.Look(look % 2 == 0 ? Waiting : new(Answered: 1, Refused: 0, Unanswered: 1, StoreTrial.Taken));
             Assert.Equal(StoreFault.None, _judge.Fault);
         }
@@ -72,7 +72,7 @@ public sealed class StoreJudgeTests
         Assert.Equal(StoreJudge.IdleLooks + 1, looks);
     }
 
-    /// <summary>A store that stands still every few seconds keeps its site out for longer each time, up to half a minute.</summary>
+    /// <summary>A store that stalls every few seconds keeps its site out for longer each time, up to half a minute.</summary>
     [Fact]
     public void Store_FailsAgainAndAgain_ComesBackLater()
     {
@@ -93,7 +93,7 @@ public sealed class StoreJudgeTests
     public void Store_WhateverIsSeen_ChangesOnlyWithCause() => Gen.Int[0, 5].Array[1, 200].Sample(looks =>
         Assert.Null(Check(looks, (judge, look) => judge.Look(look))));
 
-    /// <summary>The check above finds a judge that counts what was not asked as silence, and one that is content with any answer.</summary>
+    /// <summary>The check above catches a judge that mistakes idleness for silence, and one that accepts any reply.</summary>
     [Fact]
     public void Check_OfAWrongJudge_Complains()
     {
@@ -110,7 +110,7 @@ public sealed class StoreJudgeTests
 
     private static StoreLook Taken => new(Answered: 1, Refused: 0, Unanswered: 0, StoreTrial.Taken);
 
-    /// <summary>Shows a judge a course of events, and says what it changed its mind about without a cause; null when nothing.</summary>
+    /// <summary>Replays events to a judge. Returns its first unjustified change of verdict, or null.</summary>
     private static string? Check(int[] looks, Func<StoreJudge, StoreLook, bool> tell)
     {
         var judge = new StoreJudge();

@@ -2,7 +2,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Store;
 
-/// <summary>Group commit: what queues while a script is in flight is the next one, within bounds, and each gets its own answer.</summary>
+/// <summary>Group commit: requests that queue during one script form the next, within limits, and each gets its own reply.</summary>
 public sealed class StoreLaneTests
 {
     private static readonly TimeSpan LastResort = TimeSpan.FromSeconds(60);

@@ -46,7 +46,7 @@ public sealed class StoreSettingsCheckTests
         Assert.Null(StoreSettingsCheck.Refusal(
             Facts(StoreServerKind.Redis, "appendonly=yes appendfsync=always maxmemory-policy=noeviction"), StoreDurability.PowerLoss));
 
-    /// <summary>F12: a redis-server that brings its scripts back with its log answers after a restart as if there had been none.</summary>
+    /// <summary>F12: a redis-server that restores its scripts from its log hides its restart.</summary>
     [Theory]
     [InlineData(StoreServerKind.Redis, "5.0.14", true)]
     [InlineData(StoreServerKind.Redis, "6.2.14", true)]

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Store;
 
-/// <summary>What a silo says of its site's store, by what becomes of writes to a real one.</summary>
+/// <summary>How a silo judges its store's health from writes to a real server.</summary>
 public sealed class StoreWatchTests : IAsyncLifetime
 {
     private readonly PrivateRedis _server = new();
@@ -66,7 +66,7 @@ public sealed class StoreWatchTests : IAsyncLifetime
         await UntilAsync("cannot be reached");
     }
 
-    /// <summary>As when the one that made it and the container that holds it both do.</summary>
+    /// <summary>As when both its creator and the container dispose of it.</summary>
     [Fact]
     public async Task Store_IsDisposedOfTwice_IsForgottenOnce()
     {

@@ -4,8 +4,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Tests.Stores;
 
 /// <summary>
-/// Makes requests to a group log: mostly what a holder would send next, often something late, repeated, from a rival, or with bytes that a
-/// careless script would trip over.
+/// Generates group log requests: mostly a holder's next step, but often late, repeated, from a rival, or with bytes that would trip a
+/// careless script.
 /// </summary>
 internal sealed class ArbitraryRequests(Random random, string incarnation)
 {
@@ -61,7 +61,7 @@ internal sealed class ArbitraryRequests(Random random, string incarnation)
     {
         if (repeats && place > model.Base && place <= model.Last && random.Next(20) > 0)
             return model.Entries[(int)(place - model.Base) - 1] with { Epoch = epoch };
-        // Within one epoch a place is only ever given to one operation: that is the holder's promise, and not for the store to check.
+        // Within an epoch, each position holds one operation. The holder guarantees that; the store does not check it.
         var body = new CommitBody($"grain/:\n{place % 3}", [], [], new byte[] { (byte)':', 0, 255, (byte)'\n', (byte)place }).Encode();
         return new LogEntry(epoch, place, OperationId.Parse($"{place}-{epoch.Value}-{(repeats ? "r" : "f")}"), body);
     }

@@ -6,8 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.Tests.Stores;
 
 /// <summary>
-/// S3: the script on each server that may be a store does what <see cref="GroupLog"/> says, request by request, and a kill takes nothing
-/// back.
+/// S3: on every supported server, the script matches <see cref="GroupLog"/> request by request, and a kill undoes nothing.
 /// </summary>
 public abstract class GroupLogConformance : StoreServerTests
 {
@@ -19,7 +18,7 @@ public abstract class GroupLogConformance : StoreServerTests
 
     private protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>Arbitrary requests, sensible and not, late and repeated: every answer and the whole content must be the model's.</summary>
+    /// <summary>Random requests, valid or not, late and repeated: every reply and the whole content must match the model.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -30,11 +29,11 @@ public abstract class GroupLogConformance : StoreServerTests
         var (difference, seen) = await CompareAsync(new GroupLogStore(connection, new StrongKeys("test")), seed, rounds: 40);
 
         Assert.Null(difference);
-        // The walk went everywhere: a status that never occurs was never compared.
+        // The walk reached every status: one that never occurs was never compared.
         Assert.Equal(Enum.GetValues<LogStatus>().Order(), seen.Order());
     }
 
-    /// <summary>Appends that travel together do what each would alone.</summary>
+    /// <summary>Batched appends behave as each would alone.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -129,8 +128,7 @@ public abstract class GroupLogConformance : StoreServerTests
     }
 
     /// <summary>
-    /// F12: whatever was under way to a store while it began another life, with its data or without, means the earlier one and comes too
-    /// late.
+    /// F12: requests in flight while a store starts a new incarnation, with or without its data, name the old one and are refused.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -158,7 +156,7 @@ public abstract class GroupLogConformance : StoreServerTests
         static (LogStatus Status, string Life) Told(LogReply reply) => (reply.Status, reply.StoreIncarnation);
     }
 
-    /// <summary>A store that began anew without its data has no log before somebody joins, whoever asks.</summary>
+    /// <summary>A store that restarted empty has no log until a join, whoever asks.</summary>
     [Fact]
     public async Task Execute_LogWasOnlyToldItsLife_TakesNothingBeforeAJoin()
     {
@@ -260,7 +258,7 @@ public abstract class GroupLogConformance : StoreServerTests
         Committed = after,
     };
 
-    /// <summary>The first join gives the log its life; an empty copy makes it a log to write to.</summary>
+    /// <summary>The first join sets the log's incarnation; an empty copy makes it writable.</summary>
     private protected static async Task CreateAsync(GroupLogStore store, GroupId group, GroupLog model)
     {
         foreach (var request in new[]

@@ -57,7 +57,7 @@ public abstract partial class ReplicatedStoreConformance
         Assert.Equal(7, (await again.ReadAsync(key)).Digest);
     }
 
-    /// <summary>Whoever finds the scripts loaded after a restart has not been told of it by any call.</summary>
+    /// <summary>A silo that finds the scripts already loaded gets no error that reveals the restart.</summary>
     [Fact]
     public async Task Digests_AnotherSiloMetTheRestart_AreThoseOfTheServerThatRunsForBoth()
     {
@@ -83,7 +83,7 @@ public abstract partial class ReplicatedStoreConformance
         await using var store = await ConnectAsync();
         var (grain, partition) = Grain("drifted");
         await store.CountDigestsAsync(partition);
-        // As a writer would leave it that believed another state to be there.
+        // As left by a writer that assumed a different previous state.
         await store.WriteAsync(partition, Write(store, grain, 0, "s", 1, null) with { DigestBefore = 5, Digest = 7 });
         Assert.Equal(2, (await store.ReadDigestsAsync(partition))!.Sum());
 

@@ -4,7 +4,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Stores;
 
-/// <summary>G1, G5: what replicated state asks of a store, on each server that may be one.</summary>
+/// <summary>G1, G5: what replicated state requires of a store, on every supported server.</summary>
 public abstract partial class ReplicatedStoreConformance : ReplicatedStoreTests
 {
     private protected ReplicatedStoreConformance(TestStore server) : base(server)
@@ -335,13 +335,13 @@ public abstract partial class ReplicatedStoreConformance : ReplicatedStoreTests
         Assert.Equal(GrainCommitStatus.NewIncarnation, commit.Status);
         Assert.Equal(GrainRecord.None, await other.ReadAsync(grain));
         Assert.Equal(other.Incarnation.Value, store.Incarnation.Value);
-        // What else was made for the old one is refused without another look at the server.
+        // Other requests for the old incarnation are refused without checking the server again.
         var looks = Minted;
         for (var i = 0; i < 3; i++) Assert.Equal(GrainCommitStatus.NewIncarnation, (await store.WriteAsync(partition, write)).Status);
         Assert.Equal(looks, Minted);
     }
 
-    /// <summary>Repeats while the client library is still reconnecting, which is known not to have sent anything.</summary>
+    /// <summary>Retries while the client library is reconnecting, when nothing can have been sent.</summary>
     private static async Task<T> UntilConnectedAsync<T>(Func<Task<T>> call)
     {
         var deadline = DateTime.UtcNow + LastResort.Limit;

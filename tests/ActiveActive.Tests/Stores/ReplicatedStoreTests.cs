@@ -13,7 +13,7 @@ public abstract class ReplicatedStoreTests : StoreServerTests
     {
     }
 
-    /// <summary>Names of incarnations drawn so far: one with each look at the server.</summary>
+    /// <summary>Incarnation names generated so far: one per server check.</summary>
     private protected int Minted => Volatile.Read(ref _minted);
 
     private protected ReplicatedKeys Keys { get; } = new("test");
@@ -21,7 +21,7 @@ public abstract class ReplicatedStoreTests : StoreServerTests
     /// <summary>Connects as one more silo would.</summary>
     private protected Task<ReplicatedStore> ConnectAsync(Action<ReplicatedStoreOptions>? configure = null)
     {
-        // Only its death is to end a call, and not a busy machine.
+        // Only the server's death may end a call, not a busy machine.
         var options = new ReplicatedStoreOptions
         {
             ServiceId = "test",

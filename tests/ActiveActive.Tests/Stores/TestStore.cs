@@ -3,9 +3,7 @@ namespace ActiveActive.Tests.Stores;
 /// <summary>A store's server that a test may end, and start again on the same data.</summary>
 internal abstract class TestStore : IAsyncDisposable
 {
-    /// <summary>
-    /// For the calls of tests that ask what the answer is, not whether it comes in time: a busy machine may take seconds for one flush.
-    /// </summary>
+    /// <summary>For tests of what the reply is, not how fast it comes: one flush can take seconds on a busy machine.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>How clients reach it.</summary>
@@ -19,10 +17,10 @@ internal abstract class TestStore : IAsyncDisposable
 
     public abstract Task StartAsync();
 
-    /// <summary>Makes it run with nothing in it, whatever the test before has left.</summary>
+    /// <summary>Starts it empty, whatever the previous test left.</summary>
     public abstract Task RenewAsync();
 
-    /// <summary>Ends it at once, as a power switch would.</summary>
+    /// <summary>Kills it, as in a power failure.</summary>
     public abstract Task KillAsync();
 
     /// <summary>Removes everything it had acknowledged. Only while it does not run.</summary>

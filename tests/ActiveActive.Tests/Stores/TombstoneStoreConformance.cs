@@ -6,7 +6,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Tests.Stores;
 
-/// <summary>G3, O1: what the collection of tombstones asks of a store, on each server that may be one.</summary>
+/// <summary>G3, O1: what tombstone collection requires of a store, on every supported server.</summary>
 public abstract class TombstoneStoreConformance : ReplicatedStoreTests
 {
     private protected TombstoneStoreConformance(TestStore server) : base(server)

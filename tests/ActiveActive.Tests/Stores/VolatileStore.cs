@@ -2,7 +2,7 @@ using ActiveActive.Store.InMemory;
 
 namespace ActiveActive.Tests.Stores;
 
-/// <summary>The store in memory, which tests run on: held to what is asked of every server.</summary>
+/// <summary>The in-memory store that tests run on, held to the same conformance suite as real servers.</summary>
 internal sealed class VolatileStore(VolatileRedis redis) : TestStore
 {
     public VolatileStore() : this(new VolatileRedis())

@@ -5,7 +5,7 @@ namespace ActiveActive.Tests.Strong;
 [Alias("test.IActingGrain")]
 public interface IActingGrain : IGrainWithStringKey
 {
-    /// <summary>Does something, and then fails with what says of itself that it was not applied.</summary>
+    /// <summary>Does some work, then throws an exception that claims "not applied".</summary>
     /// <param name="act">own: writes; strong, ordinary: has another grain write; read: has another grain read; nothing.</param>
     /// <param name="error">Type of the failure.</param>
     [Alias("Act")]

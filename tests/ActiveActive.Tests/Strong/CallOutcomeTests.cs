@@ -2,7 +2,7 @@ using static ActiveActive.Tests.Strong.StrongWorld;
 
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>S5: a call says that it was not applied only when no part of it can have been, wherever the failure comes from.</summary>
+/// <summary>S5: a call reports "not applied" only if no part of it can have been applied, wherever it failed.</summary>
 public sealed class CallOutcomeTests
 {
     [Fact]

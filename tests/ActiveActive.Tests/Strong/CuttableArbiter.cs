@@ -4,7 +4,7 @@ using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>One silo's way to the arbiter, which can be cut.</summary>
+/// <summary>One silo's connection to the arbiter, which a test can cut.</summary>
 internal sealed class CuttableArbiter(IArbiter arbiter) : IArbiter
 {
     /// <summary>Whether nothing gets through.</summary>

@@ -41,7 +41,7 @@ public sealed class GroupStoresTests
         }
     }
 
-    /// <summary>What is read for an attempt that is over may be ahead of what the other store has received.</summary>
+    /// <summary>Data read for an abandoned attempt may be ahead of what the other store has received.</summary>
     [Fact]
     public async Task Install_AttemptIsOver_InstallsNothing()
     {

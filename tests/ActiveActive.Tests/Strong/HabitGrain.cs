@@ -56,7 +56,7 @@ public sealed class HabitGrain([StrongState("habit")] IStrongState<Tally> state,
     /// <summary>Completes with the state after a one-way call, by key of the grain.</summary>
     public static ConcurrentDictionary<string, TaskCompletionSource<long>> Fired { get; } = new();
 
-    /// <summary>What slow calls wait for, after they have said that they do.</summary>
+    /// <summary>What slow calls wait for, after signalling that they have started.</summary>
     public static ConcurrentDictionary<string, (TaskCompletionSource Begun, TaskCompletionSource Go)> Gates { get; } = new();
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
@@ -114,7 +114,7 @@ public sealed class HabitGrain([StrongState("habit")] IStrongState<Tally> state,
     }
 }
 
-/// <summary>An exception as applications have them: nobody made a codec for it.</summary>
+/// <summary>A typical application exception, without a codec.</summary>
 public sealed class PriceGoneException(string message) : Exception(message);
 
 /// <summary>A result nobody made a codec for.</summary>

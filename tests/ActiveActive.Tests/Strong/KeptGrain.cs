@@ -23,7 +23,7 @@ public interface IKeptGrain : IGrainWithStringKey
     Task<string> GetAsync();
 }
 
-/// <summary>A grain whose state is a class as people write them.</summary>
+/// <summary>A grain whose state is an ordinary class.</summary>
 public sealed class KeptGrain([StrongState("kept")] IStrongState<KeptState> state) : Grain, IKeptGrain
 {
     public Task<string> WeighAsync(string item, double weight) => state.UpdateAsync(s => s.Weigh(item, weight));

@@ -94,7 +94,7 @@ public sealed class KeptStateTests
             + "stored: IShape is an interface", refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Older code remembered nothing of a tuple; its default values would be a wrong answer.</summary>
+    /// <summary>Older code stored nothing for a tuple result; returning default values would be wrong.</summary>
     [Fact]
     public void ResultOfOlderCode_ThatWasNotRemembered_IsNotMadeUp() =>
         Assert.Throws<FormatException>(() => new JsonStrongStateCodec().DecodeResult<(int, bool)>("\u0001\u0000\u0001{}"u8.ToArray()));
@@ -103,7 +103,7 @@ public sealed class KeptStateTests
         world[silo].Grains.GetGrain<IKeptGrain>(
             Enumerable.Range(0, 10_000).Select(i => $"k{i}").First(k => world.ServerOf(world.GroupOf<IKeptGrain>(k))?.Name == silo));
 
-    /// <summary>That of code in which the class has schema 2.</summary>
+    /// <summary>The codec of newer code, in which the class has schema 2.</summary>
     private sealed class NewerCodec : IStrongStateCodec
     {
         private readonly JsonStrongStateCodec _codec = new();

@@ -4,10 +4,10 @@ using static ActiveActive.Tests.Strong.StrongWorld;
 
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>What works with a grain of plain Orleans works with one that has strong state, also in the site that does not own it.</summary>
+/// <summary>Whatever works with a plain Orleans grain works with a strong one, even from the site that does not own it.</summary>
 public sealed class OrleansHabitsTests
 {
-    /// <summary>The call has ended, and is told as between two silos of one cluster.</summary>
+    /// <summary>The call has completed, and its error is reported as between two silos of one cluster.</summary>
     [Fact]
     public async Task Call_EndsWithWhatHasNoCodec_IsToldAsWithinACluster()
     {
@@ -74,7 +74,7 @@ public sealed class OrleansHabitsTests
         Assert.Equal(Enumerable.Range(0, 250).Select(i => $"{i}@a"), all);
     }
 
-    /// <summary>The one that subscribed hears it, wherever the subject is owned.</summary>
+    /// <summary>The subscriber is notified, whichever site owns the subject.</summary>
     [Theory]
     [InlineData("a-1")]
     [InlineData("b-1")]
@@ -124,7 +124,7 @@ public sealed class OrleansHabitsTests
         Assert.Equal("cancelled", await call.WaitAsync(Limit));
     }
 
-    /// <summary>A call may take as long as one within a cluster. A site that is gone is noticed all the same.</summary>
+    /// <summary>A cross-site call has the same timeout as a local one, but a dead site is noticed sooner.</summary>
     [Fact]
     public async Task Call_OtherSiteFallsSilentMeanwhile_IsUnknownLongBeforeItsLimit()
     {
@@ -140,7 +140,7 @@ public sealed class OrleansHabitsTests
         go.SetResult();
     }
 
-    /// <summary>S5, O1: results may be as large as states are, and what they take together is bounded.</summary>
+    /// <summary>S5, O1: results may be as large as states, and their total size is bounded.</summary>
     [Fact]
     public async Task Result_OfManyKilobytes_IsRememberedAndCountsForItsSize()
     {

@@ -75,7 +75,7 @@ public sealed class OwnershipChangeTests
         Assert.False(world["a-2"].Engine.Serves(held));
         Assert.Null(world["a-2"].Engine.Submit(held, OperationId.Parse("late"), new CommitBody("x", [], [], default).Encode()));
         await told.Task.WaitAsync(Limit); // the refusals are the clock's; the notice follows with the silo's next look at it
-        // S3: whatever it had still sent would have come to nothing.
+        // S3: anything it had still sent would have been fenced.
         var late = new StoreRequest(
             1, StoreRequestKind.Append, new Epoch(held.Token.Epoch), held.Token.Nonce)
         {
@@ -174,7 +174,7 @@ public sealed class OwnershipChangeTests
         Assert.Equal((B, "b-1"), (redirect.OwnerSite, redirect.OwnerSilo));
     }
 
-    /// <summary>A silo that stops in good order leaves its groups to the others of its site: one epoch on, no lease waited for.</summary>
+    /// <summary>A graceful stop hands the silo's groups to others in its site: the epoch advances, and no lease is waited out.</summary>
     [Fact]
     public async Task SiloStops_InGoodOrder_ItsGroupsAreHandedOver()
     {
@@ -187,7 +187,7 @@ public sealed class OwnershipChangeTests
         await world.UntilAsync("site a serves everything", () => world.Groups.All(g => world.ServerOf(g)?.Name == "a-1"));
         Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, StrongWorld.Patient.HolderSpan);
 
-        // One that was just on its way to a-2 when that stopped has gone back and forth.
+        // A group that was moving to a-2 as it stopped has gone there and back.
         foreach (var (group, epoch) in held) Assert.InRange(world.Record(group).Epoch.Value, epoch.Next.Value, epoch.Next.Value + 2);
     }
 
@@ -227,8 +227,7 @@ public sealed class OwnershipChangeTests
     }
 
     /// <summary>
-    /// F12: a store that lost everything is another life: out of the set even if nothing is written, and back only with a copy of
-    /// everything.
+    /// F12: a wiped store is a new incarnation: it leaves the set even without writes, and rejoins only with a full copy.
     /// </summary>
     [Fact]
     public async Task OtherStore_LosesItsDataWhileNothingIsWritten_ComesBackAsAnotherLifeWithACopy()

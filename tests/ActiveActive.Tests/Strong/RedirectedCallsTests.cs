@@ -32,7 +32,7 @@ public sealed class RedirectedCallsTests
     public Task Redirect_OfAnotherGroup_IsTheAnswer() =>
         AssertNotFollowedAsync(world => new(world.Groups.First(g => g != world.GroupOf("k")), A, "a-1", 1));
 
-    /// <summary>Who has no strong state pays nothing for it.</summary>
+    /// <summary>Grains without strong state pay nothing for it.</summary>
     [Fact]
     public async Task Reference_ToAnOrdinaryGrain_IsOrleansOwn()
     {

@@ -1,6 +1,6 @@
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>A caller that does what the failures say: again, where it is safe.</summary>
+/// <summary>A caller that retries when the failure says it is safe.</summary>
 internal static class Retry
 {
     /// <summary>Repeats an idempotent call until it is answered.</summary>

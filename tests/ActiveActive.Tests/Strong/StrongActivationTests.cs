@@ -7,7 +7,7 @@ using static ActiveActive.Tests.Strong.StrongWorld;
 
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>S1, S4: strong state can be used from the first line of the application's code on, which runs at the owner only.</summary>
+/// <summary>S1, S4: strong state is usable from the first line of grain code, which runs only at the owner.</summary>
 public sealed class StrongActivationTests
 {
     [Theory]
@@ -40,7 +40,7 @@ public sealed class StrongActivationTests
         Assert.Equal([A, B], SitesOf(key));
     }
 
-    /// <summary>What the activation calls is not the call that had it made.</summary>
+    /// <summary>Calls made during activation are distinct from the call that triggered it.</summary>
     [Fact]
     public async Task Activation_ByACallThatIsNotSentOn_ReachesGrainsOwnedElsewhere()
     {
@@ -54,7 +54,7 @@ public sealed class StrongActivationTests
         Assert.Equal(1, await GrainOf(world["b-1"], key).GetAsync().WaitAsync(Limit));
     }
 
-    /// <summary>The caller learns at once that nothing happened, and why; and the grain is there when the store is.</summary>
+    /// <summary>The caller learns at once that nothing happened, and why. The grain works once the store is back.</summary>
     [Fact]
     public async Task Activation_StoreIsAway_IsRefusedAsNotApplied()
     {
@@ -72,7 +72,7 @@ public sealed class StrongActivationTests
         Assert.StartsWith("cached 0, written 10", answer, StringComparison.Ordinal);
     }
 
-    /// <summary>What stands for grains in a silo that does not hold their group leaves, so that calls find the silo that does.</summary>
+    /// <summary>Relays in silos that do not hold the group deactivate, so that calls reach the holder.</summary>
     [Theory]
     [InlineData("a-1")]
     [InlineData("a-2")]
@@ -90,7 +90,7 @@ public sealed class StrongActivationTests
         await told.Task.WaitAsync(Limit);
     }
 
-    /// <summary>A caller may be faster than the news of the group, which a busy machine tells late.</summary>
+    /// <summary>On a busy machine, a call may arrive before the ownership update.</summary>
     [Fact]
     public async Task Relay_GroupIsHeldInItsOwnSilo_LeavesWithTheFirstCall()
     {
@@ -113,7 +113,7 @@ public sealed class StrongActivationTests
         }
     }
 
-    /// <summary>S3. A tick that is refused on its way would be the last one.</summary>
+    /// <summary>S3: refusing a tick before it runs would stop the timer.</summary>
     [Fact]
     public async Task TimerTick_StateCannotBeHadNow_RunsAndIsRefusedByTheState()
     {

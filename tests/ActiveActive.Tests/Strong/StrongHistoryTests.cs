@@ -9,7 +9,7 @@ using static ActiveActive.Tests.Strong.StrongWorld;
 namespace ActiveActive.Tests.Strong;
 
 /// <summary>
-/// S1, S2, S5: callers add and read while silos, stores, the link and the arbiter fail; what they saw has to be explained by one order.
+/// S1, S2, S5: clients add and read while silos, stores, the link and the arbiter fail. The history must be linearizable.
 /// </summary>
 public sealed class StrongHistoryTests
 {
@@ -50,7 +50,7 @@ public sealed class StrongHistoryTests
             + $"{history.Count(o => o.Outcome == RecordedOutcome.Unknown)} unknown");
     }
 
-    /// <summary>A caller that follows redirects, repeats what has an id, and records what it saw.</summary>
+    /// <summary>A client that follows redirects, retries operations that have an id, and records its results.</summary>
     private sealed class Client(StrongWorld world, int number, Random random, string[] keys, ConcurrentQueue<RecordedOperation> history)
     {
         private static readonly long Start = TimeProvider.System.GetTimestamp();
@@ -124,7 +124,7 @@ public sealed class StrongHistoryTests
         private static long Now() => TimeProvider.System.GetTimestamp() - Start;
     }
 
-    /// <summary>One fault after the other, sometimes two at a time; afterwards everything is well again.</summary>
+    /// <summary>Injects faults in sequence, sometimes two at a time, then heals everything.</summary>
     private sealed class Nemesis(StrongWorld world, Random random)
     {
         private volatile Func<ArbiterTransaction?, ArbiterFault>? _arbiterFault;
@@ -146,8 +146,8 @@ public sealed class StrongHistoryTests
         }
 
         /// <summary>
-        /// F9: the owners' site still has its callers and its store, and nothing else. What it answers until its lease ends must be at the
-        /// other site as well, which takes over meanwhile.
+        /// F9: the owners' site is isolated with its clients and store. Whatever it acknowledges until its lease expires must also be at
+        /// the other site, which takes over.
         /// </summary>
         private async Task IsolateOwnersSiteAsync()
         {
@@ -216,8 +216,8 @@ public sealed class StrongHistoryTests
         }
 
         /// <summary>
-        /// Site b's store comes back empty, and was never the only one that had something: that is an operator's case. So from before the
-        /// look at the records until nobody counts on what is lost, site a's store cannot leave a set, however slow the machine makes it.
+        /// Site b's store comes back empty. It must never have had the only copy, which would need an operator. So from before reading the
+        /// records until the lost store has left every set, site a's store cannot leave a set, however slow the machine.
         /// </summary>
         private async Task<Func<Task>> LoseStoreAsync()
         {

@@ -29,7 +29,7 @@ public sealed class StrongReminderTests
         Assert.InRange(TicksOf(key).Count, after, after + 1); // one may have been under way
     }
 
-    /// <summary>S9. Another reminder of the group tells when the new owner has looked.</summary>
+    /// <summary>S9: a second reminder in the group shows when the new owner has checked.</summary>
     [Fact]
     public async Task Reminder_OfAnHour_HandedOverAgainAndAgain_ComesOnce()
     {

@@ -63,11 +63,11 @@ internal sealed class StrongSilo : IAsyncDisposable
         {
             silo.UseLocalhostClustering(place.SiloPort, place.GatewayPort, primary, serviceId: "test", clusterId: place.Site.Value);
             silo.Configure<Orleans.Configuration.SiloOptions>(o => o.SiloName = place.Name);
-            // Outcomes are those of strong state, not of a machine too busy to answer in time.
+            // Outcomes must come from strong state, not from timeouts on a busy machine.
             silo.Configure<SiloMessagingOptions>(o => o.ResponseTimeout = o.SystemResponseTimeout = LastResort.Limit);
             silo.Configure<ClusterMembershipOptions>(o =>
             {
-                // One that dies here says so in the table. One that only seemed dead to another would end this process.
+                // A silo that dies here marks itself dead in the table. One wrongly declared dead would exit this process.
                 o.ProbeTimeout = o.MaxProbeTimeout = TimeSpan.FromSeconds(20);
                 o.DefunctSiloExpiration = TimeSpan.FromMinutes(5);
             });
@@ -79,7 +79,7 @@ internal sealed class StrongSilo : IAsyncDisposable
         return new StrongSilo(app, place.Site, place.Name, arbiter);
     }
 
-    /// <summary>Ends in good order.</summary>
+    /// <summary>Stops gracefully.</summary>
     public Task StopAsync() => _app.StopAsync();
 
     /// <summary>Ends without handing anything over.</summary>
@@ -91,7 +91,7 @@ internal sealed class StrongSilo : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Asked for.
+            // Expected: the token was cancelled.
         }
     }
 

@@ -7,13 +7,13 @@ namespace ActiveActive.Tests.Strong;
 /// <summary>The strong state of one activation, whose life is shorter than that of its group's hold.</summary>
 public sealed class StrongStateFacetTests
 {
-    /// <summary>What is told of the end of a hold is also what the hold keeps in memory until then.</summary>
+    /// <summary>A hold keeps everything in memory that subscribes to its end.</summary>
     [Fact]
     public async Task OwnershipLost_ActivationEndedBefore_IsToldToTheOthersOnly()
     {
         await using var world = await StrongWorld.StartAsync(silosAtA: 1);
         var (silo, grain) = (world["a-1"], GrainOf(world["a-1"], world.KeyAt("a-1")).GetGrainId());
-        // Told in reverse order: who ended would be told first.
+        // Notified in reverse order, so the ended activation would come first.
         var (alive, ended) = (Context.Of(grain), Context.Of(grain));
         foreach (var context in new[] { alive, ended })
         {

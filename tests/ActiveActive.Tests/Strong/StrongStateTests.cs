@@ -21,7 +21,7 @@ public sealed class StrongStateTests
             Assert.Contains(store.Log(world.GroupOf(key)).Entries, e => e.Operation == id);
     }
 
-    /// <summary>What an operator did at the arbiter is told with the group it was done to.</summary>
+    /// <summary>An operator's action at the arbiter is reported with the affected group.</summary>
     [Fact]
     public async Task Ownership_GroupWasTakenOverByForce_TellsWhoDidItAndWhatMayBeLost()
     {
@@ -75,7 +75,7 @@ public sealed class StrongStateTests
     }
 
     /// <summary>
-    /// A call that came to the wrong site is sent on: answers, exceptions, request context and cancellation are as within a cluster.
+    /// A call to the wrong site is forwarded: results, exceptions, request context and cancellation work as within a cluster.
     /// </summary>
     [Fact]
     public async Task Call_AtTheOtherSite_IsSentOnOverTheSiteLink()
@@ -101,7 +101,7 @@ public sealed class StrongStateTests
         Assert.Equal(3, await GrainOf(world["a-1"], key).GetAsync().WaitAsync(Limit));
     }
 
-    /// <summary>S1: what is not committed is shown to nobody.</summary>
+    /// <summary>S1: uncommitted state is never visible.</summary>
     [Fact]
     public async Task Value_WhileAWriteIsUnderWay_ShowsWhatIsCommitted()
     {
@@ -143,7 +143,7 @@ public sealed class StrongStateTests
     }
 
     /// <summary>
-    /// What an operation throws is known not applied, changes nothing, and is not told before what it was judged on is committed.
+    /// An operation that throws is not applied, changes nothing, and is reported only once the state it saw is committed.
     /// </summary>
     [Fact]
     public async Task Update_OperationThrows_ChangesNothing()
@@ -175,7 +175,7 @@ public sealed class StrongStateTests
         Assert.Equal(8, await grain.GetAsync().WaitAsync(Limit));
     }
 
-    /// <summary>O1: the log is trimmed into the cells at both stores, and a grain that comes back is loaded from cell and log.</summary>
+    /// <summary>O1: the log is trimmed into the cells at both stores, and a reactivated grain loads from cell and log.</summary>
     [Fact]
     public async Task Log_WritesGoOn_IsTrimmedIntoTheCellsOfBothStores()
     {
@@ -192,7 +192,7 @@ public sealed class StrongStateTests
         Assert.Equal(1, await grain.AddAsync(1, OperationId.Parse("op-1")).WaitAsync(Limit));
     }
 
-    /// <summary>S2: a task that outlives its activation remembers a state that others have changed since.</summary>
+    /// <summary>S2: a task that outlives its activation holds stale state.</summary>
     [Fact]
     public async Task Update_ByATaskOfAnActivationThatHasEnded_IsRefusedAndNothingIsOverwritten()
     {

@@ -108,7 +108,7 @@ public abstract class StrongStoreConformance : IAsyncLifetime
         Assert.Equal("new 9 n9 []", Show(await Store.ReadCellAsync(Group, holder, "new", Cancellation)));
     }
 
-    /// <summary>A cell of a copy is younger than the log it came with: trimming that log does not take it back.</summary>
+    /// <summary>A copied cell can be newer than the log it came with; trimming that log does not roll it back.</summary>
     [Fact]
     public async Task Trim_CellIsYounger_StaysAsItIs()
     {
@@ -129,7 +129,7 @@ public abstract class StrongStoreConformance : IAsyncLifetime
         Assert.Equal("x 3 x3 [op-1=r-op-1 op-2=r-op-2]", Show(await Store.ReadCellAsync(Group, holder, "x", Cancellation)));
     }
 
-    /// <summary>A trim keeps the store from everybody else: it handles a portion, whatever it is asked for.</summary>
+    /// <summary>A trim blocks the store, so it handles one portion, however much is requested.</summary>
     [Fact]
     public async Task Trim_MoreThanAPortion_TakesAPortion()
     {
@@ -140,7 +140,7 @@ public abstract class StrongStoreConformance : IAsyncLifetime
         Assert.Equal(GroupLog.MaxTrim + 20, (await TrimAsync(holder, GroupLog.MaxTrim + 20)).Confirmed);
     }
 
-    /// <summary>G3 for strong state: a busy group gets its second store back, however much is written while the copy is made.</summary>
+    /// <summary>G3 for strong state: a busy group regains its second store, however much is written during the copy.</summary>
     [Fact]
     public async Task Install_ThousandsReceivedMeanwhile_TakesThemAll()
     {

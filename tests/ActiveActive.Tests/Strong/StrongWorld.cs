@@ -18,8 +18,7 @@ internal sealed class StrongWorld : IAsyncDisposable
     public static readonly TimeSpan Limit = LastResort.Limit;
 
     /// <summary>
-    /// For tests in which nobody is to lose anything: however busy the machine, no lease ends, no site leaves the set, no site grows tired
-    /// of waiting.
+    /// For tests without losses: however busy the machine, no lease expires, no site leaves the set, and no grace period ends.
     /// </summary>
     public static readonly LeaseTimings Patient = new()
     {
@@ -31,18 +30,17 @@ internal sealed class StrongWorld : IAsyncDisposable
         RejoinEvery = TimeSpan.FromMilliseconds(200),
     };
 
-    /// <summary>For tests that wait for the end of a lease of a silo that died or is cut off, among others of its site.</summary>
+    /// <summary>For tests that wait for the lease of a dead or isolated silo to expire, while its site lives on.</summary>
     public static readonly LeaseTimings ShortLease = Short(siteGrace: LastResort.Limit, peerSilence: LastResort.Limit);
 
     /// <summary>For tests in which a whole site dies.</summary>
     public static readonly LeaseTimings ShortGrace = Short(siteGrace: TimeSpan.FromSeconds(1), peerSilence: LastResort.Limit);
 
-    /// <summary>For tests that do all of it and ask only whether what came of it is right.</summary>
+    /// <summary>For tests that combine all faults and only check the result.</summary>
     public static readonly LeaseTimings Brisk = Short(siteGrace: TimeSpan.FromSeconds(1), peerSilence: TimeSpan.FromSeconds(1));
 
     /// <summary>
-    /// For tests in which a site dies whose store has lost everything: only that store leaves the set, and not one that a busy machine
-    /// makes wait for its disk.
+    /// For tests in which a site dies after its store was wiped: only that store leaves the set, not one that is merely slow.
     /// </summary>
     public static readonly LeaseTimings BriskTakeOver = Short(siteGrace: TimeSpan.FromSeconds(1), peerSilence: TimeSpan.FromSeconds(15));
 
@@ -54,7 +52,7 @@ internal sealed class StrongWorld : IAsyncDisposable
         PeerSilence = TimeSpan.FromSeconds(1), RejoinEvery = Patient.RejoinEvery,
     };
 
-    /// <summary>Of so many groups each of two silos is the first for some.</summary>
+    /// <summary>With this many groups, each of two silos is preferred for some.</summary>
     private const int SpreadGroups = 4;
 
     private readonly string _folder = TestFolder.Create();
@@ -93,7 +91,7 @@ internal sealed class StrongWorld : IAsyncDisposable
 
     public VolatileStrongStore StoreB { get; } = new(B);
 
-    /// <summary>What the silos decided, told when a test waits in vain.</summary>
+    /// <summary>The silos' decisions, shown when a wait times out.</summary>
     public TestLog Log { get; } = new(most: 80);
 
     public StrongSilo this[string name] => _silos[name];
@@ -126,12 +124,12 @@ internal sealed class StrongWorld : IAsyncDisposable
                     if (world.ServerOf(group) is { } server && server.Site != A) server.Engine.HandOver(group, A);
                 return world.Groups.All(g => world.ServerOf(g)?.Site == A);
             });
-            // A silo that had not heard of the other yet took all of them; it hands the other's over when that has been there for a while.
+            // A silo that started alone took all groups; it rebalances once the other has been up for a while.
             if (world.Groups.Count() >= SpreadGroups)
                 await world.UntilAsync(
                     "every silo of site a serves some",
                     () => world.Places.Where(p => p.Site == A).All(p => world.Groups.Any(g => world.ServerOf(g)?.Name == p.Name)));
-            // Nobody hands a group to a silo that the arbiter has not heard of.
+            // A group can only be handed to a silo that has a session.
             await world.UntilAsync("every silo has a session", () => world.Places.All(world.HasSession));
             return world;
         }
@@ -220,7 +218,7 @@ internal sealed class StrongWorld : IAsyncDisposable
 
     public void HealLink() => OnLinks(link => link.Faults.HealAll());
 
-    /// <summary>Waits until something holds; looked at with every change of ownership.</summary>
+    /// <summary>Waits for a condition, checking it on every ownership change.</summary>
     /// <param name="what">For the failure.</param>
     /// <param name="holds">The condition.</param>
     /// <param name="recorded">Whether the arbiter can be asked for the failure's sake.</param>

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>Adds to a tally one write after the other, each under its own id, and repeats what is not answered with a result.</summary>
+/// <summary>Adds to a tally sequentially, each write with its own id, and retries until it gets a result.</summary>
 /// <param name="world">The sites.</param>
 /// <param name="key">The tally.</param>
 /// <param name="silo">Where it calls; null: wherever the owner is.</param>

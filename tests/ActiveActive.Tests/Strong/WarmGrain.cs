@@ -9,7 +9,7 @@ public interface IWarmGrain : IGrainWithStringKey
     Task<string> GetAsync();
 }
 
-/// <summary>Reads and writes its state while it is activated, and from a timer, as grains of an application that moves in do.</summary>
+/// <summary>Uses its state during activation and from a timer, as migrated grains do.</summary>
 public sealed class WarmGrain([StrongState("warm")] IStrongState<Tally> state, ISiteIdentity site) : Grain, IWarmGrain
 {
     private readonly TaskCompletionSource<long> _ticked = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -60,7 +60,7 @@ public sealed class TwoSitesTests
         Assert.Equal(98, await SeatsOf(sites.B).Take(2, Id("1")));
 
         await sites.A.KillAsync();
-        // No lease is waited for: its time is over at once.
+        // Skip past the lease instead of waiting for it.
         sites.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(97, await UntilOwnedAsync(() => SeatsOf(sites.B).Take(1, Id("2"))));
 
@@ -79,7 +79,7 @@ public sealed class TwoSitesTests
         sites.A.LoseStore();
         await sites.A.StartAsync(Cancellation);
 
-        // Also when nothing more is written there that an event would tell of.
+        // This must work even without a further write that would send an event.
         await sites.SettledAsync(Cancellation);
         Assert.Equal(2, await UntilOwnedAsync(() => VotesOf(sites.A).Cast(Id("2"))));
     }
@@ -114,7 +114,7 @@ public sealed class TwoSitesTests
 
     private static ISeats SeatsOf(TestSite site) => site.Grains.GetGrain<ISeats>("x");
 
-    /// <summary>Callers of state that changes its owner try again, as gateways do for theirs.</summary>
+    /// <summary>Callers retry while ownership changes, as gateways do.</summary>
     private static async Task<T> UntilOwnedAsync<T>(Func<Task<T>> call)
     {
         T? answer = default;

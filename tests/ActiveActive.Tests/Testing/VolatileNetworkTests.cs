@@ -2,7 +2,7 @@ using ActiveActive.InMemory;
 
 namespace ActiveActive.Tests.Testing;
 
-/// <summary>What is between sites in one process.</summary>
+/// <summary>The in-memory network between sites.</summary>
 public sealed class VolatileNetworkTests : IDisposable
 {
     private readonly VolatileNetwork _network = new(TimeProvider.System, seed: 1);

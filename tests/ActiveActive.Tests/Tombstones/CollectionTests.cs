@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Tests.Tombstones;
 
-/// <summary>G3: what was removed is forgotten when every site has confirmed it, does not come back, and costs nothing for long.</summary>
+/// <summary>G3: removed data is forgotten once every site has confirmed it, never returns, and leaves no lasting cost.</summary>
 public sealed class CollectionTests
 {
     private readonly MemorySite _a = new(SiteId.Parse("a"));
@@ -38,7 +38,7 @@ public sealed class CollectionTests
         Collect("g");
 
         Add(_a, "g", "y");
-        // A delta that brings lives of both kinds: only what is over is left out.
+        // A delta with both live and retired lives: only the retired ones are dropped.
         _b.Merge("g", late.Merge(_a.Read("g")));
 
         Assert.Equal(["y"], _b.Read("g").Value.Items);
@@ -65,7 +65,7 @@ public sealed class CollectionTests
         Assert.Equal(2, _a.Read("g").Context.Lives.Length);
     }
 
-    /// <summary>The second site remembers a life that the first one began after it had answered, and writes under still.</summary>
+    /// <summary>The second site knows a life that the first began after answering, and is still using.</summary>
     [Fact]
     public void Bury_SiteThatAnsweredWritesAndRemovesAgainBeforeTheOtherAnswers_KeepsWhatItWritesNext()
     {
@@ -186,7 +186,7 @@ public sealed class CollectionTests
         Assert.Equal(TimeSpan.FromHours(times), CollectionPlan.AgeFor(TimeSpan.FromHours(1), partition, own, [other]));
     }
 
-    /// <summary>O1: grains that come and go for ever cost no more than those that are there.</summary>
+    /// <summary>O1: endless churn of grains costs no more than the grains that exist.</summary>
     [Fact]
     public void Collect_AMillionAdditionsAndRemovals_LeaveStateContextIndexAndRetiredLivesBounded()
     {
@@ -230,8 +230,8 @@ public sealed class CollectionTests
     private static void Clear(MemorySite site, string grain) => site.Write(grain, (words, m) => words.Clear(m));
 
     /// <summary>
-    /// A grain in use is written together with the first that arrives of the other site, after lives were retired of which its activation
-    /// has not heard: refused, and made anew.
+    /// Writes an active grain together with the first delta from the other site, after a retirement that its activation missed. The write
+    /// is refused and redone.
     /// </summary>
     private void WriteAfterARetirement(string grain)
     {

@@ -53,9 +53,7 @@ internal sealed class MemorySite(SiteId site)
         Run(grain, new Remote(delta));
     }
 
-    /// <summary>
-    /// Ends the activation: the next call reads the store, and a life that nothing was written under goes to the next grain.
-    /// </summary>
+    /// <summary>Deactivates the grain: the next call reads the store, and an unused life goes to the next grain.</summary>
     public void Deactivate(string grain)
     {
         if (_replicas.Remove(grain, out var replica) && replica is { IsIdle: true, UnusedLife: { } life }) _unused.Enqueue(life);

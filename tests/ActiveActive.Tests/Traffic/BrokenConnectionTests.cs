@@ -3,16 +3,14 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>
-/// T2, T4, S5: connections that carry nothing, connections that break, silos that leave. Effects are counted in both sites.
-/// </summary>
+/// <summary>T2, T4, S5: stalled connections, broken connections, and silos that leave. Effects are counted in both sites.</summary>
 public sealed class BrokenConnectionTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// A frozen site: nothing is refused, nothing is answered. Time passes by the answers of the other site: what it answers again and
-    /// again meanwhile, the frozen one should have answered too.
+    /// A frozen site neither refuses nor answers. The other site's replies serve as the clock: while it answers repeatedly, the frozen one
+    /// should have too.
     /// </summary>
     [Fact]
     public async Task Site_Stalled_ReadsMoveIdempotentWritesStayAndNewCallsGoAround()
@@ -69,10 +67,7 @@ public sealed class BrokenConnectionTests
         }
     }
 
-    /// <summary>
-    /// What a cut of the path leaves behind: the site answers, and the connections to it carry nothing until TCP tries them again, minutes
-    /// later perhaps.
-    /// </summary>
+    /// <summary>After a network cut the site is up, but existing connections stay dead until TCP retries, possibly for minutes.</summary>
     [Fact]
     public async Task Site_ConnectionsToItAreDead_IsReachedOverNewOnes()
     {
@@ -91,8 +86,7 @@ public sealed class BrokenConnectionTests
     }
 
     /// <summary>
-    /// A site under load: every probe comes back too late, and what is asked of the site is answered. Closing its connections would take it
-    /// down at once.
+    /// An overloaded site answers calls but misses every probe deadline. Closing its connections would take it down at once.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -112,7 +106,7 @@ public sealed class BrokenConnectionTests
 
         using var gate = a.Probes;
         gate.Close();
-        // Two wait for their answer at most: when a probe arrives, the last but one has failed, with all that follows from it.
+        // At most two probes are outstanding: when one arrives, the last but one has failed and been handled.
         var probes = new List<TaskCompletionSource>();
         while (probes.Count < 100)
         {
@@ -123,7 +117,7 @@ public sealed class BrokenConnectionTests
             else
             {
                 if (probes.Count > 2) probes[^3].TrySetResult();
-                // Past what counts silence: it says only that answers arrive by now.
+                // This bypasses the silence detector, and only shows that replies arrive again.
                 Assert.Equal("a", await app.Client.GetCluster(TestClient.A).GetGrain<IEchoGrain>("metronome").Where());
             }
 
@@ -158,7 +152,8 @@ public sealed class BrokenConnectionTests
     }
 
     /// <summary>
-    /// Rolling restart of a site. Orleans refuses some calls on a silo's way out and loses others: the first move, the second are repeated.
+    /// Rolling restart of a site. Orleans refuses some calls to a stopping silo and loses others: refused calls move, lost ones are
+    /// retried.
     /// </summary>
     [Fact]
     public async Task Silo_LeavesInOrderUnderLoad_FailsNoIdempotentCall()
@@ -197,15 +192,15 @@ public sealed class BrokenConnectionTests
 
         await Assert.ThrowsAnyAsync<ActiveActiveException>(async () =>
         {
-            // The wish makes repeats of ordinary calls legal: the elements in a lost answer must not be skipped all the same.
+            // This preference allows retries of ordinary calls, but the elements in a lost reply must still not be skipped.
             using var scope = RouteScope.Begin(new RouteWish { Idempotent = true });
             await foreach (var item in app.Client.GetGrain<IEchoGrain>("lost").Count(2_000))
             {
                 items.Add(item);
                 if (items.Count != 250) continue;
                 a.Gate.Set(ConnectionFault.Stall, Long);
-                // A pause before another attempt should not come. Were there one, the connection would carry again, and the repeat be
-                // answered with the elements after those in the lost answer.
+                // No retry pause is expected. After one, the connection would work again, and the retry would skip the elements in the
+                // lost reply.
                 clock.WaitBegun = length =>
                 {
                     if (length > SteppedClock.LongestPause) return;

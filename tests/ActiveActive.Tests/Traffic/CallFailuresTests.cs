@@ -6,7 +6,7 @@ using Mark = ActiveActive.Traffic.GatewayConnections.Mark;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>S5: <em>not applied</em> is said only when it is known.</summary>
+/// <summary>S5: <em>not applied</em> is reported only when it is known.</summary>
 public sealed class CallFailuresTests
 {
     private static readonly Mark Three = new(3, 0);
@@ -23,7 +23,7 @@ public sealed class CallFailuresTests
     public void Failure_ConnectionsUndisturbed_IsWhatTheRuntimeSays(Type type, object expected) =>
         Assert.Equal((CallFailure)expected, CallFailures.Classify(Thrown(New(type)), Three, Three));
 
-    /// <summary>The client sends again what was under way on a connection that closed: a refusal may be of the second copy.</summary>
+    /// <summary>The client resends requests from a closed connection, so a refusal may refer to the second copy.</summary>
     [Theory]
     [InlineData(typeof(GatewayTooBusyException))]
     [InlineData(typeof(LimitExceededException))]

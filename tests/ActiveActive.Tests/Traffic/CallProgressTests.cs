@@ -74,7 +74,7 @@ public sealed class CallProgressTests
         Assert.False(call.IsBound);
     }
 
-    /// <summary>Every owner knows the operations of the owners before it: what may have been applied here is found out there.</summary>
+    /// <summary>Every owner knows its predecessors' operations, so the new owner can deduplicate the retry.</summary>
     [Fact]
     public void Call_UnknownAndIdempotentToOwnedState_FollowsTheOwnerAndStaysUnknown()
     {
@@ -170,8 +170,8 @@ public sealed class CallProgressTests
     }
 
     /// <summary>
-    /// S5: whatever happens to the attempts, one that may have been applied is never followed by one at another site, unless nothing is
-    /// changed, nor by one at the same site, unless the caller vouched for it.
+    /// S5: an attempt that may have been applied is retried at another site only if it changes nothing, and at the same site only if the
+    /// caller declared it safe.
     /// </summary>
     [Fact]
     public void Call_AnyFailures_NeverCrossesSitesAfterAnUnknownOutcome() =>

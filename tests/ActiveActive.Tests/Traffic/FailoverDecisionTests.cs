@@ -4,7 +4,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>When a site is lost, and when its callers come back: decided on two witnesses, and on nothing less.</summary>
+/// <summary>Failover and failback decisions need two witnesses, never fewer.</summary>
 public sealed class FailoverDecisionTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -124,7 +124,7 @@ public sealed class FailoverDecisionTests
         Assert.Equal(FailoverPhase.Returning, Next(Automatic, again, Well with { WholeFor = TimeSpan.FromSeconds(120) }, 200).Phase);
     }
 
-    /// <summary>One that comes and goes gets its callers back later each time, and after a quiet day as soon as ever.</summary>
+    /// <summary>A flapping site waits longer before each failback; a quiet day resets the wait.</summary>
     [Fact]
     public void Flapping_WaitsTwiceAsLongEachTime_UpToTheMost()
     {
@@ -157,7 +157,7 @@ public sealed class FailoverDecisionTests
         Assert.InRange(CallsAtB(returning with { Return = returning.Return! with { Step = 0 } }), 60, 140);
         Assert.InRange(CallsAtB(returning with { Return = returning.Return! with { Step = 1 } }), 450, 550);
         Assert.Equal(1000, CallsAtB(Serving));
-        // When no other is left it is better than none.
+        // With no other site left, it is better than none.
         Assert.Equal(1000, CallsAtB(Lost, SiteHealth.Down));
     }
 
@@ -199,7 +199,7 @@ public sealed class FailoverDecisionTests
         Assert.Equal("failover.sites", (TrafficPolicy.Initial with { Failover = Automatic.With(Lost), Drained = [A] }).FindProblem([A, B])?.Field);
     }
 
-    /// <summary>Silos take over by themselves but for where operators have kept the decision, and there from what is lost.</summary>
+    /// <summary>Silos take over automatically, except in manual mode, where they take over only from a site declared lost.</summary>
     [Fact]
     public void TakeOvers_FollowTheMode()
     {

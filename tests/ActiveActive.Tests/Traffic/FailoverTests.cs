@@ -100,7 +100,7 @@ public sealed class FailoverTests
         await using var a = new TestCluster("a");
         await using var b = new TestCluster("b");
         await Task.WhenAll(a.StartAsync(), b.StartAsync());
-        // A silo that stops loses a call now and then: the caller waits for it as long as this, and then does not know.
+        // A stopping silo occasionally loses a call: the caller waits this long, then gets an unknown outcome.
         await using var app = await TestClient.StartAsync(a, b, patienceWithA: TimeSpan.FromSeconds(3));
         await app.WaitForHealthAsync(SiteHealth.Up, SiteHealth.Up);
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>T1: a .NET program goes by the policy that operators set for all, and by its own when it does not ask for that.</summary>
+/// <summary>T1: a .NET client follows the operators' shared policy if it opts in, and its own otherwise.</summary>
 public sealed class FollowedPolicyTests
 {
     [Fact]

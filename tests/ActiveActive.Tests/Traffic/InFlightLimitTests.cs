@@ -2,7 +2,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>T5: calls under way are bounded, without cores waiting for each other.</summary>
+/// <summary>T5: calls in flight are bounded, without contention between cores.</summary>
 public sealed class InFlightLimitTests
 {
     [Theory]

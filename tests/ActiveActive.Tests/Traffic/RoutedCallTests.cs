@@ -19,9 +19,7 @@ public sealed class RoutedCallTests(TwoClusters clusters) : IClassFixture<TwoClu
         Assert.Equal(1, scope.Attempts);
     }
 
-    /// <summary>
-    /// A redirect sends the call to the owner of its grain's state. One of another group is of a grain that this one has called.
-    /// </summary>
+    /// <summary>A redirect sends the call to its grain's owner. A redirect for another group came from a nested call.</summary>
     [Fact]
     public async Task Call_AnsweredWithARedirect_FollowsOneOfItsOwnGroupOnly()
     {
@@ -43,7 +41,7 @@ public sealed class RoutedCallTests(TwoClusters clusters) : IClassFixture<TwoClu
         Assert.Equal(RouteReason.Home, scope.Reason);
     }
 
-    /// <summary>T3. What takes out what was observed at home does so at home, and the session knows that it did.</summary>
+    /// <summary>T3: a removal of what was observed at the home site runs there, and the session records it.</summary>
     [Fact]
     public async Task Call_OfASessionThatWroteElsewhere_GoesThereUnlessItNeedsNothingOfIt()
     {

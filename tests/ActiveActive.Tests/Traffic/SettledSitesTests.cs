@@ -3,10 +3,10 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>T3: how long a session waits for its writes to get around.</summary>
+/// <summary>T3: how long a session waits for its writes to replicate.</summary>
 public sealed class SettledSitesTests
 {
-    /// <summary>There is no site to ask, so that a wait that is begun all the same fails.</summary>
+    /// <summary>There is no site to ask, so a wait would fail if it began.</summary>
     [Fact]
     public async Task Wait_ThatCannotBeLongEnough_IsNotBegun()
     {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>When connections to a site are given up: what it answers, and what this process itself has missed, counts for it.</summary>
+/// <summary>When a site's connections are dropped: any reply, and any pause of this process, counts in the site's favour.</summary>
 public sealed class SilenceTests
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);

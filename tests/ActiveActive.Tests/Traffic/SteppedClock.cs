@@ -3,8 +3,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ActiveActive.Tests.Traffic;
 
 /// <summary>
-/// A client's clock that a test moves. Waits end with <see cref="FakeTimeProvider.Advance"/>; what is measured from one moment to another
-/// grows with <see cref="Age"/> only, so that a test can let waits end without bringing deadlines nearer.
+/// A client clock that the test controls. <see cref="FakeTimeProvider.Advance"/> fires timers, and only <see cref="Age"/> adds elapsed
+/// time, so a test can end waits without approaching deadlines.
 /// </summary>
 internal sealed class SteppedClock : FakeTimeProvider
 {
@@ -23,7 +23,7 @@ internal sealed class SteppedClock : FakeTimeProvider
     /// <summary>Brings deadlines nearer.</summary>
     public void Age(TimeSpan by) => Interlocked.Add(ref _age, by.Ticks);
 
-    /// <summary>Lets every wait of a caller between two attempts end at once, and no longer one: those of the probes.</summary>
+    /// <summary>Ends retry pauses immediately, but not the longer waits of probes.</summary>
     public void EndPauses() => WaitBegun = length =>
     {
         if (length <= LongestPause) _ = Task.Run(() => Advance(LongestPause));

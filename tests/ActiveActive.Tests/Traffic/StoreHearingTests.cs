@@ -6,7 +6,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>T1: a site whose store takes no writes gives way, when its silos say so and not one of them alone.</summary>
+/// <summary>T1: a site whose store refuses writes sheds its traffic when its silos agree, not on one silo's word.</summary>
 public sealed class StoreHearingTests
 {
     private static readonly UnwellStore Full = new("is full", "raise its maxmemory", DateTimeOffset.UnixEpoch);
@@ -34,7 +34,7 @@ public sealed class StoreHearingTests
         }
     }
 
-    /// <summary>It is up, and reached: nobody takes it for lost. Its callers go to the other site, and so does DNS.</summary>
+    /// <summary>The site is up and reachable, so it is not lost. Its callers and DNS move to the other site.</summary>
     [Fact]
     public void Site_StoreTakesNoWrites_GivesWayAndSaysWhy()
     {

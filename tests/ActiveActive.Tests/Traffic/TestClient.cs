@@ -20,8 +20,7 @@ internal sealed class TestClient : IAsyncDisposable
     public ITrafficControl Control => _host.Services.GetRequiredService<ITrafficControl>();
 
     /// <summary>
-    /// Starts a client that waits for every answer, however slow the machine: what ends a call early, or takes a site down, is asked for by
-    /// the test.
+    /// Starts a client that waits for every reply, however slow the machine: only the test cuts calls short or takes sites down.
     /// </summary>
     /// <param name="a">Its home.</param>
     /// <param name="b">The other cluster.</param>
@@ -68,7 +67,7 @@ internal sealed class TestClient : IAsyncDisposable
         client.Configure<ClientMessagingOptions>(o =>
         {
             if (patience is { } attempt) o.ResponseTimeout = attempt;
-            // A call that nobody waits for any more has its effect all the same, however late it comes.
+            // An abandoned call still takes effect, however late it arrives.
             o.DropExpiredMessages = false;
         });
     }

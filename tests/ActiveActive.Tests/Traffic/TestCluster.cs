@@ -73,13 +73,13 @@ public sealed class TestCluster : IAsyncDisposable
         for (var silo = _ports.Length - 1; silo >= 0; silo--) await StopAsync(silo);
     }
 
-    /// <summary>The connections that clients have now never carry anything again, and nobody is told. Those made later do.</summary>
+    /// <summary>Silently stalls all existing client connections for good. New connections work.</summary>
     public void LoseConnections()
     {
         foreach (var path in _paths) path.Set(ConnectionFault.Stall, TimeSpan.FromHours(1));
     }
 
-    /// <summary>Stops a silo in order.</summary>
+    /// <summary>Stops a silo gracefully.</summary>
     public async Task StopAsync(int silo)
     {
         if (_silos[silo] is not { } running) return;

@@ -5,7 +5,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>Which calls a rule matches, what comes of it, and what is refused.</summary>
+/// <summary>Which calls a rule matches, its effect, and which rules are refused.</summary>
 public sealed class TrafficRuleTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -95,9 +95,7 @@ public sealed class TrafficRuleTests
         Assert.InRange(many.Count, 900, 1100);
     }
 
-    /// <summary>
-    /// The way of every call: with a thousand rules, each about something of its own, nothing is allocated to find that none matches.
-    /// </summary>
+    /// <summary>The hot path: with a thousand distinct rules, finding that none matches allocates nothing.</summary>
     [Fact]
     public void Decision_AmongAThousandRules_AllocatesNothing()
     {

@@ -2,7 +2,7 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>How a planned move of traffic goes on, and goes back (T2).</summary>
+/// <summary>How a shift advances and rolls back (T2).</summary>
 public sealed class TrafficShiftTests
 {
     private static readonly SiteId B = SiteId.Parse("b");
@@ -66,7 +66,7 @@ public sealed class TrafficShiftTests
         Assert.Equal(10, ShiftDecision.Next(Begun, Good, Begin).Share);
     }
 
-    /// <summary>Taking traffic away from a site that is in trouble is the way out, and no reason to give it back.</summary>
+    /// <summary>Moving traffic off a troubled site is the remedy, so the trouble is no reason to roll back.</summary>
     [Theory]
     [InlineData(-1)]
     [InlineData(0)]
@@ -103,7 +103,7 @@ public sealed class TrafficShiftTests
         Assert.Null(policy.Problem([SiteId.Parse("a"), B]));
     }
 
-    /// <summary>Another gateway carries on what it has read, and has to find the rule that the first one made.</summary>
+    /// <summary>Another gateway resumes the shift it has read, and must find the rule that the first one made.</summary>
     [Fact]
     public void Rule_OfAShiftThatWasReadAgain_IsTheSame()
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Tests.Traffic;
 
-/// <summary>T1: there is one snapshot, it changes as a whole, and everybody who has seen the same policies has the same one.</summary>
+/// <summary>T1: there is one snapshot, it changes atomically, and the same policies give the same snapshot everywhere.</summary>
 public sealed class TrafficStateTests
 {
     private static readonly SiteId A = SiteId.Parse("a");
@@ -97,9 +97,7 @@ public sealed class TrafficStateTests
         Assert.Equal(Enumerable.Range(1, 400).Select(n => (long)n), numbers);
     }
 
-    /// <summary>
-    /// Thousands of calls a second may go elsewhere: a line is written when that begins, and what it came to can be asked for.
-    /// </summary>
+    /// <summary>Thousands of calls a second may be rerouted: one line is logged at the start, and the total can be queried.</summary>
     [Fact]
     public void Trouble_OfASite_IsLoggedWhenItBeginsAndOverWhenNoCallLeaves()
     {

@@ -10,7 +10,7 @@ public interface ITrialObserver : IGrainObserver
     Task Told(string site);
 }
 
-/// <summary>Counts what was really done to it, and fails in every way a call can fail.</summary>
+/// <summary>Counts its actual effects, and fails in every way a call can.</summary>
 [Alias("test.ITrialGrain")]
 public interface ITrialGrain : IGrainWithStringKey
 {
@@ -18,9 +18,7 @@ public interface ITrialGrain : IGrainWithStringKey
     [ReadOnly, AlwaysInterleave, Alias("Effects")]
     Task<int> Effects();
 
-    /// <summary>
-    /// Waits until there were so many effects in this site: a caller whose time is up does not know when its call has its effect.
-    /// </summary>
+    /// <summary>Waits for this many effects in this site: a caller that timed out cannot know when its call takes effect.</summary>
     [ReadOnly, AlwaysInterleave, Alias("Affected")]
     Task Affected(int times);
 
@@ -36,7 +34,7 @@ public interface ITrialGrain : IGrainWithStringKey
     [AlwaysInterleave, Alias("AddUnansweredAt")]
     Task<string> AddUnansweredAt(string at);
 
-    /// <summary>One effect; says before it that it cannot in one site.</summary>
+    /// <summary>Applies one effect, except in the given site, where it refuses first.</summary>
     [Alias("AddExceptAt")]
     Task<string> AddExceptAt(string at, List<int> argument);
 
@@ -44,7 +42,7 @@ public interface ITrialGrain : IGrainWithStringKey
     [Alias("AddAndThrow")]
     Task AddAndThrow(string exception);
 
-    /// <summary>One effect whose outcome it leaves unknown. Later calls are refused, as overload or as an aborted transaction.</summary>
+    /// <summary>Applies one effect with an unknown outcome. Later calls are refused, as overload or as an aborted transaction.</summary>
     [Alias("AddAndRefuseRepeats")]
     Task AddAndRefuseRepeats(bool asOverload);
 

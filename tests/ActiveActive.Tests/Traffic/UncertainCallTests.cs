@@ -103,7 +103,7 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
         Assert.Equal((1, 0), await EffectsAsync());
     }
 
-    /// <summary>The refusal is true of the repeat, and says nothing of the attempt before it.</summary>
+    /// <summary>The refusal applies to the retry, and says nothing about the earlier attempt.</summary>
     [Theory, InlineData(false), InlineData(true)]
     public async Task Write_InDoubtAndThenRefusedForNow_StaysUnknown(bool asOverload)
     {
@@ -122,7 +122,7 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
 
         for (var i = 0; i < 50; i++) await Assert.ThrowsAsync<OutcomeUnknownException>(() => Grain.AddAndThrow("TimeoutException"));
 
-        // How busy the sites are may change meanwhile; nobody doubts that they live.
+        // The sites' load may change meanwhile, but both stay up.
         Assert.All([.. changed, App.Control.Snapshot], s => Assert.All(s.Sites, site => Assert.Equal(SiteHealth.Up, site.Health)));
     }
 
@@ -201,7 +201,9 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
         Assert.Equal(1, scope.Attempts);
     }
 
-    /// <summary>For calls that are not answered in site a. The grain is there before, so that nothing but the call is waited for.</summary>
+    /// <summary>
+    /// For calls that site a never answers. The grain is activated first, so that only the call counts towards the timeout.
+    /// </summary>
     private async Task<TestClient> ImpatientAsync(Action<MultiClusterClientOptions>? configure = null, TimeProvider? clock = null)
     {
         await EffectsAsync();

@@ -64,7 +64,7 @@ public interface IStrongAccount : IAccount;
 [GrainType("test.strong-account")]
 public sealed class StrongAccount([StrongState("balance")] ITransactionalState<Balance> balance) : Account(balance), IStrongAccount;
 
-/// <summary>The same grain before it moved in.</summary>
+/// <summary>The same grain before its migration.</summary>
 [Alias("test.ILocalAccount")]
 public interface ILocalAccount : IAccount;
 

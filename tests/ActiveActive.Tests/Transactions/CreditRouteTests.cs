@@ -23,7 +23,7 @@ public sealed class CreditRouteTests(CreditRouteTests.Shop shop) : IClassFixture
         Assert.Equal((200, Made), Told(await SendAsync("POST", Transfers, Body)));
         Assert.Equal((200, Made), Told(await SendAsync("GET", first.Header("Location")!)));
         Assert.Equal(409, (await SendAsync("POST", Transfers, Body.Replace("70", "1", StringComparison.Ordinal))).Status);
-        // The receiver comes first in the order of locks, and has got it when the sender turns out to have too little.
+        // The receiver is locked first, and has been credited by the time the sender turns out to have too little.
         var refused = await SendAsync("POST", Transfers, Body.Replace("t 1", "t 2", StringComparison.Ordinal));
         Assert.Equal((409, "not-applied"), (refused.Status, refused.Text("outcome")));
         Assert.Equal((200, """{"cents":70,"version":1}"""), Told(await SendAsync("GET", "/shop/credit/ann")));

@@ -32,7 +32,7 @@ public sealed class OrleansProtocolTests
         await ann.Add(10);
         var committed = Guid.Parse(await ann.Pay(bob, 7));
 
-        // The only question for an outcome that the protocol has. The first state that was written is the manager.
+        // The protocol's only way to query an outcome. The first state written is the manager.
         await Until.HoldsAsync("the manager to answer", async () =>
         {
             await bob.AsReference<ITransactionManagerExtension>().Ping(

@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Transactions;
 
-/// <summary>S11: who gets a lock, and who loses it when. Attempts are named by their age: 1 is the oldest.</summary>
+/// <summary>S11: who gets a lock, and when it is lost. Attempts are numbered by age: 1 is the oldest.</summary>
 public sealed class StateLockTests
 {
     private readonly StateLock _lock = new(new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(10)));

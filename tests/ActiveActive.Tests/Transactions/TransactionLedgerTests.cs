@@ -20,7 +20,7 @@ public sealed class TransactionLedgerTests
         Assert.Single(ledger.Commit(Request(ledger.Round, "k"), MostBytes).Unfinished);
     }
 
-    /// <summary>One without a name learns its round when it commits, and may have been settled before.</summary>
+    /// <summary>An unnamed transaction learns its round at commit, and may have been settled before that.</summary>
     [Fact]
     public void Attempt_FencedBeforeItsRound_DoesNotCommit()
     {

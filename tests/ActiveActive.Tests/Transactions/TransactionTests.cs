@@ -44,7 +44,7 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         Assert.Equal((3, 7), await BalancesAsync(A, ann, bob));
     }
 
-    /// <summary>The repeat finds too little, because the first has taken it. That must not be its answer.</summary>
+    /// <summary>The retry finds too little because the first attempt took it. That must not be its result.</summary>
     [Fact]
     public async Task Named_RepeatedWhileTheFirstIsUnderWay_BothAnswerWithTheOneCommit()
     {
@@ -115,7 +115,7 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         Assert.Equal((790, 1_210), await BalancesAsync(A, ann, bob));
     }
 
-    /// <summary>The commit is acknowledged, and the state has not heard of it.</summary>
+    /// <summary>The commit is acknowledged before the state learns of it.</summary>
     [Fact]
     public async Task OrdinaryCalls_OfAPreparedState_SeeTheCommit()
     {
@@ -134,8 +134,8 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
     }
 
     /// <summary>
-    /// An ordinary read does not see what is not prepared yet. Were the read state free by then, a write of it could come after the
-    /// transaction, and a read after that write before it.
+    /// A plain read does not see unprepared changes. If the read state were unlocked by then, a write to it could be ordered after the
+    /// transaction, and a later read before it.
     /// </summary>
     [Fact]
     public async Task State_ThatWasOnlyRead_StaysLockedUntilTheOthersArePrepared()

@@ -6,14 +6,14 @@ using StackExchange.Redis;
 
 namespace ActiveActive.WorldTests.Alerts;
 
-/// <summary>O1: each alert comes when its condition does, and reaches whom the routes name.</summary>
-/// <remarks>Beside other tests, unlike what else has a world of its own: it waits for Prometheus most of the time, and measures nothing.</remarks>
+/// <summary>O1: each alert fires on its condition and reaches the routed receiver.</summary>
+/// <remarks>Runs in parallel although it has its own world: it mostly waits for Prometheus, and measures nothing.</remarks>
 public sealed class AlertTests
 {
-    /// <summary>The partition of site b's hub that stands still from the first trouble on.</summary>
+    /// <summary>The partition of site b's hub that is stalled from the first fault on.</summary>
     private const int Stuck = 7;
 
-    /// <summary>In this order: some go on from what the ones before have left.</summary>
+    /// <summary>In this order: some build on the earlier ones.</summary>
     private static readonly Trouble[] Troubles =
     [
         new("a stranger", MeetStrangerAsync,
@@ -32,7 +32,7 @@ public sealed class AlertTests
         new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake"),
     ];
 
-    /// <summary>What cannot be brought about here, and why. Their rules are tried on recorded series.</summary>
+    /// <summary>Alerts that cannot be triggered here, and why. Their rules are tested on recorded series.</summary>
     private static readonly Dictionary<string, string> Untried = new()
     {
         ["TrafficShed"] = "a gateway takes 1,024 requests at once, and so never has 5,000 calls under way: it is for other callers",
@@ -62,7 +62,7 @@ public sealed class AlertTests
         foreach (var trouble in Troubles) await world.SufferAsync(trouble);
     }
 
-    /// <summary>A counter is there before it has counted anything: its first event is a rise only from something.</summary>
+    /// <summary>A counter must exist at zero, or its first event shows no increase.</summary>
     private static async Task RequireCountersAsync(WatchedWorld world)
     {
         var exported = "";
@@ -77,7 +77,7 @@ public sealed class AlertTests
         await stranger.WriteAsync(Stuck, [Stranger.OfUnknownKey(0)]);
         await stranger.WriteAsync(Stuck - 1, [Stranger.Malformed(1), Stranger.Malformed(2)]);
         var writing = world.CallAsync(1, "a", AddToCounter, stop);
-        // Again and again: what had happened before Prometheus looked for the first time is no rise.
+        // Repeat: events before Prometheus' first scrape show no increase.
         while (!stop.IsCancellationRequested)
         {
             await stranger.WriteAsync(Stuck - 1, [stranger.Forged()]);
@@ -100,7 +100,7 @@ public sealed class AlertTests
             for (var i = 0; i < 8; i++)
                 await world.WriteAsync(
                     site, HttpMethod.Put, $"/shop/products/both-{i}", new() { ["name"] = $"of {site}", ["priceCents"] = (int)site[0] });
-        // More than is read ahead, and more than the most that may be behind.
+        // More than the read-ahead, and more than the allowed backlog.
         await new Stranger(world, "b").WriteAsync(
             Stuck, Enumerable.Range(0, 100_100).Select(i => Stranger.OfUnknownKey(i < 100 ? 100_000 : 0)));
         await KeepWritingAsync(world, stop);

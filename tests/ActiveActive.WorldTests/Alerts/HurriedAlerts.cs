@@ -4,8 +4,8 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.Alerts;
 
 /// <summary>
-/// The supplied rules and routes in a hurry. Every span of time in them is cut, whatever it is for: what has to last does so for a second,
-/// rises and rates are taken over 15 s, and an age counts from 10 s on. Amounts, severities and routes stay as they are.
+/// The supplied rules and routes with all durations shortened: conditions must hold for a second, increases and rates use 15 s, and ages
+/// count from 10 s. Amounts, severities and routes are unchanged.
 /// </summary>
 internal static partial class HurriedAlerts
 {

@@ -11,13 +11,13 @@ using Confluent.Kafka;
 
 namespace ActiveActive.WorldTests.Alerts;
 
-/// <summary>Writes to a site's hub and knocks at its site link, and should do neither.</summary>
+/// <summary>An unauthorized party that writes to a site's hub and dials its site link.</summary>
 internal sealed class Stranger(WatchedWorld world, string site)
 {
     /// <summary>An event that nobody can read.</summary>
     public static byte[] Malformed(int number) => [0, (byte)number];
 
-    /// <summary>An event that is signed with the right key, as it says, and is not.</summary>
+    /// <summary>An event that names the right key but has an invalid signature.</summary>
     public byte[] Forged() => Signed(EnvelopeKeys.Read(Path.Combine(world.Data, "replication.key"), null).CurrentId, 0);
 
     /// <summary>An event under a key that no silo has: what lies behind it waits.</summary>

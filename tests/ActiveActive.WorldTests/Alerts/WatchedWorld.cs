@@ -53,7 +53,7 @@ internal sealed class WatchedWorld : IAsyncDisposable
         }
     }
 
-    /// <summary>Makes a trouble until everybody was told of it who has to be.</summary>
+    /// <summary>Keeps a fault going until every expected receiver has been alerted.</summary>
     public async Task SufferAsync(Trouble trouble)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -77,7 +77,7 @@ internal sealed class WatchedWorld : IAsyncDisposable
         Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
     }
 
-    /// <summary>Calls a site over and over, whatever comes of it.</summary>
+    /// <summary>Calls a site repeatedly, ignoring the results.</summary>
     /// <param name="callers">So many at once.</param>
     /// <param name="site">Whose gateway is called.</param>
     /// <param name="call">Path and body of a call, by its number.</param>
@@ -105,7 +105,7 @@ internal sealed class WatchedWorld : IAsyncDisposable
         }));
     }
 
-    /// <summary>Makes one call, whatever it is answered. It has no key, so that nobody may repeat it.</summary>
+    /// <summary>Makes one call, ignoring the result. It has no idempotency key, so nothing may retry it.</summary>
     public async Task WriteAsync(string site, HttpMethod method, string path, JsonObject body)
     {
         using var request = new HttpRequestMessage(method, Access.Addresses.Gateways[site] + path)

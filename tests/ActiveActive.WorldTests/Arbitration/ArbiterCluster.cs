@@ -16,7 +16,7 @@ public abstract class ArbiterCluster : IAsyncLifetime
 
     protected string Folder { get; } = TestFolder.Create();
 
-    /// <summary>What a client waits for an answer: where nobody is cut off a late one is still one.</summary>
+    /// <summary>The client timeout; long, because without cuts a late reply is still valid.</summary>
     protected virtual TimeSpan Patience => TimeSpan.FromSeconds(10);
 
     protected HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(2) };
@@ -53,7 +53,7 @@ public abstract class ArbiterCluster : IAsyncLifetime
             if (i != except && _members[i]!.HasExited) Start(i);
     }
 
-    /// <summary>Halts a member where it stands, or lets it go on.</summary>
+    /// <summary>Suspends or resumes a member.</summary>
     public void Pause(int member, bool isPaused) => Posix.Signal(_members[member]!.Pid, isPaused ? PosixSignal.Stop : PosixSignal.Continue);
 
     /// <summary>Starts the members an earlier test left ended, and waits until each of the three follows a leader or leads.</summary>

@@ -19,7 +19,7 @@ public abstract class ArbiterClusterTests(ArbiterCluster cluster) : ArbiterConfo
 
     protected override ValueTask<IArbiter> ConnectAsync() => new(cluster.Connect());
 
-    /// <summary>F11, S3: one caller per key, so that every outcome can be held against the final value.</summary>
+    /// <summary>F11, S3: one caller per key, so that every outcome can be checked against the final value.</summary>
     [Fact]
     public async Task Commit_LeaderKilledUnderLoad_KeepsWhatWasAcknowledgedAndInventsNothing()
     {
@@ -58,7 +58,7 @@ public abstract class ArbiterClusterTests(ArbiterCluster cluster) : ArbiterConfo
         var revision = ArbiterRevision.Absent;
         for (var i = 1; i <= 100; i++) revision = await PutAsync(arbiter, key, revision, i);
 
-        // Members hear with the next entry that one is committed; all killed in that instant, they may forget it.
+        // Members learn of a commit with the next entry; if all are killed before that, they may forget it.
         for (var i = 0; i < 3; i++) Assert.Equal(100, await ReadAsync(arbiter, key));
         for (var i = 0; i < 3; i++) await cluster.KillAsync(i);
         for (var i = 0; i < 3; i++) cluster.Start(i);
@@ -81,7 +81,7 @@ public abstract class ArbiterClusterTests(ArbiterCluster cluster) : ArbiterConfo
 
         cluster.Start(absent);
         await cluster.KillAsync((leader + 2) % 3);
-        // Needs the member that was absent; one that has to be started again after such an absence has somebody who does.
+        // This needs the member that was absent; the supervisor restarts it if its absence made it exit.
         await PutAsync(cluster.Connect(), key, revision, 301, () => cluster.Supervise((leader + 2) % 3));
         await cluster.KillAsync(leader);
         cluster.Start((leader + 2) % 3);

@@ -18,7 +18,7 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>Its number. A program started through <c>ip netns exec</c> takes the place of that: it is the program's own.</summary>
+    /// <summary>The process id. <c>ip netns exec</c> replaces itself with the program, so this is the program's own.</summary>
     public int Pid => _process.Id;
 
     /// <summary>The last lines of its output, for a failure message.</summary>
@@ -31,7 +31,7 @@ internal sealed class ChildProcess : IAsyncDisposable
         return new ChildProcess(Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start"), logFile);
     }
 
-    /// <summary>Ends it at once, as a power switch would, and waits until it is gone.</summary>
+    /// <summary>Kills it, as in a power failure, and waits for it to exit.</summary>
     public async Task KillAsync()
     {
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);

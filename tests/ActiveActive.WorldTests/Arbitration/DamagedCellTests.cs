@@ -6,7 +6,7 @@ using static ActiveActive.Tests.Strong.StrongWorld;
 namespace ActiveActive.WorldTests.Arbitration;
 
 /// <summary>
-/// S2: strong state that one store has damaged is in the other stores of the set, and the call that finds it says how to get there.
+/// S2: strong state damaged in one store is intact in the others of the set, and the failing call says how to recover it.
 /// </summary>
 public sealed class DamagedCellTests
 {

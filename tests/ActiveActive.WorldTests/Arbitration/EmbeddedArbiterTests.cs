@@ -7,9 +7,7 @@ namespace ActiveActive.WorldTests.Arbitration;
 
 public sealed class EmbeddedArbiterTests(EmbeddedCluster cluster) : ArbiterClusterTests(cluster), IClassFixture<EmbeddedCluster>
 {
-    /// <summary>
-    /// S3: whatever happens to members one at a time, none forgets what was acknowledged, and all come to hold the same register.
-    /// </summary>
+    /// <summary>S3: whatever happens to one member at a time, none forgets acknowledged writes, and all converge.</summary>
     [Fact]
     public async Task Registers_MembersKilledAndHaltedUnderLoad_StayTheSameAndKeepWhatWasAcknowledged()
     {
@@ -93,7 +91,7 @@ public sealed class EmbeddedArbiterTests(EmbeddedCluster cluster) : ArbiterClust
         Assert.False(entry.Exists);
     }
 
-    /// <summary>Raises a number of its own, one at a time, and looks each time whether it is what it must be.</summary>
+    /// <summary>Increments its own counter sequentially, and checks the value each time.</summary>
     private sealed class Counter(IArbiter arbiter)
     {
         private readonly string _key = $"count/{Guid.NewGuid():N}";

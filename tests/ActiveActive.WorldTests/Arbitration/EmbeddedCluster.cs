@@ -2,7 +2,7 @@ using ActiveActive.Arbitration;
 
 namespace ActiveActive.WorldTests.Arbitration;
 
-/// <summary>Three real members of the embedded arbiter, with mutual TLS between them and snapshots so frequent that they matter.</summary>
+/// <summary>Three real members of the embedded arbiter, with mutual TLS and snapshots frequent enough to be exercised.</summary>
 public sealed class EmbeddedCluster : ArbiterCluster
 {
     public const string Key = "a-key-for-this-test-only";
@@ -54,7 +54,7 @@ public sealed class EmbeddedCluster : ArbiterCluster
                 $"--Arbiter:PrivateKeyFile={privateKey}",
                 $"--Arbiter:AuthorityFile={_authority.CertificateFile}",
                 "--Arbiter:SnapshotEvery=64",
-                // Leaders change when a test kills one, not when the machine is busy: outcomes asked for are those of a quiet cluster.
+                // Leaders change only when a test kills one, not on a busy machine: tests expect the outcomes of a quiet cluster.
                 "--Arbiter:LowerElectionTimeoutMilliseconds=1500",
                 "--Arbiter:UpperElectionTimeoutMilliseconds=2500",
             ],

@@ -38,9 +38,7 @@ public class EtcdCluster : ArbiterCluster
     /// <summary>Where a member listens.</summary>
     protected virtual string Host(int member) => "127.0.0.1";
 
-    /// <summary>
-    /// Beats and how long a member waits for one, in ms. A leader that a busy machine holds up for a second is not to lose its place here.
-    /// </summary>
+    /// <summary>Heartbeat interval and election timeout, in ms. A leader that a busy machine stalls for a second keeps its role.</summary>
     protected virtual (int Heartbeat, int Election) Beats => (200, 2000);
 
     private protected virtual ChildProcess Launch(int member, string program, IEnumerable<string> arguments, string logFile) =>

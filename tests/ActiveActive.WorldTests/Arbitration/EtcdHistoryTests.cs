@@ -4,7 +4,7 @@ using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Arbitration;
 
-/// <summary>S1: leases are renewed for years. Each renewal is a revision, and an etcd that is full of them takes none any more.</summary>
+/// <summary>S1: leases are renewed for years. Each renewal is a revision, and a full etcd refuses further ones.</summary>
 public sealed class EtcdHistoryTests : IAsyncLifetime
 {
     private const int Quota = 8 << 20;
@@ -58,7 +58,7 @@ public sealed class EtcdHistoryTests : IAsyncLifetime
         return new EtcdArbiter(options, TimeProvider.System, _log.For<EtcdArbiter>());
     }
 
-    /// <summary>Overwrites the same few keys until so many bytes were written; why a write was refused, if one was.</summary>
+    /// <summary>Overwrites a few keys until this many bytes are written. Returns the reason if a write was refused.</summary>
     private static async Task<string?> FillAsync(EtcdArbiter arbiter, long bytes)
     {
         var value = new byte[ArbiterLimits.MaxValueBytes];

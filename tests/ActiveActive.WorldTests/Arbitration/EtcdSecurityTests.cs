@@ -51,7 +51,7 @@ public sealed class EtcdSecurityTests : IAsyncLifetime
         Assert.True(commit.Status == ArbiterCommitStatus.Committed, $"{commit.Status} {commit.Reason}");
         foreach (var refused in new[] { anonymous, mistaken, untrusting })
             Assert.Equal(ArbiterCommitStatus.Unavailable, (await PutAsync(refused, "refused")).Status);
-        // With TLS 1.3 a client learns that its certificate was missed only after it has sent: it cannot know more.
+        // With TLS 1.3, a client learns of its missing certificate only after sending, so it cannot know more.
         Assert.Contains((await PutAsync(bare, "refused")).Status, new[] { ArbiterCommitStatus.Unknown, ArbiterCommitStatus.Unavailable });
         var read = await named.ReadAsync(["named", "refused"], TestContext.Current.CancellationToken);
         Assert.Equal([true, false], read.Entries.Select(e => e.Exists));

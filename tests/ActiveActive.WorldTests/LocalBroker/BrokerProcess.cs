@@ -55,7 +55,7 @@ internal sealed class BrokerProcess : IAsyncDisposable
         return (process.ExitCode, await output, await errors);
     }
 
-    /// <summary>The end that nothing can prepare for (kill -9).</summary>
+    /// <summary>Kills it without warning (kill -9).</summary>
     public async Task KillAsync()
     {
         _process.Kill();

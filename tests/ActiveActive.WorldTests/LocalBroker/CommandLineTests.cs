@@ -33,7 +33,7 @@ public sealed class CommandLineTests
         Assert.Contains("in use by another broker", errors, StringComparison.Ordinal);
     }
 
-    /// <summary>What it has to say of the torn write comes before it is ready, and keeps nobody from hearing that.</summary>
+    /// <summary>The warning about the torn write comes before the ready line, and must not hide it.</summary>
     [Fact]
     public async Task Start_BehindATornWrite_IsReady()
     {

@@ -37,7 +37,7 @@ public sealed class KcatTests
         await KcatSaysAsync(broker, "user name or password is wrong", ["-L", "-m", "600", .. logIn, "-X", "sasl.password=wrong"]);
     }
 
-    /// <summary>It tries again for as long as it may, so that only what it says tells whether it was refused.</summary>
+    /// <summary>kcat retries until its timeout, so only its output shows whether it was refused.</summary>
     private static async Task KcatSaysAsync(BrokerProcess broker, string what, params string[] arguments)
     {
         using var process = Start(broker, arguments);

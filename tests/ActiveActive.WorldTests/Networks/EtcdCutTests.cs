@@ -5,7 +5,7 @@ using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Networks;
 
-/// <summary>S3, F8: etcd members at three places under cuts between them, and what a client of all members may believe meanwhile.</summary>
+/// <summary>S3, F8: three etcd members under network cuts, and what a client of all of them may observe.</summary>
 [Collection(AloneTests.Name)]
 public sealed class EtcdCutTests(EtcdPlaces etcd) : IClassFixture<EtcdPlaces>
 {
@@ -65,7 +65,7 @@ public sealed class EtcdCutTests(EtcdPlaces etcd) : IClassFixture<EtcdPlaces>
     /// <summary>How a member is cut off.</summary>
     public enum Cut
     {
-        /// <summary>What it says is lost; it hears everything.</summary>
+        /// <summary>Its outgoing packets are lost; it still receives everything.</summary>
         Outgoing,
 
         /// <summary>Neither.</summary>

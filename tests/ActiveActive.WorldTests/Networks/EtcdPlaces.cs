@@ -21,7 +21,7 @@ public class EtcdPlaces : EtcdCluster
 
     internal TestNetwork Network => _network!;
 
-    /// <summary>As in production: who is cut off says nothing, and how long that takes is part of what is tested.</summary>
+    /// <summary>As in production: an isolated member stays silent, and the resulting timeout is under test.</summary>
     protected override TimeSpan Patience => new EtcdArbiterOptions().RequestTimeout;
 
     protected override (int Heartbeat, int Election) Beats => (100, 1000);

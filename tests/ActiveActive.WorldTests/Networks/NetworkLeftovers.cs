@@ -11,13 +11,12 @@ internal static class NetworkLeftovers
     private const string Folder = "/run/netns";
 
     /// <summary>
-    /// What the names of a network's namespaces begin with: whose it is, told from a later process of the same number, and which of its
-    /// networks.
+    /// The prefix of a network's namespace names. It identifies the owning process, even across pid reuse, and the network.
     /// </summary>
     public static string Prefix(int owner, int number) => string.Create(
         CultureInfo.InvariantCulture, $"{Mark}{owner}-{ProcessIdentity.Of(owner)?.StartTicks ?? 0}-{number}-");
 
-    /// <summary>Removes what processes left behind that are no more.</summary>
+    /// <summary>Removes what dead processes left behind.</summary>
     public static void Remove() => Remove(IsOrphan);
 
     /// <summary>Removes the namespaces whose names begin like this, and ends what runs in them.</summary>
@@ -32,7 +31,7 @@ internal static class NetworkLeftovers
     {
         foreach (var name in All().Where(isMeant))
         {
-            // Two tests may clear up the same: what is gone is gone.
+            // Two tests may clean up the same namespace; already gone is fine.
             var (_, pids) = Tools.TryAsync(Tools.Ip, ["netns", "pids", name]).GetAwaiter().GetResult();
             foreach (var text in pids.Split('\n'))
                 if (int.TryParse(text, CultureInfo.InvariantCulture, out var pid)) Kill(pid);

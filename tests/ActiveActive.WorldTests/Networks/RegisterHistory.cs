@@ -3,9 +3,7 @@ using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.WorldTests.Networks;
 
-/// <summary>
-/// What several clients did to one key of an arbiter, and what that says about it. Every attempt writes a value of its own.
-/// </summary>
+/// <summary>The history of several clients on one arbiter key, and its check. Every attempt writes a unique value.</summary>
 /// <remarks>Members may be called concurrently; <see cref="Check"/> once nothing is under way.</remarks>
 internal sealed class RegisterHistory
 {
@@ -36,7 +34,7 @@ internal sealed class RegisterHistory
         Know(revision);
     }
 
-    /// <summary>Everything that a linearizable register with compare-and-swap could not have answered; empty when there is none.</summary>
+    /// <summary>Returns every result that a linearizable compare-and-swap register could not have given.</summary>
     public IReadOnlyList<string> Check()
     {
         var wrong = new List<string>();

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.WorldTests.Networks;
 
-/// <summary>The checker is shown each mistake it is there for: one that was never seen failing proves nothing.</summary>
+/// <summary>The checker is shown each bug it should catch: a checker never seen failing proves nothing.</summary>
 public sealed class RegisterHistoryTests
 {
     private readonly RegisterHistory _history = new();

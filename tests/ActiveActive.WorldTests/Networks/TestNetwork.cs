@@ -7,8 +7,8 @@ using ActiveActive.WorldTests.Arbitration;
 namespace ActiveActive.WorldTests.Networks;
 
 /// <summary>
-/// Places with a network of their own, network namespaces, joined by a router that can be told to lose what one place sends to another. The
-/// test itself stands at the place <see cref="Here"/>, which reaches all of them.
+/// Network namespaces ("places") joined by a router that can drop traffic between them. The test runs at <see cref="Here"/>, which reaches
+/// all of them.
 /// </summary>
 /// <remarks>
 /// <para>A cut is silence, not an error: packets vanish in the router, those of open connections too.</para>
@@ -70,11 +70,10 @@ internal sealed partial class TestNetwork : IAsyncDisposable
     public ChildProcess Start(string place, string program, IEnumerable<string> arguments, string logFile) =>
         ChildProcess.Start(Tools.Ip, ["netns", "exec", Namespace(place), program, .. arguments], logFile);
 
-    /// <summary>A socket that stands at a place although the test holds it.</summary>
+    /// <summary>A socket in a place's namespace, held by the test.</summary>
     public Socket CreateSocket(string place, SocketType type, ProtocolType protocol)
     {
-        // A socket belongs for ever to the namespace that its creator's thread was in. The thread ends with it: no other work ever runs
-        // there.
+        // A socket stays in its creating thread's namespace. The thread then exits, so no other work runs there.
         Socket? socket = null;
         Exception? failure = null;
         var thread = new Thread(() =>
@@ -96,22 +95,20 @@ internal sealed partial class TestNetwork : IAsyncDisposable
         return failure is null ? socket! : throw new InvalidOperationException($"no socket at '{place}'", failure);
     }
 
-    /// <summary>Loses everything that one place sends to another; the other way stays open.</summary>
+    /// <summary>Drops all traffic from one place to another; the reverse direction stays open.</summary>
     public Task CutAsync(string from, string to) => CutAsync([from], [to]);
 
-    /// <summary>Loses everything that some places send to others, from one instant on; the other way stays open.</summary>
+    /// <summary>Atomically starts dropping all traffic from some places to others; the reverse direction stays open.</summary>
     public Task CutAsync(IReadOnlyCollection<string> from, IReadOnlyCollection<string> to) => LoseAsync(Ways(from, to));
 
-    /// <summary>Loses everything between two places; each still reaches the others.</summary>
+    /// <summary>Drops all traffic between two places; each still reaches the others.</summary>
     public Task SplitAsync(string one, string other) => SplitAsync([one], [other]);
 
-    /// <summary>Loses everything between some places and others, from one instant on.</summary>
+    /// <summary>Atomically starts dropping all traffic between two sets of places.</summary>
     public Task SplitAsync(IReadOnlyCollection<string> some, IReadOnlyCollection<string> others) =>
         LoseAsync([.. Ways(some, others), .. Ways(others, some)]);
 
-    /// <summary>
-    /// Loses everything that places send to, and get from, the other places. They reach each other, and the test reaches them.
-    /// </summary>
+    /// <summary>Drops all traffic between these places and the rest. They still reach each other, and the test reaches them.</summary>
     public Task IsolateAsync(params string[] places) => SplitAsync(places, [.. _places.Except(places)]);
 
     /// <summary>Ends all cuts.</summary>

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace ActiveActive.WorldTests.Networks;
 
 /// <summary>
-/// The machine's network tools. Every exit code is looked at: a rule that did not load cuts nothing, and a test of it would prove nothing.
+/// The machine's network tools. Every exit code is checked: a rule that failed to load cuts nothing, and its test would prove nothing.
 /// </summary>
 internal static class Tools
 {

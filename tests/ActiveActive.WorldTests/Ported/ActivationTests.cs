@@ -15,7 +15,7 @@ public sealed class ActivationTests(PortedWorld world)
         Assert.Equal((0, 2), ((int)second.Value["cached"]!, (int)second.Value["now"]!));
     }
 
-    /// <summary>G4, S1: what arrives from the other site does not have the application count again.</summary>
+    /// <summary>G4, S1: merges from the other site do not make the application count again.</summary>
     [Fact]
     public async Task BothStates_WrittenWhileActivatedAndByATimer_AreWrittenOnceEach()
     {
@@ -31,7 +31,7 @@ public sealed class ActivationTests(PortedWorld world)
         }
     }
 
-    /// <summary>G7: a grain that cannot be activated in one site concerns nobody else, and gets what it lacks when it can.</summary>
+    /// <summary>G7: a grain that cannot be activated in one site affects no other grain, and catches up once it can.</summary>
     [Theory]
     [InlineData("Fails")]
     [InlineData("Hangs")]

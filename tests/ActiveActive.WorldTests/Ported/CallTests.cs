@@ -8,8 +8,8 @@ namespace ActiveActive.WorldTests.Ported;
 public sealed partial class CallTests(PortedWorld world)
 {
     /// <summary>
-    /// Orleans itself tells only callers in the same silo what an exception was that it cannot serialize, and all others its type. It is an
-    /// answer in both cases: nobody has to ask what became of the call.
+    /// For an exception it cannot serialize, Orleans gives full details to callers in the same silo and only the type to others. Either
+    /// way the call has a known outcome.
     /// </summary>
     [Fact]
     public async Task OwnException_WithoutACodec_IsToldAsOrleansDoes()
@@ -76,7 +76,7 @@ public sealed partial class CallTests(PortedWorld world)
         }
     }
 
-    /// <summary>Who has subscribed hears it. Where that is not possible across sites, it is the subscription that is refused.</summary>
+    /// <summary>Subscribers are notified. Where that cannot work across sites, the subscription is refused.</summary>
     [Fact]
     public async Task Observer_ObjectOfASilo_HearsOrIsRefused()
     {

@@ -5,10 +5,9 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.Ported;
 
 /// <summary>
-/// A world around an application that moved in from plain Orleans (<c>tests/Ported</c>): one silo a site, whose routes call its grains.
+/// A world for an application migrated from plain Orleans (<c>tests/Ported</c>): one silo per site, with routes that call its grains.
 /// </summary>
-/// <remarks>The sites compare what they hold once a day, so that what arrives has come by itself and not because something that was held up
-/// has been made good.</remarks>
+/// <remarks>Anti-entropy runs once a day, so that it cannot mask blocked replication.</remarks>
 public sealed class PortedWorld() : SmallWorld("Ported", "Replication:ComparePeriod=1.00:00:00")
 {
     /// <summary>The sites.</summary>

@@ -4,7 +4,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.WorldTests.Ported;
 
-/// <summary>Reminders of grains that moved in.</summary>
+/// <summary>Reminders of migrated grains.</summary>
 [Collection(PortedWorldTests.Name)]
 public sealed class ReminderTests(PortedWorld world)
 {
@@ -26,7 +26,7 @@ public sealed class ReminderTests(PortedWorld world)
         {
             var moves = await client.MoveAsync([group], site, TestContext.Current.CancellationToken);
             Assert.All(moves.Items, move => Assert.True(move.Moved, move.Detail));
-            // It comes behind whatever the new owner believes to be due.
+            // It fires after any reminder that the new owner considers due.
             await SetAsync(kind, $"after-{site}", period: 3600);
             await UntilRungAsync(kind, $"after-{site}");
         }

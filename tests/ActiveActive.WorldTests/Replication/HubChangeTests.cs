@@ -4,12 +4,12 @@ using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.WorldTests.Replication;
 
-/// <summary>G3: hubs as real processes, spoken to in both of their languages.</summary>
+/// <summary>G3: hubs as real processes, over both Kafka and AMQP.</summary>
 public sealed class HubChangeTests
 {
     /// <summary>
-    /// The way that <c>docs/configuration.md</c> describes: first those who read a hub change over, then those who write to it, one silo
-    /// after the other, and both sites go on writing.
+    /// The procedure in <c>docs/configuration.md</c>: a hub's readers switch first, then its writers, one silo at a time, while both sites
+    /// keep writing.
     /// </summary>
     [Fact]
     public async Task Hubs_ChangedOverFromKafkaToAmqpUnderWrites_LoseNothing()

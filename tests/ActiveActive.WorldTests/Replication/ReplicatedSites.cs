@@ -39,10 +39,7 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
 
     public string KeyFile => Path.Combine(_folder, "replication.key");
 
-    /// <summary>
-    /// Starts both, and returns when each has everything the other has: until then a grain is loaded with the other site's help, or not at
-    /// all.
-    /// </summary>
+    /// <summary>Starts both sites and waits for their initial sync. Before that, loading a grain needs the other site.</summary>
     public static async Task<ReplicatedSites> StartAsync(
         int silos = 1, Dictionary<string, string>? settings = null, int hubPartitions = ReplicationOptions.DefaultHubPartitions)
     {
@@ -137,12 +134,11 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         {
             var settings = new Dictionary<string, string>(_settings[silo])
             {
-                // Outcomes are those of the store, which is killed here and never slow, and not of a machine too busy to hear it within two
-                // seconds.
+                // Outcomes must come from killing the store, not from a busy machine missing a two-second timeout.
                 ["Store:CommandTimeout"] = "00:00:30", ["Silo:ResponseTimeout"] = "00:01:00",
+                // Both sites stop at once: neither has another silo to go to, and each would wait for the other.
                 ["SiteLink:DrainTimeout"] = "00:00:00.2",
-                // both sites stop at once: neither finds another silo to go to, and each would wait for the other
-                // Silos stop in good order here. One that only seemed dead to another would end this process.
+                // Silos stop gracefully here. One wrongly declared dead would exit this process.
                 ["Membership:ProbeTimeout"] = "00:00:20",
                 ["Store:ConnectionString"] = Store.ConnectionString, ["Replication:KeyFile"] = sites.KeyFile,
                 [$"Replication:Hubs:{name}:BootstrapServers"] = HubServers,

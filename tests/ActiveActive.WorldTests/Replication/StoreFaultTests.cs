@@ -6,9 +6,7 @@ using static ActiveActive.Tests.Replication.ReplicatedSite;
 
 namespace ActiveActive.WorldTests.Replication;
 
-/// <summary>
-/// G3, G7: what grains show, and what others wait for, while their store does not answer, lost everything, or holds something damaged.
-/// </summary>
+/// <summary>G3, G7: what grains return, and what blocks, while their store is unresponsive, wiped or damaged.</summary>
 public sealed class StoreFaultTests
 {
     [Fact]

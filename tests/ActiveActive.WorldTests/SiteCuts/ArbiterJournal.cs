@@ -10,8 +10,8 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.SiteCuts;
 
 /// <summary>
-/// What was recorded at etcd, from its own history, and when. etcd does not tell times, but an order: a key that is written all the time is
-/// the clock. Whatever stands between two of its writes happened after the one was sent and before the other was answered.
+/// Reads etcd's own history, with times. etcd records only an order, so a constantly written key serves as the clock: a change between two
+/// of its writes happened after the first was sent and before the second was answered.
 /// </summary>
 internal sealed class ArbiterJournal : IAsyncDisposable
 {
@@ -31,10 +31,7 @@ internal sealed class ArbiterJournal : IAsyncDisposable
         _marking = MarkAsync(arbiter.Connect());
     }
 
-    /// <summary>
-    /// Waits for a mark that is both sent and answered from now on: whatever was recorded before is then told apart from what is recorded
-    /// after.
-    /// </summary>
+    /// <summary>Waits for a clock write that starts after now, which separates earlier records from later ones.</summary>
     public Task PartAsync(string phase)
     {
         var now = Stopwatch.GetTimestamp();

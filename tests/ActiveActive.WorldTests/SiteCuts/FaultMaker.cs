@@ -4,9 +4,7 @@ using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.SiteCuts;
 
-/// <summary>
-/// Makes one fault after the other. Each lasts until what it must lead to has been seen, and is over when everything is whole.
-/// </summary>
+/// <summary>Injects faults in sequence. Each lasts until its expected effect is seen, and ends when everything has recovered.</summary>
 internal sealed class FaultMaker(NetworkSites sites, SiteClients clients, ArbiterJournal journal)
 {
     /// <summary>Renewals after which the session of any silo that had lost its lease would have been ended.</summary>
@@ -17,7 +15,7 @@ internal sealed class FaultMaker(NetworkSites sites, SiteClients clients, Arbite
         var before = await HomeAsync();
         var (site, other) = (fault.Site, NetworkSites.OtherThan(fault.Site));
         var (paused, killed) = (before.BusiestOf(site), before.BusiestOf(other));
-        // What it has let go it has also written down: that is lost with a silo that is killed too soon.
+        // It must also have logged what it released: killing it too early would lose those lines.
         if (fault.Kind == SiteFaultKind.SilosLost)
             await Until.HoldsAsync(
                 $"{killed.Silo} to have written down what it let go", () => Task.FromResult(sites.LetGoUnsaid(killed, before)));
@@ -44,7 +42,7 @@ internal sealed class FaultMaker(NetworkSites sites, SiteClients clients, Arbite
         await sites.Network.HealAsync();
         if (fault.Kind == SiteFaultKind.SilosLost)
         {
-            // It learns that its cluster has evicted it, and ends: until then it would seem whole.
+            // It exits on learning of its eviction; until then it would look healthy.
             sites.Silos[paused.Silo].Pause(false);
             await Until.HoldsAsync(
                 $"{fault}: {paused.Silo} to end", () => Task.FromResult(sites.Silos[paused.Silo].HasEnded ? null : "it runs"));
@@ -52,12 +50,12 @@ internal sealed class FaultMaker(NetworkSites sites, SiteClients clients, Arbite
 
         await sites.WholeAsync($"after {fault}");
         var whole = Stopwatch.GetTimestamp();
-        // What an operator moves from here on is none of the fault's doing.
+        // Later moves are the operator's, not the fault's.
         await journal.PartAsync($"after {fault}");
         return new(fault, began, ended, whole);
     }
 
-    /// <summary>Has each site own the groups that are meant for it. On a busy machine the other may have taken them, at any time.</summary>
+    /// <summary>Moves each site's preferred groups to it. On a busy machine the other site may have taken them at any time.</summary>
     private async Task<OwnershipNow> HomeAsync()
     {
         OwnershipNow? now = null;

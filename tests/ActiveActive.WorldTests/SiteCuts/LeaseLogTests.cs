@@ -1,6 +1,6 @@
 namespace ActiveActive.WorldTests.SiteCuts;
 
-/// <summary>The check of leases is shown what it is there for.</summary>
+/// <summary>The lease check is shown the violations it should catch.</summary>
 public sealed class LeaseLogTests
 {
     private static readonly string[] Log =

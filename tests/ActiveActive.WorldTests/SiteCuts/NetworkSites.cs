@@ -38,15 +38,15 @@ internal sealed class NetworkSites : IAsyncDisposable
     private IArbiter? _client;
 
     /// <summary>
-    /// Longer leases than a production has: a machine that runs all of this, and other tests, may keep a silo from renewing for seconds,
-    /// which is no fault to be found here.
+    /// Longer leases than in production: a machine running all this and other tests may stall renewals for seconds, which is not under
+    /// test.
     /// </summary>
     public static LeaseTimings Timings { get; } = new() { Duration = TimeSpan.FromSeconds(10) };
 
     /// <summary>The sites. Each is a place of the network.</summary>
     public static IReadOnlyList<string> Names { get; } = ["a", "b"];
 
-    /// <summary>Why they cannot be had on this machine; null when they can.</summary>
+    /// <summary>Why they cannot run on this machine; null if they can.</summary>
     public static string? Missing => TestNetwork.Missing
         ?? (InstalledProgram.Find("redis-server") is null || InstalledProgram.Find("etcd") is null
             ? "needs real servers: apt-get install redis-server etcd-server" : null);
@@ -109,7 +109,7 @@ internal sealed class NetworkSites : IAsyncDisposable
         });
     }
 
-    /// <summary>Null when a site's cluster has declared a silo dead; else what it holds of it.</summary>
+    /// <summary>Null if the site's cluster has declared the silo dead; otherwise its status.</summary>
     public async Task<string?> NotEvictedAsync(string site, string silo)
     {
         const int Dead = (int)SiloStatus.Dead;
@@ -123,7 +123,7 @@ internal sealed class NetworkSites : IAsyncDisposable
             ? null : $"{silo} is {(SiloStatus)Convert.ToInt32(status, CultureInfo.InvariantCulture)}";
     }
 
-    /// <summary>A group that a silo has handed over and might still answer for, by its own log; null when there is none.</summary>
+    /// <summary>A group that a silo has handed over but, by its own log, might still serve; null if there is none.</summary>
     public string? LetGoUnsaid(SiloIncarnation silo, OwnershipNow now)
     {
         var present = Stopwatch.GetTimestamp();

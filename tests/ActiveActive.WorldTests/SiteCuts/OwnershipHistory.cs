@@ -3,9 +3,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.WorldTests.SiteCuts;
 
-/// <summary>
-/// Everything that was ever recorded of ownership, and the rules it has to keep. Each check returns a sentence per violation.
-/// </summary>
+/// <summary>The full ownership history and its invariants. Each check returns one sentence per violation.</summary>
 internal sealed class OwnershipHistory
 {
     private readonly ILookup<int, GroupChange> _groups;

@@ -35,11 +35,11 @@ internal sealed record OwnershipNow(IReadOnlyDictionary<int, GroupRecord> Groups
         Groups.Values.Select(g => g.Holder).OfType<SiloIncarnation>().Where(h => h.Site.Value == site).CountBy(h => h)
         .MaxBy(h => h.Value).Key;
 
-    /// <summary>The first group that is not as asked, for people; null when all are.</summary>
+    /// <summary>Describes the first group that does not match; null if all do.</summary>
     public string? Unlike(Func<GroupRecord, bool> condition) =>
         Groups.FirstOrDefault(g => !condition(g.Value)) is { Value: { } record } other ? $"group {other.Key} is {record}" : null;
 
-    /// <summary>The first silo that has not renewed its session so many times since, for people; null when all have.</summary>
+    /// <summary>Describes the first silo with fewer session renewals than this since then; null if there is none.</summary>
     public string? Behind(OwnershipNow before, long renewals)
     {
         foreach (var (silo, session) in Sessions)

@@ -34,7 +34,7 @@ internal sealed class PlacedHost(
         _process = network.Start(site, DotnetHost.Path, command, logFile);
     }
 
-    /// <summary>Ends it at once, as a power switch would, and starts it again, as a supervisor would.</summary>
+    /// <summary>Kills it, as in a power failure, and restarts it, as a supervisor would.</summary>
     public async Task RestartAsync()
     {
         await _process!.KillAsync();
@@ -44,12 +44,10 @@ internal sealed class PlacedHost(
     /// <summary>Whether it has ended by itself.</summary>
     public bool HasEnded => _process is null or { HasExited: true };
 
-    /// <summary>Halts it where it stands, or lets it go on.</summary>
+    /// <summary>Suspends or resumes it.</summary>
     public void Pause(bool isPaused) => Posix.Signal(_process!.Pid, isPaused ? PosixSignal.Stop : PosixSignal.Continue);
 
-    /// <summary>
-    /// Starts it again when it has ended, as a supervisor would, and says what is missing until it is ready; null when nothing is.
-    /// </summary>
+    /// <summary>Restarts it if it has exited, as a supervisor would. Returns why it is not ready, or null.</summary>
     public async Task<string?> TroubleAsync(HttpClient http)
     {
         if (_process is not { HasExited: false })

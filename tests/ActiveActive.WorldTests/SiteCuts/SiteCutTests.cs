@@ -6,16 +6,13 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.SiteCuts;
 
 /// <summary>
-/// S1 to S4, S7 with real silos, stores and etcd in two sites and a witness, under cuts between them, halted and killed silos, a lost
-/// member of the arbiter and a restarted store. One run for all: each test holds its record against one promise.
+/// S1 to S4, S7 with real silos, stores and etcd in two sites and a witness, under cuts, paused and killed silos, a lost arbiter member
+/// and a restarted store. The tests share one run, and each checks its record against one guarantee.
 /// </summary>
 [Collection(AloneTests.Name)]
 public sealed class SiteCutTests(SiteCutRun run) : IClassFixture<SiteCutRun>
 {
-    /// <summary>
-    /// After a lost lease, and the time the other site waits for silos that could help themselves, a busy machine may take this long to
-    /// begin to serve.
-    /// </summary>
+    /// <summary>Extra time that a busy machine may need to start serving, after the lease and the site grace period.</summary>
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -67,8 +64,7 @@ public sealed class SiteCutTests(SiteCutRun run) : IClassFixture<SiteCutRun>
     }
 
     /// <summary>
-    /// A path that was cut is used again soon after it has healed, however long the cut was; where processes have to start again it depends
-    /// on the machine.
+    /// A healed path is used again soon, however long the cut was. If processes must restart, the time depends on the machine.
     /// </summary>
     [Fact]
     public void Sites_AfterACut_AreWholeAgainSoon()
@@ -78,7 +74,7 @@ public sealed class SiteCutTests(SiteCutRun run) : IClassFixture<SiteCutRun>
             .Select(f => $"{f.Fault}: whole after {f.Repair.TotalSeconds:0.0} s; expected at most {Slack.TotalSeconds:0} s")]);
     }
 
-    /// <summary>Without it the other tests would say nothing.</summary>
+    /// <summary>Without this, the other tests would prove nothing.</summary>
     [Fact]
     public void Run_UnderEveryFault_SawWhatItIsJudgedBy()
     {

@@ -13,7 +13,9 @@ public sealed record SiteFault(SiteFaultKind Kind, string Site)
     /// <summary>Whether every silo still reaches a majority of the arbiter and its own store: then nobody may lose a group (S7).</summary>
     public bool KeepsOwners => Kind is SiteFaultKind.SitesApart or SiteFaultKind.SiteUnheard or SiteFaultKind.ArbiterMemberLost;
 
-    /// <summary>A schedule: every kind once, one-way loss in each direction, in an order and at sites of chance.</summary>
+    /// <summary>
+    /// A schedule with every kind of fault once, and one-way loss in each direction, in random order and at random sites.
+    /// </summary>
     public static IReadOnlyList<SiteFault> Draw(Random random)
     {
         var faults = Enum.GetValues<SiteFaultKind>().Select(kind => new SiteFault(kind, NetworkSites.Names[random.Next(2)])).ToArray();

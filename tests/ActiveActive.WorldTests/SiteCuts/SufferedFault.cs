@@ -10,7 +10,7 @@ namespace ActiveActive.WorldTests.SiteCuts;
 /// sites.</param>
 internal sealed record SufferedFault(SiteFault Fault, long BeganAt, long EndedAt, long WholeAt)
 {
-    /// <summary>How long it took to be whole again.</summary>
+    /// <summary>How long recovery took.</summary>
     public TimeSpan Repair => Stopwatch.GetElapsedTime(EndedAt, WholeAt);
 
     /// <summary>The longest time without an acknowledgement that began within the fault.</summary>

@@ -6,7 +6,7 @@ using ActiveActive.Tests.Stores;
 
 namespace ActiveActive.WorldTests.Stores;
 
-/// <summary>What is asked of a server that may die in the middle of a script, which the one in memory cannot.</summary>
+/// <summary>Requirements for a server that can die mid-script, which the in-memory one cannot.</summary>
 public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformance
 {
     private protected KilledTombstoneStoreConformance(StoreProcess server) : base(server)
@@ -14,8 +14,8 @@ public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformanc
     }
 
     /// <summary>
-    /// Grains are made, emptied and removed while the server is killed again and again: each is there whole or not at all, no index misses
-    /// one, and no version comes twice.
+    /// Grains are created, emptied and removed while the server is killed repeatedly: each is whole or absent, no index misses one, and no
+    /// version repeats.
     /// </summary>
     [Fact]
     public async Task Server_KilledInTheMidstOfRemovals_GrainsAreWholeOrGoneAndNoIndexMissesOne()
@@ -25,7 +25,7 @@ public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformanc
             [.. Enumerable.Range(0, 20_000).Select(i => $"cart/{i}").Where(n => ReplicatedKeys.PartitionOf(n) == Partition).Take(48)];
         var highest = new ConcurrentDictionary<string, long>();
         var (random, inDoubt) = (new Random(7), 0);
-        // Until a kill has met a commit that was under way: without one the test would prove nothing.
+        // Continue until a kill has hit a commit in flight; otherwise the test proves nothing.
         for (var round = 0; round < 4 || inDoubt == 0; round++)
         {
             Assert.True(round < 100, "no kill met a commit that was under way: the test proves nothing");
@@ -79,7 +79,7 @@ public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformanc
                     : record.State.Span[0] == 'a' ? Write(store, grain, record.Version, "tombstone", 2) with { IsTombstone = true }
                     : Write(store, grain, record.Version, "", 0) with { Retired = retired, Pending = null, IsTombstone = true };
                 var commit = await store.WriteAsync(partition, write);
-                // A write of which nothing was heard may have come late.
+                // An unacknowledged write may have arrived late.
                 if (commit.Status is GrainCommitStatus.LivesRetired or GrainCommitStatus.Conflict) continue;
                 Assert.Equal(GrainCommitStatus.Committed, commit.Status);
                 if (!write.Removes) highest[grain] = write.Version;

@@ -7,8 +7,8 @@ namespace ActiveActive.WorldTests.Stores;
 public sealed class LocalStoreScriptTests(SharedGarnet garnet) : IClassFixture<SharedGarnet>
 {
     /// <summary>
-    /// A script that waited after each of its commands kept its locks for as many flushes: half a minute for thousands of entries beside
-    /// other work.
+    /// A script that waited for the disk after each command held its locks for as many flushes: half a minute for thousands of entries
+    /// under load.
     /// </summary>
     [Fact]
     public async Task Script_ChangesThousands_DoesNotWriteEachByItself()

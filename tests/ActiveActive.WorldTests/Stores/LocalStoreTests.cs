@@ -9,7 +9,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.WorldTests.Stores;
 
-/// <summary>The store of the embedded profile, alone: what it acknowledged is there again, whatever happened to it (G1).</summary>
+/// <summary>The embedded profile's store on its own: acknowledged writes survive whatever happens to it (G1).</summary>
 public sealed class LocalStoreTests : IDisposable
 {
     private const string Script = "redis.call('HSET', KEYS[1], 'version', ARGV[1], 'data', ARGV[2]); return 1";
@@ -73,8 +73,7 @@ public sealed class LocalStoreTests : IDisposable
     }
 
     /// <summary>
-    /// Killed while it wrote that something is committed, the store has eight bytes of that at the end of its log, which read as an empty
-    /// one.
+    /// Killed while writing a commit record, the store has eight bytes of it at the end of its log, which look like an empty record.
     /// </summary>
     [Fact]
     public async Task Store_KilledInTheMiddleOfACommit_KeepsWhatWasCommittedBefore()

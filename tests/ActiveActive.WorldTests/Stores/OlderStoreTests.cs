@@ -10,8 +10,8 @@ using StackExchange.Redis;
 namespace ActiveActive.WorldTests.Stores;
 
 /// <summary>
-/// F12: the server and its history are the same, and yet its data are older than what it had acknowledged. A write that finds it out ends
-/// that life of the store.
+/// F12: the server and its history are unchanged, yet its data is older than what it acknowledged. A write that detects this ends the
+/// store incarnation.
 /// </summary>
 public sealed class OlderStoreTests() : ReplicatedStoreTests(new RedisProcess())
 {
@@ -79,7 +79,7 @@ public sealed class OlderStoreTests() : ReplicatedStoreTests(new RedisProcess())
             store.ExecuteAsync(Group, with(new StoreRequest(1, kind, new(1), "n") { StoreIncarnation = life }), default);
     }
 
-    /// <summary>Nobody writes state: the silo's own sign of life tells.</summary>
+    /// <summary>With no state writes, the silo's own probe detects it.</summary>
     [Fact]
     public async Task Probe_StoreIsOlderThanTheLastOne_BeginsAnotherLife()
     {

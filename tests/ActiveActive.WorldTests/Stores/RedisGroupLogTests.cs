@@ -8,8 +8,7 @@ namespace ActiveActive.WorldTests.Stores;
 public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess())
 {
     /// <summary>
-    /// The places before a copy have never been in the store that got it: its first trim has nothing to do with them, and there may be
-    /// millions.
+    /// Positions before a copy never existed in the receiving store. Its first trim must skip them, as there may be millions.
     /// </summary>
     [Fact]
     public async Task Trim_FirstAfterACopy_DeletesOnlyWhatIsThere()
@@ -54,8 +53,8 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
     }
 
     /// <summary>
-    /// The comparison itself must be able to fail: each rule of the script, left out, has to be noticed. Some need a rare order of
-    /// requests: the search begins at a seed that has it.
+    /// The comparison must be able to fail: removing any rule from the script must be noticed. Some need a rare request order, so the
+    /// search starts at a seed that has it.
     /// </summary>
     [Theory]
     [InlineData("if epoch < e then return", "if false then return")]

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.WorldTests.Stores;
 
-/// <summary>Strong state on servers that may be a store: cells, and which life the store is (F12).</summary>
+/// <summary>Strong state on every supported server: cells, and store incarnations (F12).</summary>
 public abstract class ServerStrongStoreTests : StrongStoreConformance
 {
     private static readonly SiteId Site = SiteId.Parse("a");
@@ -101,7 +101,7 @@ public abstract class ServerStrongStoreTests : StrongStoreConformance
         Assert.False(await redis.GetDatabase().KeyExistsAsync(new StrongKeys("test").Cell(new(1), "0.1", "old")));
     }
 
-    /// <summary>What a store received for a copy that came to nothing goes, and so does the log that a copy replaced.</summary>
+    /// <summary>Data received for an abandoned copy is deleted, and so is a log that a copy replaced.</summary>
     [Theory]
     [InlineData(StoreRequestKind.BeginJoin)]
     [InlineData(StoreRequestKind.Fence)]
@@ -184,7 +184,8 @@ public sealed class RedisStrongStoreTests : ServerStrongStoreTests
     private RedisStrongStoreTests(RedisProcess master) : base(master) => _master = master;
 
     /// <summary>
-    /// F13: what the master acknowledged last may be missing, though the copy has the mark of its life and flushes first.
+    /// F13: the master's last acknowledged writes may be missing, although the replica has its incarnation marker and flushes before
+    /// replying.
     /// </summary>
     [Fact]
     public async Task Probe_ReplicaIsPromoted_IsAnotherLife()

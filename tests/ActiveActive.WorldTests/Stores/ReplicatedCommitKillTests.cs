@@ -32,7 +32,7 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
         var names = new ConcurrentQueue<string>(
             Enumerable.Range(0, 2_000_000).Select(i => $"g{i}").Where(n => ReplicatedKeys.PartitionOf(n) < Partitions));
         long acknowledged = 0;
-        // And until a kill has met a commit that was under way: without one the test would prove nothing.
+        // Also continue until a kill has hit a commit in flight; otherwise the test proves nothing.
         for (var round = 0; round < Rounds || !_grains.Values.Any(g => g.InDoubt > 0); round++)
         {
             Assert.True(round < 100, "no kill met a commit that was under way: the test proves nothing");
@@ -85,7 +85,7 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
         }
         catch (StoreException error)
         {
-            // It was killed, as a rule.
+            // Usually because it was killed.
             _failure = error.Message;
         }
     }
@@ -207,7 +207,7 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
 
         public long Shipped { get; set; }
 
-        /// <summary>Checks at which a write was there that nobody had been told of.</summary>
+        /// <summary>Checks that found an unacknowledged write.</summary>
         public int InDoubt { get; set; }
     }
 }

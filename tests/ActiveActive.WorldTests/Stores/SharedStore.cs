@@ -1,8 +1,6 @@
 namespace ActiveActive.WorldTests.Stores;
 
-/// <summary>
-/// A server for all tests of a class, which finds it running and empty: some take seconds to start, and each test would pay for that.
-/// </summary>
+/// <summary>One server for all tests of a class, running and empty for each: some take seconds to start.</summary>
 public abstract class SharedStore : IAsyncDisposable
 {
     private protected SharedStore(StoreProcess server) => (Server, server.IsShared) = (server, true);

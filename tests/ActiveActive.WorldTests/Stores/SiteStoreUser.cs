@@ -55,7 +55,7 @@ internal sealed class SiteStoreUser : IAsyncDisposable
         return new(null, await ReplicatedStore.ConnectAsync(options, Mint, TimeProvider.System, loggers.CreateLogger<ReplicatedStore>()));
     }
 
-    /// <summary>Writes something as soon as the store takes it, and tells which life of the store took it.</summary>
+    /// <summary>Writes as soon as the store accepts it, and returns the incarnation that did.</summary>
     public async Task<string> WriteAsync()
     {
         using var limit = new CancellationTokenSource(LastResort.Limit);
@@ -72,7 +72,7 @@ internal sealed class SiteStoreUser : IAsyncDisposable
         }
     }
 
-    /// <summary>Writes something, and tells which life of the store took it; null when it is another one by now.</summary>
+    /// <summary>Writes once, and returns the incarnation that accepted it; null if the incarnation has changed.</summary>
     /// <exception cref="StoreException">It did not.</exception>
     public Task<string?> WriteOnceAsync() => WriteOnceAsync(CancellationToken.None);
 

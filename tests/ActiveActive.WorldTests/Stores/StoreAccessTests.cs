@@ -5,21 +5,20 @@ using StackExchange.Redis;
 namespace ActiveActive.WorldTests.Stores;
 
 /// <summary>
-/// A store that does not let everybody ask everything, as managed services and careful operators have it; and passwords, which nobody is
-/// shown.
+/// A store with restricted permissions, as managed services and careful operators set up; and passwords, which are never shown.
 /// </summary>
 public sealed class StoreAccessTests() : StoreServerTests(new RedisProcess())
 {
     private const string Secret = "p,w=1 @:/?#%25'\"é";
 
-    /// <summary>Who is refused, or finds nobody, tries for as long as a call may take.</summary>
+    /// <summary>A client that is refused or finds no server retries for the whole call timeout.</summary>
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(2);
 
     private readonly TestLog _log = new();
     private readonly VolatileArbiter _arbiter = new();
 
     /// <summary>
-    /// S2: what is missing, and what is lost by it, is said; a restart counts as a loss where nobody knows that it was none.
+    /// S2: missing permissions and their consequences are reported. A restart counts as data loss unless proven otherwise.
     /// </summary>
     [Theory]
     [InlineData(true, "-config", "CONFIG GET")]
@@ -41,7 +40,7 @@ public sealed class StoreAccessTests() : StoreServerTests(new RedisProcess())
         Assert.NotEqual(before, await silo.WriteAsync());
     }
 
-    /// <summary>S5: refused in the middle of a script, nobody would know what it had written.</summary>
+    /// <summary>S5: if a script were refused midway, its partial writes would be unknown.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -62,7 +61,7 @@ public sealed class StoreAccessTests() : StoreServerTests(new RedisProcess())
         await AddUserAsync("+@all");
         var right = await ConnectAsync(isStrong);
         await right.WriteAsync();
-        // Who is refused under a name is anybody else then, who may do nothing here.
+        // A client whose login fails continues as the default user, which has no permissions here.
         await using (var redis = await ConnectionMultiplexer.ConnectAsync(
             $"{Server.ConnectionString},allowAdmin=true")) await redis.GetServers()[0].ConfigSetAsync("requirepass", "another");
         var refused = await Record.ExceptionAsync(

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.WorldTests.Stores;
 
-/// <summary>F12: a server is looked at before anything is written to it, whoever waits for that and for how long.</summary>
+/// <summary>F12: a server is checked before anything is written to it, whoever is waiting and for how long.</summary>
 public sealed class StoreAdmissionTests() : StoreServerTests(new RedisProcess()), IStoreAdmission
 {
     private static readonly StoreScript Add = new("add", "return redis.call('INCR', KEYS[1])");
@@ -38,7 +38,7 @@ public sealed class StoreAdmissionTests() : StoreServerTests(new RedisProcess())
         Assert.Equal(2, _admissions);
     }
 
-    /// <summary>What was found out about one process says nothing about the next one.</summary>
+    /// <summary>A check of one server process says nothing about the next.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -110,10 +110,7 @@ public sealed class StoreAdmissionTests() : StoreServerTests(new RedisProcess())
         }
     }
 
-    /// <summary>
-    /// Admits every server, and restarts it as often as it is told to: while it is asked about it, or when its scripts are about to be
-    /// loaded.
-    /// </summary>
+    /// <summary>Admits every server, and restarts it on demand: during the check, or just before its scripts are loaded.</summary>
     private sealed class Restarting(StoreProcess server, bool whileScriptsAreLoaded) : IStoreAdmission, IReadOnlyList<StoreScript>
     {
         public int Restarts { get; set; }

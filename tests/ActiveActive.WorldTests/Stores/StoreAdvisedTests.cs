@@ -8,8 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.WorldTests.Stores;
 
 /// <summary>
-/// S2, G3: a server that loses what it acknowledged is refused when a silo starts, and the message says how it is to be started. One that is
-/// started so is let in.
+/// S2, G3: a server that can lose acknowledged writes is refused at silo startup, with the settings it needs. With those it is admitted.
 /// </summary>
 public sealed class StoreAdvisedTests
 {

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.WorldTests.Stores;
 
 /// <summary>
-/// F12, F13: one server takes another's place as a site's store. Writes go on, and whatever may lack something that was acknowledged goes
-/// on as another life, which no in-sync set counts on and whose dots nobody has used.
+/// F12, F13: one server replaces another as a site's store. Writes continue, and a server that may lack acknowledged writes gets a new
+/// incarnation, which is in no in-sync set and has fresh dots.
 /// </summary>
 public sealed class StoreFailoverTests : IAsyncLifetime
 {
@@ -28,7 +28,7 @@ public sealed class StoreFailoverTests : IAsyncLifetime
         await _second.DisposeAsync();
     }
 
-    /// <summary>The server that returns never restarted: it has all scripts, and its process is one that is known.</summary>
+    /// <summary>The returning server never restarted: it has all scripts and a known process id.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -67,7 +67,7 @@ public sealed class StoreFailoverTests : IAsyncLifetime
         Assert.NotEqual(before, await silo.WriteAsync());
     }
 
-    /// <summary>Its process and its data are the same: a network that comes and goes costs nothing.</summary>
+    /// <summary>Same process and same data: a flaky network costs nothing.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -119,7 +119,7 @@ public sealed class StoreFailoverTests : IAsyncLifetime
         Assert.NotEqual(before, await silo.WriteAsync());
     }
 
-    /// <summary>The server before is well, and a replica now: whoever is still connected to it has to go where the address leads.</summary>
+    /// <summary>The old server is healthy and now a replica: clients still connected to it must follow the address.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

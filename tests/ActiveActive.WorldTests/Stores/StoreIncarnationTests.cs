@@ -12,7 +12,7 @@ public sealed class StoreIncarnationTests() : ReplicatedStoreTests(new RedisProc
 {
     private RedisProcess Redis => (RedisProcess)Server;
 
-    /// <summary>How the new process flushes says nothing about what the one before it had flushed.</summary>
+    /// <summary>The new process's flush setting says nothing about what the old one flushed.</summary>
     [Theory]
     [InlineData("always", "always", StoreIncarnationReason.Kept)]
     [InlineData("everysec", "always", StoreIncarnationReason.Lost)]
@@ -28,7 +28,7 @@ public sealed class StoreIncarnationTests() : ReplicatedStoreTests(new RedisProc
         Assert.Equal(expected, (await LookAsync()).Reason);
     }
 
-    /// <summary>What was acknowledged meanwhile is not made durable by what is set later.</summary>
+    /// <summary>A later setting does not make earlier acknowledgements durable.</summary>
     [Fact]
     public async Task Restart_ServerFlushedLateForAWhile_BeginsAnotherIncarnation()
     {
@@ -46,7 +46,7 @@ public sealed class StoreIncarnationTests() : ReplicatedStoreTests(new RedisProc
     }
 
     /// <summary>
-    /// Older code did not record how a process flushes. One that newer code meets while it runs is none the worse for it.
+    /// Older code did not record a process's flush setting. If newer code sees that process running, the incarnation is kept.
     /// </summary>
     [Theory]
     [InlineData(false, StoreIncarnationReason.Lost)]
@@ -78,9 +78,7 @@ public sealed class StoreIncarnationTests() : ReplicatedStoreTests(new RedisProc
         Assert.Equal(StoreIncarnationReason.Lost, store.Incarnation.Reason);
     }
 
-    /// <summary>
-    /// An admission that is overtaken by another one must not bring back the incarnation that ended, whose numbers would begin anew.
-    /// </summary>
+    /// <summary>An admission overtaken by another must not restore the old incarnation, whose numbering would restart.</summary>
     [Fact]
     public async Task Admit_OvertakenByANewIncarnation_ChangesNoPartitionAndFails()
     {

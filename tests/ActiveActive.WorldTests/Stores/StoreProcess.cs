@@ -66,7 +66,7 @@ internal abstract class StoreProcess : TestStore
     protected virtual ChildProcess Launch(string program, IEnumerable<string> arguments, string logFile) =>
         ChildProcess.Start(program, arguments, logFile);
 
-    /// <summary>Makes a server that answers one that serves.</summary>
+    /// <summary>Prepares a responding server for use.</summary>
     protected virtual Task PrepareAsync() => Task.CompletedTask;
 
     private async Task<bool> AnswersAsync()
@@ -120,9 +120,7 @@ internal class RedisProcess : StoreProcess
             "--repl-diskless-sync-delay", "0", "--maxmemory-policy", "noeviction"]);
 }
 
-/// <summary>
-/// redis-sentinel that promotes the replica of a master half a second after that one has fallen silent, without asking others.
-/// </summary>
+/// <summary>A redis-sentinel that promotes the replica half a second after its master goes silent, without consulting others.</summary>
 internal sealed class SentinelProcess(string service, RedisProcess master) : RedisProcess
 {
     /// <summary>Whether there is a replica to promote.</summary>

@@ -8,8 +8,7 @@ using StackExchange.Redis;
 namespace ActiveActive.WorldTests.Stores;
 
 /// <summary>
-/// S5: a server that takes no writes refuses a script at its first one, whatever the script did before. That is an answer, and it says that
-/// nothing was written.
+/// S5: a server that refuses writes fails a script at its first write, whatever ran before. That reply proves that nothing was written.
 /// </summary>
 public sealed class StoreRefusalTests() : StoreServerTests(new RedisProcess())
 {

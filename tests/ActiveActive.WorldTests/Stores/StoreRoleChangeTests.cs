@@ -9,10 +9,10 @@ using static ActiveActive.Tests.Strong.StrongWorld;
 namespace ActiveActive.WorldTests.Stores;
 
 /// <summary>
-/// S2, F13: site a reaches its store by one address that follows the master: one server, another, and the first again, whose process never
-/// ended and which lacks the other's last writes.
+/// S2, F13: site a's store address follows the master: to a second server, then back to the first, which never restarted and lacks the
+/// second's last writes.
 /// </summary>
-/// <remarks>Leases have to end soon here, and must not beside other work.</remarks>
+/// <remarks>Leases are short here, and would expire by accident next to other tests.</remarks>
 [Collection(AloneTests.Name)]
 public sealed class StoreRoleChangeTests : IAsyncLifetime
 {

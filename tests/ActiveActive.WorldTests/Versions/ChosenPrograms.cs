@@ -5,8 +5,8 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.Versions;
 
 /// <summary>
-/// The silo and the gateway of a world, of one version or the other. Its launcher starts what links lead to, and what runs keeps the programs
-/// that it was started with.
+/// A world's silo and gateway programs, of either version. The launcher follows symlinks, and running processes keep the version they
+/// started with.
 /// </summary>
 /// <param name="links">Folder for the links.</param>
 internal sealed class ChosenPrograms(string links)

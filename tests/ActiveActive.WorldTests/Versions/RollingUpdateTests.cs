@@ -117,7 +117,7 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         }
     }
 
-    /// <summary>As an operator does it: a planned stop, and nothing else until it is there again.</summary>
+    /// <summary>As an operator does it: a planned stop, and nothing else until it is back.</summary>
     private async Task ReplaceAsync(WorldAccess access, string name, Version version)
     {
         var before = (await FindAsync(access, name)).Pid;

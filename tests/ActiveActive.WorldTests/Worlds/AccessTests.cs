@@ -36,7 +36,7 @@ public sealed class GuardedWorld() : SmallWorld("Silo")
     }
 }
 
-/// <summary>X3 and X4 with gateways and silos that are processes of their own: each refusal beside the call that is let in.</summary>
+/// <summary>X3 and X4 with real gateway and silo processes: each refused call next to an admitted one.</summary>
 [Collection(EmbeddedWorldTests.Name)]
 public sealed class AccessTests(GuardedWorld world) : IClassFixture<GuardedWorld>
 {
@@ -65,7 +65,7 @@ public sealed class AccessTests(GuardedWorld world) : IClassFixture<GuardedWorld
         await AnsweredAsync(403, "GET", "/shop/carts/eve", null, Bearer(issuer.Token("eve", "shop", "openid")), site);
     }
 
-    /// <summary>Whose order it is the grain decides, so the subject has to reach the silo.</summary>
+    /// <summary>The grain decides who owns an order, so the subject must reach the silo.</summary>
     [Fact]
     public async Task Customer_AtAnotherOnesCartAndOrderOrAtThePrices_IsRefusedInBothSites()
     {

@@ -27,7 +27,7 @@ public sealed class ContractTests(EmbeddedWorld world) : WorldTests(world)
                     };
                     put.Headers.Add("Prefer-Site", site);
                     using var answer = await World.Access.Http.SendAsync(put);
-                    // A silo's first call of a kind may take longer than a call is given; the other site answers then, or nobody.
+                    // A silo's first call of a kind may time out; the other site then answers, or none does.
                     if (answer.StatusCode != HttpStatusCode.OK || answer.Headers.GetValues("Site").Single() != site)
                         return $"{answer.StatusCode}: {await answer.Content.ReadAsStringAsync()}";
 
@@ -128,7 +128,7 @@ public sealed class ContractTests(EmbeddedWorld world) : WorldTests(world)
     public async Task Link_IsCutOneWay_OnlyThatSitesSilosAreToldAndBothHealAtItsEnd()
     {
         FaultStatus fault = null!;
-        // A silo that does not take the order in time makes the whole of it fail.
+        // One silo that misses the command's timeout fails the whole command.
         await Until.HoldsAsync("the link to be cut", async () =>
         {
             fault = await World.Access.Operator.InjectAsync(
@@ -170,7 +170,7 @@ public sealed class ContractTests(EmbeddedWorld world) : WorldTests(world)
     private static string Reason(HttpResponseMessage answer, bool isHome)
     {
         var reason = answer.Headers.GetValues("Site-Reason").Single();
-        // A wish for the own site is as good as none.
+        // Preferring the local site is the same as no preference.
         return isHome && reason == "preferred" ? "home" : reason;
     }
 

@@ -9,8 +9,8 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.Worlds;
 
 /// <summary>
-/// A site is lost while people write in both, and nothing is taken from it before an operator says so. It comes back, gets nothing until it is
-/// whole, and then its callers and its strong state. No acknowledged write is lost.
+/// A site is lost while clients write in both, and nothing is taken over until an operator says so. It returns, gets no traffic until it
+/// has caught up, then gets its callers and strong state back. No acknowledged write is lost.
 /// </summary>
 [Collection(EmbeddedWorldTests.Name)]
 public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
@@ -66,7 +66,7 @@ public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
 
     private Task SetAsync(AdminClient admin, string mode) => EventuallyAsync($"fail-over to be {mode}", async () =>
     {
-        // A busy machine is slow, and no reason to leave a site again here.
+        // A slow machine is no reason to fail over again here.
         var settings = new JsonObject
         {
             ["mode"] = mode, ["lostAfterSeconds"] = 1, ["backAfterSeconds"] = 1, ["share"] = new JsonArray(50, 100), ["everySeconds"] = 1,

@@ -6,8 +6,8 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.Worlds;
 
 /// <summary>
-/// Launchers that are killed: real servers are the hardest to end. Smallest worlds, and nothing else runs beside them, or the machine would
-/// be busy with that.
+/// Killed launchers, with real servers because those are the hardest to stop. Uses the smallest worlds and runs alone, to spare the
+/// machine.
 /// </summary>
 [Collection(AloneTests.Name)]
 public sealed class LifecycleTests : IDisposable
@@ -17,7 +17,7 @@ public sealed class LifecycleTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <remarks>The second is killed while it starts, which is as good a time as any: its servers run.</remarks>
+    /// <remarks>The second is killed during startup, once its servers are running.</remarks>
     [Fact]
     public async Task Launchers_AreKilled_LeaveNoProcessAndTheDataAreThereAgain()
     {
@@ -48,7 +48,7 @@ public sealed class LifecycleTests : IDisposable
         await first.NothingLeftAsync(EndsWithin);
     }
 
-    /// <summary>Nobody is there to end what it has started: that is left to the next launcher on the folder.</summary>
+    /// <summary>Nothing is left to stop its processes; the next launcher on the folder does that.</summary>
     private static async Task<IReadOnlyList<ProcessIdentity>> KillWithWardenAsync(LauncherProcess second)
     {
         await second.EventAsync("a silo to start", e => (string?)e["name"] == "a-1", EndsWithin);

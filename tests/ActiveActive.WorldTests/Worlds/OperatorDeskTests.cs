@@ -14,8 +14,8 @@ public sealed partial class OperatorDeskTests(EmbeddedWorld world) : WorldTests(
     private const PosixSignal Abort = (PosixSignal)6;
 
     /// <summary>
-    /// Each as it is printed, in that order; one that fails is typed again, as a reader would while a silo comes back. The drill is left and
-    /// aborted once it has begun: <see cref="DrillTests"/> loses a site.
+    /// Runs each command as printed, in order, and retries failures as a reader would while a silo restarts. The drill is aborted once it
+    /// has begun: <see cref="DrillTests"/> covers losing a site.
     /// </summary>
     [Fact]
     public async Task Readme_ItsCommands_WorkAsPrinted()

@@ -5,9 +5,8 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.Worlds;
 
 /// <summary>
-/// A silo is cut off under load by connections that break, instead of falling silent. No call fails, every acknowledged write is there
-/// exactly once (S5 within one site), and it is replaced. How silos and a whole site are lost in silence, killed and paused is the demo's:
-/// CI runs it on these servers.
+/// A silo is cut off under load by connection resets instead of silence. No call fails, every acknowledged write exists exactly once (S5
+/// within one site), and the silo is replaced. The demo covers killed and paused silos and sites; CI runs it on these servers.
 /// </summary>
 [Collection(ServicesWorldTests.Name)]
 public sealed class RecoveryTests(ServicesWorld world) : WorldTests(world)

@@ -6,14 +6,14 @@ using static ActiveActive.WorldTests.Harness.ResponseHeaders;
 
 namespace ActiveActive.WorldTests.Worlds;
 
-/// <summary>T3: who returns the session's token reads his own writes at either site.</summary>
+/// <summary>T3: a client that returns its session token reads its own writes at either site.</summary>
 /// <remarks>Gateways and silos do it, whatever servers are behind them.</remarks>
 [Collection(ServicesWorldTests.Name)]
 public sealed class SessionTests(ServicesWorld world) : WorldTests(world)
 {
     private readonly string _run = $"{Guid.NewGuid():N}";
 
-    /// <summary>It writes at both in turn: when each has something that the other lacks, it is told.</summary>
+    /// <summary>It alternates writes between the sites, and is told when each has something that the other lacks.</summary>
     [Fact]
     public async Task Session_WritesHereAndReadsThere_SeesEachOfItsWritesOrIsTold()
     {
@@ -33,7 +33,7 @@ public sealed class SessionTests(ServicesWorld world) : WorldTests(world)
         Assert.InRange(complete, 1, 40);
     }
 
-    /// <summary>Nothing reaches the other site for now: the call goes to the one that has it, or says how old its answer is.</summary>
+    /// <summary>Replication is cut: the call goes to the site that has the write, or reports how stale its answer is.</summary>
     [Fact]
     public async Task Session_SitesDoNotHearOfEachOther_IsForwardedOrTold()
     {
@@ -56,8 +56,8 @@ public sealed class SessionTests(ServicesWorld world) : WorldTests(world)
     }
 
     /// <summary>
-    /// The order is taken by the site that owns it, and the shopper looks at the cart of his own. Nothing reaches the other site for now,
-    /// so that it cannot be emptied from there.
+    /// The owning site takes the order, while the shopper reads the cart at the local site. Replication is cut, so the cart cannot be
+    /// emptied from the other site.
     /// </summary>
     /// <remarks>Through both gateways in turn: one site may own everything, when the other was lost before.</remarks>
     [Fact]
@@ -81,7 +81,7 @@ public sealed class SessionTests(ServicesWorld world) : WorldTests(world)
         await World.Access.HealAsync();
     }
 
-    /// <summary>Max-Staleness: an answer that may lack something older comes from a site that has it, or not at all, or says so.</summary>
+    /// <summary>Max-Staleness: if a site may be too stale, the read is forwarded, refused, or marked as stale.</summary>
     [Fact]
     public async Task MaxStaleness_SitesDoNotHearOfEachOther_IsForwardedRefusedOrTold()
     {
@@ -142,7 +142,7 @@ public sealed class SessionTests(ServicesWorld world) : WorldTests(world)
         string gateway, HttpMethod method, string path, JsonObject? body = null, params string[] headers)
     {
         var (id, result) = ($"{Guid.NewGuid():N}", default((JsonNode, HttpResponseMessage)));
-        // A silo or a store that was halted for a moment is no matter of sessions: the call is made again, a write under its id and at its site.
+        // A briefly stalled silo or store is not under test: retry the call, a write with its id and at its site.
         await EventuallyAsync($"{method} {path} through {gateway}", async () =>
         {
             using var request = new HttpRequestMessage(method, World.Access.Addresses.Gateways[gateway] + path);

@@ -41,7 +41,7 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
             WriteAsync("a", HttpMethod.Put, product, new() { ["name"] = "Green tea", ["priceCents"] = 250 }),
             WriteAsync("b", HttpMethod.Put, product, new() { ["name"] = "Tea", ["priceCents"] = 300 }));
 
-        // Either did not see the other, and then both stay, or one did, and then the later is what it said: the sites agree in any case.
+        // If the writes were concurrent, both stay; otherwise the later one wins. Either way the sites agree.
         await EverywhereAsync(
             product, p => ((string?)p["name"], (long)p["priceCents"]!) is ("Green tea", 300) or ("Green tea", 250) or ("Tea", 300));
     }
@@ -140,13 +140,13 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
     /// Writes through a site's gateway, and makes sure that this site took it, once; strong state is taken by whichever site owns it at the
     /// time.
     /// </summary>
-    /// <remarks>Repeated under its key as a caller would: the first call of a kind may take a silo longer than a call is given.</remarks>
+    /// <remarks>Retries with the same key, as a caller would: a silo's first call of a kind may time out.</remarks>
     private async Task<JsonNode> WriteAsync(string site, HttpMethod method, string path, JsonObject body, bool isOwned = false)
     {
         var (key, written) = ($"{Guid.NewGuid():N}", (JsonNode?)null);
         await EventuallyAsync($"{method} {path} at {site}", async () =>
         {
-            // Else the other site would take what this one's store was too slow for.
+            // Otherwise the other site would take the write when this site's store is slow.
             using var answer = await SendAsync(site, method, path, body, site, key, staysThere: !isOwned);
             var text = await answer.Content.ReadAsStringAsync();
             var instead = $"{(int)answer.StatusCode} from {Header(answer, "Site")}: {text}";

@@ -10,7 +10,7 @@ using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Worlds;
 
-/// <summary>T2: traffic moves from site to site in steps, under load, and no call fails; whoever began it may die meanwhile.</summary>
+/// <summary>T2: traffic shifts between sites in steps, under load, and no call fails, even if the gateway that started it dies.</summary>
 public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
 {
     private const int Callers = 8;
@@ -39,7 +39,7 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
     /// </summary>
     protected async Task LoseAsync(string target)
     {
-        // Of a write that a silo took with it nobody knows: it may be repeated (docs/guarantees.md). Nothing else excuses a failure.
+        // A write in flight at a killed silo has an unknown outcome and may be retried (docs/guarantees.md). No other failure is allowed.
         await using var load = Load.Begin(World.Access, "b", withStrongState: false, repeats: target == "b-2");
         using var admin = Admin();
         var shift = await BeginAsync(admin, "a", [50, 100, 50, 0], withGroups: false);
@@ -64,7 +64,7 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
         var shift = new JsonObject
         {
             ["to"] = to, ["share"] = JsonSerializer.SerializeToNode(shares), ["everySeconds"] = 1, ["groups"] = withGroups,
-            // A busy machine is slow, and no reason to go back here.
+            // A slow machine is no reason to roll back here.
             ["force"] = true, ["maxMilliseconds"] = 60_000, ["maxLagSeconds"] = 600, ["maxFailedPercent"] = 100,
         };
         var id = "";
@@ -87,8 +87,8 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
     });
 
     /// <summary>
-    /// Callers of one gateway. They repeat nothing but writes of which nobody knows whether they were made: those that a busy machine held up
-    /// for longer than a gateway waits, and, where a silo is killed, those that it took with it.
+    /// Clients of one gateway. They retry only writes of unknown outcome: those that timed out on a busy machine, and those in flight at a
+    /// killed silo.
     /// </summary>
     private sealed class Load(bool repeats) : IAsyncDisposable
     {

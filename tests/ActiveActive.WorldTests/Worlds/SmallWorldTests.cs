@@ -85,7 +85,7 @@ public sealed class SmallWorldTests(EmbeddedWorld neighbour, SmallWorld world) :
 
     private string SiloOf(string site) => world.Access.World.Silos.Single(s => s.Site == site).OperationsUrl!;
 
-    /// <summary>Sent again until it is answered, as a caller would: each names what it is.</summary>
+    /// <summary>Retries until it is answered, as a caller would: each request has an id.</summary>
     private async Task<long> PostAsync(string url)
     {
         var answer = 0L;
@@ -99,7 +99,7 @@ public sealed class SmallWorldTests(EmbeddedWorld neighbour, SmallWorld world) :
         return answer;
     }
 
-    /// <summary>What each site has; -1 where that is not known anew since a moment.</summary>
+    /// <summary>Each site's count; -1 if it has not been refreshed since the given time.</summary>
     private async Task<IReadOnlyList<(SiteId Site, long Grains, long Tombstones)>> GrainsAsync(DateTimeOffset since) =>
         [.. (await world.Access.Operator.ReplicationAsync(TestContext.Current.CancellationToken)).Sites
             .Select(s => s.Report is { } report && report.At > since
@@ -107,7 +107,7 @@ public sealed class SmallWorldTests(EmbeddedWorld neighbour, SmallWorld world) :
 
     private async Task SendAsync(string site, HttpMethod method, string path, JsonObject body)
     {
-        // Repeated under its key as a caller would: the first call of a kind may take a silo longer than a call is given.
+        // Retries with the same key, as a caller would: a silo's first call of a kind may time out.
         var answer = await world.Access.Caller(site).SendAsync(
             GatewayCall.Write(method, path, body, $"{Guid.NewGuid():N}", site), TestContext.Current.CancellationToken);
         Assert.True(answer.IsSuccess, $"{method} {path}: {answer.Status} {answer.Body} {answer.LastTrouble}");

@@ -4,7 +4,7 @@ using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Worlds;
 
-/// <summary>What cannot work ends with a message that names it, and with nothing left running.</summary>
+/// <summary>A failed start names the cause and leaves nothing running.</summary>
 [Collection(AloneTests.Name)]
 public sealed class StartFailureTests : IDisposable
 {

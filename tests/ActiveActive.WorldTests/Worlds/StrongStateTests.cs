@@ -71,7 +71,7 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
         {
             for (; !enough.IsCancellationRequested; written++)
             {
-                // Refused for now is no failure; not to know what became of it would be one.
+                // A temporary refusal is acceptable; an unknown outcome is not.
                 await EventuallyAsync($"write {written + 1}", async () =>
                 {
                     var answer = await SendAsync(
@@ -167,7 +167,8 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
     }
 
     /// <summary>
-    /// Repeats a call as its caller would, a write under its key: ownership may change hands in any world that others have just broken.
+    /// Retries a call as its caller would, a write with the same key: ownership may move in any world that other tests have just
+    /// disturbed.
     /// </summary>
     private async Task<(HttpStatusCode Status, JsonNode Body, string Site, string Reason)> CallAsync(
         string gateway, HttpMethod method, string path, JsonObject? body = null, string? key = null)

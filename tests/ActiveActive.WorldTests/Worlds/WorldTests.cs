@@ -3,7 +3,7 @@ using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Worlds;
 
-/// <summary>Tests of a world that others have used before: each finds it whole.</summary>
+/// <summary>Tests on a shared world: each finds it healthy.</summary>
 public abstract class WorldTests(WorldFixture world) : IAsyncLifetime
 {
     /// <summary>The world.</summary>
@@ -19,7 +19,7 @@ public abstract class WorldTests(WorldFixture world) : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Whether a caller makes a call again: it was refused for now, or nobody can say what came of it.</summary>
+    /// <summary>Whether a caller should retry: the call was temporarily refused, or its outcome is unknown.</summary>
     protected static bool IsToBeRepeated(HttpStatusCode status) =>
         status is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 

@@ -7,7 +7,7 @@ internal sealed record PriceServiceStatus(string Mode, int Asked);
 
 internal static class ActivationRoutes
 {
-    /// <summary>Maps grains that do more than nothing while they are activated.</summary>
+    /// <summary>Maps grains that do work during activation.</summary>
     public static void MapActivation(this RouteGroupBuilder routes)
     {
         routes.MapPost("/warm/{key}", (string key, IGrainFactory grains) => grains.GetGrain<IWarmGrain>(key).Add());

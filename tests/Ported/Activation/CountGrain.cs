@@ -5,7 +5,7 @@ using Orleans.Concurrency;
 
 namespace Ported;
 
-/// <summary>A counter in both sites, and nothing that could go wrong with it: what other grains do must not hold it up.</summary>
+/// <summary>A counter in both sites that cannot fail by itself: other grains must not block it.</summary>
 [Alias("ported.ICountGrain")]
 public interface ICountGrain : IGrainWithStringKey
 {

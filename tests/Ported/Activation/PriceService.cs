@@ -9,7 +9,7 @@ public enum PriceServiceMode
     /// <summary>It refuses.</summary>
     Fails,
 
-    /// <summary>It takes the question and says nothing until the mode changes.</summary>
+    /// <summary>Accepts the request and hangs until the mode changes.</summary>
     Hangs,
 
     /// <summary>Nobody has registered it, so that grains that ask for it cannot be constructed.</summary>
@@ -17,8 +17,8 @@ public enum PriceServiceMode
 }
 
 /// <summary>
-/// Another company's service, which <see cref="QuoteGrain"/> asks while it is activated. In each silo it does what it was told there, so
-/// that activations fail in one site and succeed in the other.
+/// An external service that <see cref="QuoteGrain"/> calls during activation. Its mode is set per silo, so that activation can fail in one
+/// site and succeed in the other.
 /// </summary>
 internal static class PriceService
 {
@@ -59,7 +59,7 @@ internal static class PriceService
             throw new InvalidOperationException("No service for type 'Ported.IPriceService' has been registered.");
     }
 
-    /// <summary>Asks for a price. Like much that people write, it cannot be cancelled.</summary>
+    /// <summary>Requests a price. Like much application code, it cannot be cancelled.</summary>
     public static async Task AskAsync()
     {
         while (true)

@@ -29,7 +29,7 @@ public interface ICreditGrain : IGrainWithStringKey
     Task<int> Cancelled();
 }
 
-/// <summary>An exception as applications have them: nothing tells Orleans how to serialize it.</summary>
+/// <summary>A typical application exception: nothing tells Orleans how to serialize it.</summary>
 public sealed class NoCreditException(string message, int missing) : Exception(message)
 {
     /// <summary>Points that are missing.</summary>

@@ -24,7 +24,7 @@ public interface IRegisterGrain : IGrainWithStringKey
 public sealed class NotExpectedException(string message) : Exception(message);
 
 /// <inheritdoc cref="IRegisterGrain"/>
-/// <remarks>Counts on its state from the first line on, as grains do that were written for one cluster.</remarks>
+/// <remarks>Uses its state from the first line, like grains written for a single cluster.</remarks>
 [GrainType("ported.register")]
 public sealed class RegisterGrain([StrongState("register")] IStrongState<Register> register) : Grain, IRegisterGrain
 {

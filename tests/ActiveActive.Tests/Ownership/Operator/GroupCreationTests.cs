@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership.Operator;
 
-/// <summary>S2: what is recorded at the beginning is true.</summary>
+/// <summary>S2: the initial group records match the stores.</summary>
 public sealed class GroupCreationTests : OperatorTests
 {
     private readonly HashSet<GroupId> _written = [];

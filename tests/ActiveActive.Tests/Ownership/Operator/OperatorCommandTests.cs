@@ -2,7 +2,7 @@ using ActiveActive.Operator;
 
 namespace ActiveActive.Tests.Ownership.Operator;
 
-/// <summary>The operator's command line: one clear line for a mistake, and nothing done.</summary>
+/// <summary>The operator's command line: a mistake gives one clear line and changes nothing.</summary>
 public sealed class OperatorCommandTests
 {
     [Theory]

@@ -12,7 +12,7 @@ public sealed class PowerLossRepairTests : OperatorTests
     private static readonly GroupId Lost = new(4);
 
     /// <summary>
-    /// The case the embedded arbiter's limit is about: it forgot that the group had gone from A to B, and B has acknowledged alone since.
+    /// The embedded arbiter's known limit: it forgot that the group moved from A to B, and B has acknowledged writes alone since.
     /// </summary>
     [Fact]
     public async Task Repair_ArbiterForgotATakeOver_OpensForTheStoreThatHasEverythingUnderAnEpochAboveEveryFence()
@@ -84,9 +84,7 @@ public sealed class PowerLossRepairTests : OperatorTests
         Assert.True(fencedAfter >= LeaseSpan, $"fenced after {fencedAfter}");
     }
 
-    /// <summary>
-    /// S3: a holder that does not know yet that it is none is refused by both stores, so that nothing is added behind the comparison.
-    /// </summary>
+    /// <summary>S3: both stores refuse a stale holder, so nothing is appended after the comparison.</summary>
     [Fact]
     public async Task Repair_OldHolderWritesLater_IsRefusedByBothStores()
     {

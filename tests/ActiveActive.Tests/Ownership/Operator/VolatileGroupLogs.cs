@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership.Operator;
 
-/// <summary>One site's logs in memory; by the rules of the reference the store's script is held to.</summary>
+/// <summary>One site's logs in memory, following the reference model that the store's script is tested against.</summary>
 internal sealed class VolatileGroupLogs(string site, string incarnation) : IGroupLogs
 {
     private readonly Dictionary<GroupId, GroupLog> _logs = [];

@@ -6,8 +6,8 @@ using Orleans.Storage;
 namespace ActiveActive.Tests.Shop;
 
 /// <summary>
-/// Strong state of one site that always owns it, kept in a <see cref="VolatileGrainStorage"/> with its faults. As the real one it writes
-/// once, remembers the results of operations with an id, answers honestly what failed, and ends the activation when an outcome is unknown.
+/// Single-site strong state in a <see cref="VolatileGrainStorage"/>, with its faults. Like the real one, it writes once, remembers results
+/// by operation id, reports outcomes truthfully, and deactivates after an unknown outcome.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "As long-lived as its activation.")]
 internal sealed class VolatileStrongState<T>(

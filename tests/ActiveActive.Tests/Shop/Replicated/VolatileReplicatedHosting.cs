@@ -20,9 +20,7 @@ internal static class VolatileReplicatedHosting
         return silo;
     }
 
-    /// <summary>
-    /// Brings what one site has under some grain keys to another, as its hub would; the keys of other tests are left alone.
-    /// </summary>
+    /// <summary>Delivers some grain keys from one site to another, as its hub would; other tests' keys are left alone.</summary>
     public static async Task DeliverAsync(this VolatileReplicatedStore from, IGrainFactory to, params IReadOnlyCollection<string> keys)
     {
         foreach (var (grain, state, record) in from.All().Where(r => keys.Contains(r.Grain.Key.ToString())))

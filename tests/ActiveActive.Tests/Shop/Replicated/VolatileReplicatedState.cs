@@ -162,7 +162,7 @@ internal sealed class VolatileReplicatedState<T>
     private static void End(TaskCompletionSource<ChangeOutcome> ended, ChangeOutcome outcome, Exception? error)
     {
         if (error is null) ended.SetResult(outcome);
-        // Unknown stays unknown, whatever the failure says that it ended with.
+        // An unknown outcome stays unknown, whatever the final error says.
         else ended.SetException(
             outcome == ChangeOutcome.Unknown
             ? new OutcomeUnknownException($"what became of the write is unknown: {error.Message}", error) : error);

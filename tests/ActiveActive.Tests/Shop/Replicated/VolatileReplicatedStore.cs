@@ -7,8 +7,8 @@ using ActiveActive.Store;
 namespace ActiveActive.Tests.Shop;
 
 /// <summary>
-/// What one site's store keeps of replicated state, in memory: a write is accepted by version and incarnation, wholly or not at all, as the
-/// store's script does it. Faults to order. Safe for concurrent use.
+/// One site's replicated store in memory, with injectable faults. Like the real script, it checks version and incarnation and writes
+/// atomically. Thread-safe.
 /// </summary>
 public sealed class VolatileReplicatedStore(SiteId site)
 {
@@ -25,13 +25,13 @@ public sealed class VolatileReplicatedStore(SiteId site)
 
     public static ReplicatedKeys Keys { get; } = new("volatile");
 
-    /// <summary>How many writes of that state of that grain key there were.</summary>
+    /// <summary>The number of writes of this state and key.</summary>
     public int WritesOf(string state, string key) => _writes.GetValueOrDefault($"{state}/{key}");
 
-    /// <summary>The next write of that state to that grain key meets this fault; several are met in turn.</summary>
+    /// <summary>Injects a fault into the next write of this state and key; several faults queue up.</summary>
     public void Arm(string state, string key, WriteFault fault) => _faults.GetOrAdd($"{state}/{key}", _ => new()).Enqueue(fault);
 
-    /// <summary>After so many reads of that state of that grain key, so many fail.</summary>
+    /// <summary>Fails a number of reads of this state and key, after letting some succeed.</summary>
     public void ArmRead(string state, string key, int after = 0, int times = 1) => _unreadable[$"{state}/{key}"] = (after, times);
 
     /// <summary>Every state there is, as another site would be sent it.</summary>
