@@ -17,7 +17,8 @@ internal static class ScheduleRunner
 
     public static Option<int> Silos() => new("--silos") { Description = "Silos per site.", DefaultValueFactory = _ => 2 };
 
-    public static Option<int> Workers() => new("--workers") { Description = "Schedules to run in parallel.", DefaultValueFactory = _ => 1 };
+    public static Option<int> Workers() =>
+        new("--workers") { Description = "Schedules to run in parallel.", DefaultValueFactory = _ => 1 };
 
     public static Option<bool> Trace() => new("--trace") { Description = "Print the events of the first schedule." };
 

@@ -54,9 +54,10 @@ internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedCh
     {
         if (state.IsEmpty) return "nothing";
         var (value, context) = (Causal<Basket>.Decode(state).Value, Causal<Basket>.Decode(state).Context);
+        var lives = context.Lives.ToArray().Select(life => $"{life}:{context.Contiguous(life)}..{context.Highest(life)}");
         return $"[words {string.Join(" ", value.First.Items)}, count {value.Second.First.Count}, register "
             + $"{(value.Second.Second.TryGet(out var last) ? last.ToString() : "unset")} with {value.Second.Second.Losers} losers; "
-            + $"{string.Join(", ", context.Lives.ToArray().Select(life => $"{life}:{context.Contiguous(life)}..{context.Highest(life)}"))}; {context.Count} dots]";
+            + $"{string.Join(", ", lives)}; {context.Count} dots]";
     }
 
     private void Check(string grain, Basket basket)
@@ -90,8 +91,9 @@ internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedCh
         if (total < certain + open.Where(c => c.Amount < 0).Sum(c => c.Amount * c.Open)
             || total > certain + open.Where(c => c.Amount > 0).Sum(c => c.Amount * c.Open))
             throw new InvariantBrokenException(
-                $"the counter of {grain} is {total}; acknowledged are {certain}; open: "
-                + $"{string.Join(", ", open.Select(c => $"{c.Id} {c.Open} x {c.Amount:+0;-0}"))}; refused: "
-                + $"{string.Join(", ", counts.Where(c => !c.IsAcknowledged && !c.MayBeApplied).Select(c => $"{c.Id} {c.Open} x {c.Amount:+0;-0}"))}");
+                $"the counter of {grain} is {total}; acknowledged are {certain}; open: {List(open)}; "
+                + $"refused: {List(counts.Where(c => !c.IsAcknowledged && !c.MayBeApplied))}");
+
+        static string List(IEnumerable<RecordedChange> some) => string.Join(", ", some.Select(c => $"{c.Id} {c.Open} x {c.Amount:+0;-0}"));
     }
 }

@@ -299,7 +299,8 @@ public sealed class ReplicatedSimulation
     }
 
     /// <summary>An evicted silo that does not know it yet still gets calls from others that do not know either.</summary>
-    private SimulatedSilo? EvictedIn(SiteId site) => _evicted.Find(silo => silo is { IsAlive: true, IsHalted: false } && silo.Site == site);
+    private SimulatedSilo? EvictedIn(SiteId site) =>
+        _evicted.Find(silo => silo is { IsAlive: true, IsHalted: false } && silo.Site == site);
 
     /// <summary>
     /// Pauses a silo for seconds and evicts it meanwhile. After resuming, it keeps writing for a few seconds until it finds out.

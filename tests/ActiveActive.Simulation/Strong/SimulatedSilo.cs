@@ -213,7 +213,8 @@ internal sealed class SimulatedSilo
         switch (output)
         {
             case ReadOwnership read:
-                _simulation.Arbiter.Read(Site, answer => Run(() => _ownership.OnRead(read.Request, _mutations.Doctor(answer), MachineNow)));
+                _simulation.Arbiter.Read(
+                    Site, answer => Run(() => _ownership.OnRead(read.Request, _mutations.Doctor(answer), MachineNow)));
                 break;
             case CommitOwnership commit:
                 Commit(commit);
