@@ -42,7 +42,8 @@ public sealed class TestSite
     /// <summary>The services of its first running silo.</summary>
     /// <exception cref="InvalidOperationException">No silo is running.</exception>
     public IServiceProvider Services =>
-        Array.Find(_silos, silo => silo is not null)?.Services ?? throw new InvalidOperationException($"no silo of site {Id} runs: start it.");
+        Array.Find(_silos, silo => silo is not null)?.Services ?? throw new InvalidOperationException(
+            $"no silo of site {Id} is running: start the site.");
 
     /// <summary>Starts any silos that are not running.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -59,7 +60,7 @@ public sealed class TestSite
     {
         var store = Services.GetRequiredService<ReplicationRuntime>().Store;
         for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
-            while ((await store.ReadInboxAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
+            while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
                 await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
     }
 
@@ -139,4 +140,21 @@ public sealed class TestSite
             throw;
         }
     }
+}
+
+/// <summary>A silo declared dead by its cluster exits its process, which here is the test's. So stop only the silo.</summary>
+internal sealed partial class FatalErrors(Action end, ILogger<FatalErrors> logger) : IFatalErrorHandler
+{
+    /// <inheritdoc/>
+    public bool IsUnexpected(Exception exception) => true;
+
+    /// <inheritdoc/>
+    public void OnFatalException(object? sender, string? context, Exception? exception)
+    {
+        LogEnded(logger, exception, context);
+        end();
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "Stopping the silo, since its process would exit: {Context}")]
+    private static partial void LogEnded(ILogger logger, Exception? error, string? context);
 }

@@ -58,7 +58,7 @@ internal sealed class StrongIncomingFilter(
         if (stays) RequestContext.Remove(StrongGroups.NotForwarded);
         try
         {
-            if (activation.IsRelay) throw await runtime.Engine.RedirectAsync(activation.Group);
+            if (activation.IsRelay) throw await runtime.Engine.Locator.RedirectAsync(activation.Group);
             await activation.ReadyAsync();
             if (!IsOfTransaction(context.Request)) await activation.WhenCertainAsync();
         }
@@ -117,7 +117,8 @@ internal sealed class StrongIncomingFilter(
         {
             // A relay that does not know yet that its group is here now. The caller's retry must reach the real grain.
             if (activation.GrainInstance is StrongRelay)
-                activation.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "this silo owns its strong state"));
+                activation.Deactivate(
+                    new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "this silo owns its strong state"));
             return;
         }
 

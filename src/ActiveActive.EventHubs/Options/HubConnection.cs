@@ -25,26 +25,32 @@ internal sealed class HubConnection
     /// <summary>Whether a user name and a password are there, for the validator.</summary>
     public bool HasCredentials => !string.IsNullOrEmpty(_userName) && !string.IsNullOrEmpty(_password);
 
+    /// <summary>The hub's name: from the options, or the <c>EntityPath</c> of their connection string.</summary>
+    /// <exception cref="FormatException">Neither names one, or they disagree.</exception>
+    public static string HubOf(EventHubStreamOptions options, string? entity)
+    {
+        var hub = options.Hub ?? entity;
+        if (string.IsNullOrWhiteSpace(hub))
+            throw new FormatException($"set {nameof(options.Hub)}, or use a connection string with EntityPath");
+        return entity is null || entity == hub ? hub : throw new FormatException(
+            $"it is for the hub '{entity}' (EntityPath), and {nameof(options.Hub)} is '{hub}': leave {nameof(options.Hub)} out, or "
+            + $"use a connection string for '{hub}'");
+    }
+
     /// <exception cref="FormatException">The options do not say where the hub is.</exception>
     public static HubConnection From(EventHubStreamOptions options)
     {
         var azure = options.ConnectionString is { } text ? EventHubsConnectionString.Parse(text) : null;
         var servers = options.BootstrapServers ?? (azure is null ? null : $"{azure.Host}:{azure.Port}");
-        var hub = options.Hub ?? azure?.EntityPath;
         if (string.IsNullOrWhiteSpace(servers))
             throw new FormatException(
                 $"set {nameof(options.ConnectionString)} (Azure Event Hubs) or {nameof(options.BootstrapServers)} (Kafka, host:port)");
         if (azure is { IsToken: true })
             throw new FormatException(
-                $"its SharedAccessSignature does not open the Kafka endpoint: set {nameof(options.Protocol)} to "
+                $"its SharedAccessSignature is not accepted by the Kafka endpoint: set {nameof(options.Protocol)} to "
                 + $"{HubProtocol.Amqp}, or use a "
                 + $"connection string with SharedAccessKeyName and SharedAccessKey");
-        if (string.IsNullOrWhiteSpace(hub))
-            throw new FormatException($"set {nameof(options.Hub)}, or use a connection string with EntityPath");
-        if (azure?.EntityPath is { } entity && entity != hub)
-            throw new FormatException(
-                $"it is for the hub '{entity}' (EntityPath), and {nameof(options.Hub)} is '{hub}': leave {nameof(options.Hub)} out, or "
-                + $"use a connection string for '{hub}'");
+        var hub = HubOf(options, azure?.EntityPath);
         var userName = options.UserName ?? (azure is null ? null : "$ConnectionString");
         var password = options.Password ?? options.ConnectionString;
         // A CA or a certificate is useless without TLS, so setting either implies it.
@@ -108,7 +114,7 @@ internal sealed record EventHubsConnectionString(string Host, int Port, string? 
             .Select(part => part.Split('=', 2))
             .GroupBy(part => part[0], part => part.ElementAtOrDefault(1) ?? "", StringComparer.OrdinalIgnoreCase).ToArray();
         if (groups.FirstOrDefault(g => g.Distinct().Count() > 1) is { } twice)
-            throw new FormatException($"{twice.Key} is there twice, with different values: it is one connection string, for one hub");
+            throw new FormatException($"{twice.Key} appears twice with different values: give one connection string, for one hub");
         var parts = groups.ToDictionary(group => group.Key, group => group.Last(), StringComparer.OrdinalIgnoreCase);
         if (!Uri.TryCreate(parts.GetValueOrDefault("Endpoint"), UriKind.Absolute, out var endpoint) || endpoint.Scheme != "sb"
             || endpoint.Host.Length == 0)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using ActiveActive.EventHubs.Delivery;
+using ActiveActive.EventHubs.Transport;
 
 namespace ActiveActive.EventHubs;
 
@@ -43,7 +44,7 @@ internal sealed class EventHubMetrics : IDisposable
         _fetchedBytes = _meter.CreateCounter<long>("activeactive.hub.fetched.bytes", "By", "Payload bytes read from the hub.");
         _undeliverable = new RareEvents(
             _meter, "activeactive.hub.undeliverable", "{event}", "Times an event was refused for the whole delivery time.");
-        _gaps = _meter.CreateCounter<long>("activeactive.hub.gaps", "{gap}", "Times wanted events were no longer in the hub.");
+        _gaps = _meter.CreateCounter<long>("activeactive.hub.gaps", "{gap}", "Times the next events to read were no longer in the hub.");
         _readFailures = new RareEvents(_meter, "activeactive.hub.read.failures", "{failure}", "Times a partition could not be read.");
         _meter.CreateObservableGauge(
             "activeactive.hub.lag.events", () => Observe(figures => figures.Lag), "{event}", "Events in the hub that are not consumed.");
@@ -51,7 +52,7 @@ internal sealed class EventHubMetrics : IDisposable
             "activeactive.hub.cache.bytes", () => Observe(figures => figures.Cache.Bytes), "By", "Bytes fetched and not consumed.");
         _meter.CreateObservableGauge(
             "activeactive.hub.cache.fill", () => Observe(figures => figures.Cache.Fill), "1",
-            "These bytes as a share of the most that may be cached of a partition; above 1 reading pauses.");
+            "Cached bytes as a fraction of a partition's limit; above 1, reading pauses.");
     }
 
     /// <summary>The partitions that are read here.</summary>
@@ -116,5 +117,44 @@ internal sealed class EventHubMetrics : IDisposable
         }
 
         public void Consumed(long nextOffset) => Interlocked.Exchange(ref _consumedTo, nextOffset);
+    }
+}
+
+/// <summary>
+/// Polls the log end of the partitions read here. Fetched events reveal it only while reading makes progress, and the backlog matters most
+/// when it does not.
+/// </summary>
+internal sealed class LogEndWatch : IAsyncDisposable
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _running;
+
+    public LogEndWatch(IHubReader reader, EventHubMetrics metrics, TimeProvider time) =>
+        _running = Task.Run(() => RunAsync(reader, metrics, time, _stopping.Token));
+
+    /// <summary>Idempotent: a container may call it again.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _running;
+    }
+
+    private static async Task RunAsync(IHubReader reader, EventHubMetrics metrics, TimeProvider time, CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Delay(Period, time, stopping);
+                // Sequential, so an unresponsive hub is queried only once per round.
+                foreach (var (partition, figures) in metrics.Read) figures.Seen((await reader.LogBoundsAsync(partition, stopping)).End);
+            }
+            catch (Exception)
+            {
+                // Its readers notice and report it.
+            }
+        }
     }
 }

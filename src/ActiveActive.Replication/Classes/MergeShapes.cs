@@ -23,13 +23,14 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         var shape = Of(type);
         var name = StateTypeCheck.NameOf(type);
         if (shape.Kind is MergeKind.Value or MergeKind.Sum)
-            problems.Add($"{name} is a single value: make it a member of a class, and that the state.");
+            problems.Add($"{name} is a single value: make it a member of a class, and use that class as the state.");
         else if (ConstructedOf(type) is { } parameter)
             problems.Add(
-                $"{name} cannot be made without '{parameter}', and a grain begins with an empty state: give the parameter a default value, or "
-                + $"the class a constructor without parameters.");
+                $"{name} cannot be constructed without '{parameter}', but a grain starts with an empty state: give the parameter a "
+                + "default value, or the class a constructor without parameters.");
         Look(shape, name, [], problems);
-        if (problems.Count == 0) LookAtBeginning(shape, JsonSerializer.SerializeToElement(Initial(json.GetTypeInfo(type)), type, json), name, problems);
+        if (problems.Count == 0)
+            LookAtBeginning(shape, JsonSerializer.SerializeToElement(Initial(json.GetTypeInfo(type)), type, json), name, problems);
         return problems;
     }
 
@@ -51,7 +52,9 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         if (shape.Kind == MergeKind.Refused) problems.Add($"{at}: {shape.Reason}");
         if (!seen.Add(shape)) return;
         if (shape.Kind == MergeKind.List && shape.Entry.Kind != MergeKind.Members)
-            problems.Add($"{at}: its entries are one value each, and those of a list with [Key] merge member by member. Put [OneValue] on the list.");
+            problems.Add(
+                $"{at}: its entries are one value each, and those of a list with [Key] merge member by member. "
+                + "Put [OneValue] on the list.");
         foreach (var (name, member) in shape.Members) Look(member, $"{at}.{name}", seen, problems);
         if (shape.Kind is MergeKind.Entries or MergeKind.List) Look(shape.Entry, $"{at}[]", seen, problems);
     }
@@ -59,14 +62,16 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
     /// <summary>A parameter required to construct the object.</summary>
     private string? ConstructedOf(Type type) =>
         json.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } info
-            ? info.Properties.Select(p => p.AssociatedParameter).FirstOrDefault(p => p is { HasDefaultValue: false, IsNullable: false })?.Name
+            ? info.Properties.Select(p => p.AssociatedParameter)
+                .FirstOrDefault(p => p is { HasDefaultValue: false, IsNullable: false })?.Name
             : null;
 
     private MergeShape Find(Type type)
     {
         if (StateTypeCheck.IsLeaf(type) || type.IsDefined(typeof(OneValueAttribute), inherit: true)) return MergeShape.Value;
         var info = json.GetTypeInfo(type);
-        if (info.Kind == JsonTypeInfoKind.None) return info.Converter is IRebuilt rebuilt ? Collection(type, json.GetTypeInfo(rebuilt.Stored)) : MergeShape.Value;
+        if (info.Kind == JsonTypeInfoKind.None)
+            return info.Converter is IRebuilt rebuilt ? Collection(type, json.GetTypeInfo(rebuilt.Stored)) : MergeShape.Value;
         // A polymorphic member or a struct merges as one value, like a number.
         if (info.PolymorphismOptions is not null || (info.Kind == JsonTypeInfoKind.Object && type.IsValueType)) return MergeShape.Value;
         return info.Kind == JsonTypeInfoKind.Object
@@ -86,8 +91,9 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         return key is not null && !element.IsValueType
             ? new MergeShape(MergeKind.List, new Lazy<MergeShape>(() => Of(element))) { Key = key.Name }
             : Refused(
-                $"nothing tells which entries of a {StateTypeCheck.NameOf(type)} are the same in two sites. Make it a set or a dictionary, put [Key] "
-                + $"on the member of {StateTypeCheck.NameOf(element)} that identifies it, or put [OneValue] on the member that holds it to keep the later one as a whole.");
+                $"nothing tells which entries of a {StateTypeCheck.NameOf(type)} are the same in two sites. Make it a set or a "
+                + $"dictionary, put [Key] on the member of {StateTypeCheck.NameOf(element)} that identifies it, or put [OneValue] on "
+                + "the member that holds it to keep the later one as a whole.");
     }
 
     private List<KeyValuePair<string, MergeShape>> MembersOf(JsonTypeInfo info)
@@ -97,7 +103,8 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         foreach (var member in info.Properties)
         {
             if (member.IsExtensionData && member.AttributeProvider is not null)
-                members.Add(new(StateTypeCheck.NameOf(member), Refused("what is in [JsonExtensionData] has no members of its own to merge by. Make it a dictionary without the attribute.")));
+                members.Add(new(StateTypeCheck.NameOf(member), Refused(
+                    "[JsonExtensionData] has no declared members to merge by. Make it a dictionary without the attribute.")));
             // Computed members are not read either.
             if (member.IsExtensionData || member.Get is null || (member.Set is null && member.AssociatedParameter is null)) continue;
             members.Add(new(member.Name, OfMember(member, initial)));
@@ -154,7 +161,8 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         };
         return range is not { } bounds ? null : new MergeShape(MergeKind.Sum)
         {
-            Least = bounds.Least, Most = bounds.Most, Initial = initial is null ? 0 : Convert.ToDecimal(initial, System.Globalization.CultureInfo.InvariantCulture),
+            Least = bounds.Least, Most = bounds.Most,
+            Initial = initial is null ? 0 : Convert.ToDecimal(initial, System.Globalization.CultureInfo.InvariantCulture),
         };
     }
 

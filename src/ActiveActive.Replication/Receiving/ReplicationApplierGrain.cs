@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Crdts;
 using ActiveActive.EventHubs;
 using ActiveActive.Protocol.Replication;
 using Microsoft.Extensions.Logging;
@@ -243,7 +244,7 @@ internal sealed partial class ReplicationApplierGrain(
 
     private readonly ILogger _logger = logger;
 
-    [LoggerMessage(1, LogLevel.Warning, "site {Origin}, partition {Partition}: events are missing; its state will be asked for")]
+    [LoggerMessage(1, LogLevel.Warning, "site {Origin}, partition {Partition}: events are missing; its state will be requested")]
     private static partial void LogGap(ILogger logger, SiteId origin, int partition);
 
     [LoggerMessage(2, LogLevel.Error, "site {Origin}, partition {Partition}, offset {Offset}: event refused: {Reason}")]
@@ -254,12 +255,51 @@ internal sealed partial class ReplicationApplierGrain(
         ILogger logger, SiteId origin, int partition, long offset, string grain, string state, string reason);
 
     [LoggerMessage(5, LogLevel.Warning,
-        "partition {HubPartition} of a hub: the store could not be told how far it is applied; it is told again: {Reason}")]
+        "hub partition {HubPartition}: the checkpoint could not be stored; retrying: {Reason}")]
     private static partial void LogNotRecorded(ILogger logger, int hubPartition, string reason);
 
     [LoggerMessage(4, LogLevel.Warning,
-        "site {Origin}, partition {Partition}: {Events} events could not be applied now and are delivered again: {Reason}")]
+        "site {Origin}, partition {Partition}: {Events} events could not be applied now and will be redelivered: {Reason}")]
     private static partial void LogNotApplied(ILogger logger, SiteId origin, int partition, int events, string reason);
+}
+
+/// <summary>Events that are applied together, by grain, in the order of the log.</summary>
+internal sealed class ApplyBatch
+{
+    private readonly Dictionary<(string Grain, string State), List<Item>> _grains = [];
+    private readonly Dictionary<int, Section> _partitions = [];
+
+    public IReadOnlyDictionary<(string Grain, string State), List<Item>> Grains => _grains;
+
+    /// <summary>The events by partition.</summary>
+    public IReadOnlyDictionary<int, Section> Partitions => _partitions;
+
+    public List<(int Partition, ParkedEvent Event)> Parked { get; } = [];
+
+    public void Add(ShippedDelta delta, ReadOnlyMemory<byte> content, long offset)
+    {
+        if (!_partitions.TryGetValue(delta.Partition, out var section)) _partitions[delta.Partition] = section = new Section();
+        section.Numbers.Add((delta.Incarnation, delta.Number));
+        section.Incarnations.Add(delta.Incarnation);
+        if (GrainLife.TryParse(delta.Interval.Life, out var life)) section.Incarnations.Add(life.Incarnation);
+        if (!_grains.TryGetValue((delta.Grain, delta.State), out var items)) _grains[(delta.Grain, delta.State)] = items = [];
+        items.Add(new Item(delta, content, offset));
+    }
+
+    public readonly record struct Item(ShippedDelta Delta, ReadOnlyMemory<byte> Event, long Offset);
+
+    /// <summary>The events of one partition.</summary>
+    public sealed class Section
+    {
+        /// <summary>Their ship numbers, in order.</summary>
+        public List<(string Incarnation, ShipNumber Number)> Numbers { get; } = [];
+
+        /// <summary>
+        /// The origin's store incarnations under which they were shipped or written: an activation may ship writes that its store has since
+        /// lost.
+        /// </summary>
+        public HashSet<string> Incarnations { get; } = new(StringComparer.Ordinal);
+    }
 }
 
 /// <summary>
@@ -274,7 +314,7 @@ public interface IReplicationApplier : IGrainWithStringKey;
 /// or dropped.
 /// </summary>
 internal sealed class PartitionFullException(int partition, long offset)
-    : Exception($"partition {partition} has as many parked events as may be: replay or drop some (offset {offset} waits).")
+    : Exception($"partition {partition} has reached its limit of parked events: replay or drop some (offset {offset} is waiting).")
 {
     /// <summary>Offset of the event that waits.</summary>
     public long Offset { get; } = offset;

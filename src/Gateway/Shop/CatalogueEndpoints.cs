@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations;
@@ -25,14 +24,14 @@ internal static class CatalogueEndpoints
         var staff = access.Staff(products);
         staff.MapPut("/{sku}", Put).WithName("PutProduct").WithSummary("Creates the product or replaces its details")
             .Accepts<ProductDetails>("application/json").Produces<Product>().Replicated();
-        staff.MapDelete("/{sku}", Remove).WithName("RemoveProduct").WithSummary("Takes the product out of the catalogue, in both sites")
+        staff.MapDelete("/{sku}", Remove).WithName("RemoveProduct").WithSummary("Removes the product from the catalogue, in both sites")
             .WithDescription(
-                "Its stock and views stay, and so does it in carts; an order of it is refused. A change that another site made without "
-                + "having seen the removal keeps the product.")
+                "Its stock, views and cart lines remain; orders for it are rejected. A concurrent change in another site "
+                + "keeps the product.")
             .Produces<RemovedProduct>().Replicated();
         shop.MapGet("/bestsellers", GetBestSellers).WithTags("Catalogue").WithName("GetBestSellers")
-            .WithSummary("The ten products of which most were sold today (UTC), in the orders of all sites").Produces<BestSellers>();
-        products.MapGet("/{sku}/views", GetViews).WithName("GetViews").WithSummary("How often the product was looked at")
+            .WithSummary("Today's (UTC) ten best-selling products, across all sites").Produces<BestSellers>();
+        products.MapGet("/{sku}/views", GetViews).WithName("GetViews").WithSummary("How often the product was viewed")
             .Produces<ProductViews>();
         products.MapPost("/{sku}/views", AddView).WithName("AddView").WithSummary("Counts one view; takes no body").Produces<ProductViews>()
             .Replicated();
@@ -40,7 +39,7 @@ internal static class CatalogueEndpoints
 
     private static async Task<IResult> List(string? limit, string? after, CallHeaders call, IMultiClusterClient grains)
     {
-        var size = ReadLimit(limit);
+        var size = limit is null ? PageSize : QueryValues.Integer(nameof(limit), limit, 1, PageSize);
         var from = after is null ? null : KeyRules.Check(nameof(after), after);
         var listed = await grains.GetGrain<ICatalogueGrain>(ICatalogueGrain.Key).List(call.Aborted);
         var page = listed.SkipWhile(sku => from is not null && string.CompareOrdinal(sku, from) <= 0).Take(size + 1).ToArray();
@@ -95,16 +94,8 @@ internal static class CatalogueEndpoints
         var name = fields.String("name");
         if (string.IsNullOrWhiteSpace(name) || name.Length > ShopLimits.NameLength || name.Any(char.IsControl))
             throw new InvalidRequestException(
-                "name", $"name is 1 to {ShopLimits.NameLength} characters, not all of them spaces, without control characters.");
+                "name", $"name must be 1 to {ShopLimits.NameLength} characters, not all of them spaces, without control characters.");
         return new ProductDetails(name, fields.Integer("priceCents", 0, ShopLimits.PriceCents));
-    }
-
-    private static int ReadLimit(string? text)
-    {
-        if (text is null) return PageSize;
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= PageSize
-            ? limit
-            : throw new InvalidRequestException("limit", $"limit is an integer from 1 to {PageSize}.");
     }
 }
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActiveActive.LocalWorld.Demo;
-using ActiveActive.LocalWorld.Demo.Calls;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Commands;
@@ -12,7 +11,7 @@ internal static class DemoCommand
     {
         var options = new WorldOptionSet();
         var data = new Option<string?>("--data")
-        { Description = "Folder for the tour's world; a fresh temporary one, removed at the end, when not given." };
+        { Description = "Folder for the tour's world. Default: a temporary one, removed if the tour passes." };
         var command = new Command(
             "demo", "A tour on a fresh world: shop in both sites, lose silos and a site under load, drain. Exit code 0 "
                 + "only if every step held.") { data };
@@ -29,16 +28,16 @@ internal static class DemoCommand
         if (optionsFor("").Silos < Script.MinSilos)
         {
             exercise.Reporter.Failed(
-                $"the tour needs {Script.MinSilos} silos a site: of two, neither can tell whether it or the other is cut off.");
+                $"the tour needs {Script.MinSilos} silos per site: with two, neither can tell whether it or the other is cut off.");
             return 1;
         }
 
         var folder = data ?? Exercise.TemporaryFolder("demo");
         // Why the tour failed; null if it passed. Repeated at the very end, after the shutdown output.
-        string? failure = "the tour did not come to its end";
-        ITourVoice voice = json ? new JsonVoice(Console.Out) : new PlainVoice(Console.Out);
+        string? failure = "the tour did not finish";
+        var voice = new TourVoice(Console.Out, json);
         await exercise.RunAsync(async () => failure = await exercise.OnWorldAsync(
-            optionsFor(folder), world => TourAsync(world, exercise.Http, voice, time, exercise.Interrupted), stopsGracefully: true));
+            optionsFor(folder), world => TourAsync(world, voice, time, exercise.Interrupted), stopsGracefully: true));
         if (failure is not null)
             await Console.Error.WriteLineAsync($"localworld: {failure}. Data and logs of the tour are in {folder}");
         else if (data is null) Directory.Delete(folder, recursive: true);
@@ -47,10 +46,9 @@ internal static class DemoCommand
 
     /// <returns>Which step did not hold, and why; null when all did.</returns>
     private static async Task<string?> TourAsync(
-        RunningWorld world, HttpClient http, ITourVoice voice, TimeProvider time, CancellationToken cancellationToken)
+        RunningWorld world, TourVoice voice, TimeProvider time, CancellationToken cancellationToken)
     {
-        var context = new TourContext(ShopAddresses.Of(world.Plan, world.Key.Text), http, time);
-        var results = await new Tour(context, voice).RunAsync(Script.Steps, cancellationToken);
+        var results = await new Tour(world.Clients, voice, time).RunAsync(Script.Steps, cancellationToken);
         return results.Where(r => r.Failure is not null)
             .Select(r => $"step {r.Number} ({r.Step.Title}) did not hold: {r.Failure}").FirstOrDefault();
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
@@ -26,21 +27,21 @@ internal sealed class ImportCommand(CommonOptions common)
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private readonly Argument<string?> _grain = new("GRAIN")
-    { Description = "type of the grains; without it the command lists what can be imported", Arity = ArgumentArity.ZeroOrOne };
+    { Description = "grain type (default: list what can be imported)", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<string?> _silos = new("--silo")
-    { Description = "operations address of a silo of each site (default: the local world's)", HelpName = "URL,URL" };
+    { Description = "operations address of one silo per site (default: the local world's)", HelpName = "URL,URL" };
     private readonly Option<string?> _keys = new("--keys")
-    { Description = "the grains' keys, one on each line, instead of asking the storages", HelpName = "FILE" };
+    { Description = "file of grain keys, one per line, instead of listing the storage providers", HelpName = "FILE" };
     private readonly Option<string?> _rest = new("--rest")
-    { Description = "where to write the keys that were not taken over, for --keys of the next time", HelpName = "FILE" };
+    { Description = "write the keys that were not imported to this file, for a later run with --keys", HelpName = "FILE" };
     private readonly Option<string?> _without = new("--without")
-    { Description = "a site where the application never was, and that has nothing", HelpName = "SITE" };
+    { Description = "a site that never ran the application and has no data", HelpName = "SITE" };
 
     public void AddTo(Command root)
     {
         var command = new Command(
-            "import", "Have all grains of a type take over what they had in Orleans' own storage (ImportFrom). Both sites must run. Each "
-                + "grain does so once, so the command can be ended and repeated. Exit code 1 when one was not taken over.")
+            "import", "Import all grains of a type from their former Orleans storage (ImportFrom). Both sites must be running. Each grain "
+                + "imports once, so it is safe to interrupt and rerun. Exits 1 if any grain was not imported.")
         { _grain, _silos, _keys, _rest, _without };
         command.SetAction(RunAsync);
         root.Subcommands.Add(command);
@@ -103,13 +104,15 @@ internal sealed class ImportCommand(CommonOptions common)
         foreach (var site in sites[0].GetProperty("sites").EnumerateArray().Select(site => site.GetString()).Where(site => site != without))
         {
             if (!asked.Contains(site))
-                throw new UsageException($"site {site} is not asked what it has: name a silo of each site with --silo URL,URL. If the application never was there, add --without {site}.");
+                throw new UsageException($"site {site} would not be queried: specify one silo per site with --silo URL,URL. If the "
+                    + $"application never ran there, add --without {site}.");
             var missing = sites.First(s => s.GetProperty("site").GetString() == site).GetProperty("states").EnumerateArray().FirstOrDefault(state =>
                 !state.GetProperty("isHere").GetBoolean()
                 && (state.GetProperty("grain").GetString() == grain || string.Equals(state.GetProperty("class").GetString(), grain, StringComparison.OrdinalIgnoreCase)));
             if (missing.ValueKind != JsonValueKind.Undefined)
                 throw new UsageException(
-                    $"the silos of site {site} do not have the storage '{missing.GetProperty("storage").GetString()}': add it as before. If the application never was there, add --without {site}.");
+                    $"the silos of site {site} do not have the storage '{missing.GetProperty("storage").GetString()}': add it as before. "
+                    + $"If the application never ran there, add --without {site}.");
         }
     }
 
@@ -137,7 +140,7 @@ internal sealed class ImportCommand(CommonOptions common)
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new UsageException($"'{file}' cannot be read ({error.Message}): name a file with a key on each line.");
+            throw new UsageException($"'{file}' cannot be read ({error.Message}): specify a file with one key per line.");
         }
     }
 
@@ -156,3 +159,55 @@ internal sealed class ImportCommand(CommonOptions common)
             console.WriteLine("  Have them written with --rest FILE, correct those that your application writes otherwise, and take them with --keys FILE.");
         });
 }
+
+/// <summary>The import of many grains.</summary>
+/// <param name="sites">A silo of each site.</param>
+/// <param name="grain">Type of the grains.</param>
+/// <param name="portions">Their keys.</param>
+internal sealed class GrainImport(IReadOnlyList<AdminClient> sites, string grain, IReadOnlyList<string[]> portions)
+{
+    private int _next = -1;
+    private int _taken;
+    private int _empty;
+
+    /// <summary>Grains that have a state now.</summary>
+    public int Taken => _taken;
+
+    /// <summary>Grains that had none.</summary>
+    public int Empty => _empty;
+
+    /// <summary>Keys with the reason.</summary>
+    public ConcurrentQueue<FailedGrain> Failed { get; } = [];
+
+    /// <summary>Grains processed.</summary>
+    public int Done => Taken + Empty + Failed.Count;
+
+    /// <summary>Imports them, in all sites at once.</summary>
+    public Task RunAsync(CancellationToken stop) => Task.WhenAll(sites.Select(async site =>
+    {
+        while (Interlocked.Increment(ref _next) is var next && next < portions.Count) await ImportAsync(site, portions[next], stop).ConfigureAwait(false);
+    }));
+
+    private async Task ImportAsync(AdminClient site, string[] keys, CancellationToken stop)
+    {
+        try
+        {
+            var result = await site.SendJsonAsync(
+                HttpMethod.Post, $"import/{Uri.EscapeDataString(grain)}", JsonSerializer.Serialize(keys), stop).ConfigureAwait(false);
+            Interlocked.Add(ref _taken, result.GetProperty("taken").GetInt32());
+            Interlocked.Add(ref _empty, result.GetProperty("empty").GetInt32());
+            foreach (var failed in result.GetProperty("failed").EnumerateArray())
+                Failed.Enqueue(new(failed.GetProperty("key").GetString()!, failed.GetProperty("reason").GetString()!));
+        }
+        catch (AdminException error) when (error.Slug != ErrorSlugs.InvalidRequest)
+        {
+            // If a silo dies, only its response is lost.
+            foreach (var key in keys) Failed.Enqueue(new(key, error.Message));
+        }
+    }
+}
+
+/// <summary>A grain that failed to import its state.</summary>
+/// <param name="Key">Its key.</param>
+/// <param name="Reason">Why.</param>
+internal sealed record FailedGrain(string Key, string Reason);

@@ -9,12 +9,10 @@ internal static class ReplicatedCommand
 {
     public static Command Create()
     {
-        var seed = ScheduleRunner.Seed();
-        var schedules = ScheduleRunner.Schedules();
-        var seconds = ScheduleRunner.Seconds();
+        var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: double.MaxValue);
         var mutant = new Option<ReplicatedMutant>("--mutant") { Description = "A mistake to plant." };
-        var silos = ScheduleRunner.Silos();
-        var workers = ScheduleRunner.Workers();
+        var silos = ScheduleOptions.Silos();
+        var workers = ScheduleOptions.Workers();
         var tombstones = new Option<bool>("--tombstones")
         { Description = "With grains that are emptied and made again, and collection of tombstones." };
         var memory = new Option<bool>("--memory")
@@ -22,7 +20,7 @@ internal static class ReplicatedCommand
         var known = new Option<bool>("--no-background")
         { Description = "The sites compare what they hold only when something is known to be missing." };
         var taking = new Option<bool>("--no-giving") { Description = "A site that compares takes what it lacks, and gives nothing." };
-        var trace = ScheduleRunner.Trace();
+        var trace = ScheduleOptions.Trace();
         var command = new Command(
             "replicated", "Replicated state: one-commit writes, shipping, merging, repair.") { seed, schedules, seconds, silos, mutant,
             workers, tombstones, memory, known, taking, trace };

@@ -8,9 +8,7 @@ internal static class SitesCommand
 {
     public static Command Create()
     {
-        var seed = ScheduleRunner.Seed();
-        var schedules = ScheduleRunner.Schedules();
-        var seconds = ScheduleRunner.Seconds(60);
+        var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: 60);
         var trace = new Option<bool>("--trace") { Description = "Print what breaks, and what the silos log." };
         var command = new Command("sites", "Whole silos of two sites in memory, with both kinds of state.") { seed, schedules, seconds, trace };
         command.SetAction((result, cancellationToken) => RunAsync(

@@ -7,15 +7,13 @@ internal static class StrongCommand
 {
     public static Command Create()
     {
-        var seed = ScheduleRunner.Seed();
-        var schedules = ScheduleRunner.Schedules();
-        var seconds = ScheduleRunner.Seconds();
+        var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: double.MaxValue);
         var mutant = new Option<Mutant>("--mutant") { Description = "A mistake to plant." };
         var forgets = new Option<bool>("--arbiter-forgets") { Description = "The arbiter may lose its last transactions." };
-        var silos = ScheduleRunner.Silos();
+        var silos = ScheduleOptions.Silos();
         var groups = new Option<int>("--groups") { Description = "Ownership groups.", DefaultValueFactory = _ => 2 };
-        var workers = ScheduleRunner.Workers();
-        var trace = ScheduleRunner.Trace();
+        var workers = ScheduleOptions.Workers();
+        var trace = ScheduleOptions.Trace();
         var command = new Command(
             "strong", "Strong state: ownership, fencing, synchronous replication.") { seed, schedules, seconds, silos, groups, mutant,
             forgets, workers, trace };

@@ -8,12 +8,10 @@ internal static class TransactionsCommand
 {
     public static Command Create()
     {
-        var seed = ScheduleRunner.Seed();
-        var schedules = ScheduleRunner.Schedules();
-        var seconds = ScheduleRunner.Seconds(60);
+        var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: 60);
         var mutant = new Option<TransactionMutant>("--mutant") { Description = "A mistake to plant." };
         var calm = new Option<bool>("--calm") { Description = "Nothing breaks, and every transaction has to commit soon." };
-        var trace = ScheduleRunner.Trace();
+        var trace = ScheduleOptions.Trace();
         var command = new Command("transactions", "Transactions: locks, two-phase commit, take-overs.")
         {
             seed, schedules, seconds, mutant, calm, trace,

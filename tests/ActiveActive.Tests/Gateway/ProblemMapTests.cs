@@ -52,9 +52,9 @@ public sealed class ProblemMapTests
         { new FormatException("bytes"), "client verify" },
         { new Orleans.Serialization.CodecNotFoundException("type"), "same version" },
         { new TypeLoadException("no such alias"), "same version" },
-        { new IOException("disk full"), "Make room" },
-        { new UnauthorizedAccessException("denied"), "right to use it" },
-        { new InvalidOperationException("?"), "log of the gateway" },
+        { new IOException("disk full"), "Free up disk space" },
+        { new UnauthorizedAccessException("denied"), "file's permissions" },
+        { new InvalidOperationException("?"), "gateway's log" },
     };
 
     /// <summary>The reader may be an operator, who needs a remedy, not the news that the code has a bug.</summary>

@@ -36,7 +36,7 @@ internal sealed class DrillLoad : IAsyncDisposable
     private readonly SemaphoreSlim _turns = new(int.MaxValue);
     private readonly RegisterBank _bank;
     private readonly long _began;
-    private Task<TestAnswer>[] _openings = [];
+    private Task<GatewayReply>[] _openings = [];
     private Task[] _clients = [];
 
     /// <param name="clusters">Used at the end to read each site's state, bypassing traffic rules.</param>
@@ -89,9 +89,9 @@ internal sealed class DrillLoad : IAsyncDisposable
         {
             var own = $"{gateway.Site}/{gateway.Name}/";
             if (!strong.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
-                return $"strong writes of the callers of {gateway.Name} are not taken";
+                return $"strong writes through {gateway.Name} are not acknowledged";
             if (!replicated.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
-                return $"replicated writes of the callers of {gateway.Name} are not taken";
+                return $"replicated writes through {gateway.Name} are not acknowledged";
         }
 
         return _openings.All(o => o.IsCompleted) ? null : "it is not known yet whether transactions are served";

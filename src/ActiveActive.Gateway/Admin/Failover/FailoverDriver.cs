@@ -83,11 +83,13 @@ internal sealed partial class FailoverDriver(
         {
             var before = failover.Of(site);
             var next = FailoverDecision.Next(failover, before, sight, time.GetUtcNow());
-            if (next != before) await DecideAsync($"failover:{settings.Gateway.Name}", failover.Mode, before, next, needsArbiter: true, stop);
+            if (next != before)
+                await DecideAsync($"failover:{settings.Gateway.Name}", failover.Mode, before, next, needsArbiter: true, stop);
         }
 
         var (wanted, version) = (policies.Policy.Failover, policies.Policy.Version);
-        if (seen.TakeOvers is { } known && !known.IsLike(wanted.TakeOvers(version))) await SetTakeOversAsync(wanted.TakeOvers(version), stop);
+        if (seen.TakeOvers is { } known && !known.IsLike(wanted.TakeOvers(version)))
+            await SetTakeOversAsync(wanted.TakeOvers(version), stop);
         // A duplicate handover would only be rejected, but one gateway is enough.
         if (traffic.Before > 0) return;
         foreach (var (to, groups) in failover.Sites.SelectMany(site => FailoverGroups.Moves(site, seen.Groups, failover)))
@@ -116,7 +118,7 @@ internal sealed partial class FailoverDriver(
             }
         }
 
-        throw new SiteUnavailableException($"silos could not be told whether they take strong state over from other sites: {trouble}");
+        throw new SiteUnavailableException($"the silos' takeover setting for strong state could not be updated: {trouble}");
     }
 
     [LoggerMessage(1, LogLevel.Warning, "failover: site {Site} is {Phase} and gets {Share} % of its callers: {Why}")]
@@ -139,12 +141,12 @@ internal sealed class FailoverMetrics
         var meter = meters.Create("ActiveActive.Traffic");
         _decisions = new RareEvents(
             meter, "activeactive.failover.decisions", "{decision}",
-            "Decisions of this gateway about lost sites, by site and what it came to.");
+            "This gateway's failover decisions, by site and result.");
         foreach (var site in control.Snapshot.Sites)
             foreach (var phase in Enum.GetValues<FailoverPhase>()) _decisions.Expect(Tags(site.Site, phase));
         meter.CreateObservableGauge(
             "activeactive.failover.share", () => control.Snapshot.Sites.Select(s => new Measurement<int>(s.Share, Site(s.Site))), "%",
-            "Part of its callers that a site gets: 0 after it was lost, and more in steps when it is back.");
+            "Share of its callers that a site gets: 0 after it was lost, rising in steps during failback.");
     }
 
     /// <summary>A decision was made here.</summary>
@@ -154,4 +156,32 @@ internal sealed class FailoverMetrics
         [Site(site), new("activeactive.phase", FailoverDriver.Word(phase))];
 
     private static KeyValuePair<string, object?> Site(SiteId site) => new("activeactive.site", site.Value);
+}
+
+/// <summary>Decides which groups of strong state go where when a site is lost or comes back. Pure.</summary>
+internal static class FailoverGroups
+{
+    /// <summary>
+    /// The handovers still needed: a site gets the same share of the groups that prefer it as of its callers, and a site failed over while
+    /// up keeps no group that another site could hold.
+    /// </summary>
+    public static IReadOnlyList<(SiteId To, int[] Groups)> Moves(
+        SiteFailover site, IReadOnlyList<GroupOwnership> groups, FailoverPolicy policy)
+    {
+        if (site.Phase is FailoverPhase.Serving or FailoverPhase.LossProposed) return [];
+        if (site.Share == 0)
+            return !site.HandsOver ? [] :
+            [
+                .. groups.Where(g => g.OwnerSite == site.Site && g.IsOwnerLive)
+                    .Select(g => (Group: g.Group.Value, To: Elsewhere(g, policy)))
+                    .Where(g => !g.To.IsNone).GroupBy(g => g.To).Select(g => (g.Key, g.Select(m => m.Group).ToArray())),
+            ];
+        var own = groups.Where(g => g.PreferredSite == site.Site).ToArray();
+        var share = own.Take((int)Math.Ceiling(own.Length * site.Share / 100.0));
+        int[] coming = [.. share.Where(g => g.OwnerSite != site.Site).Select(g => g.Group.Value)];
+        return coming.Length == 0 ? [] : [(site.Site, coming)];
+    }
+
+    private static SiteId Elsewhere(GroupOwnership group, FailoverPolicy policy) => group.InSync.Select(m => m.Site)
+        .Where(s => s != group.OwnerSite && policy.Of(s).Share > 0).OrderBy(s => s != group.PreferredSite).ThenBy(s => s).FirstOrDefault();
 }
