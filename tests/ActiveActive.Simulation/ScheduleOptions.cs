@@ -9,4 +9,11 @@ internal static class ScheduleOptions
         new("--seed") { Description = "Seed of the first schedule; later ones count up from it.", DefaultValueFactory = _ => 1 },
         new("--schedules") { Description = "Maximum number of schedules.", DefaultValueFactory = _ => int.MaxValue },
         new("--seconds") { Description = "Start no new schedule after this many seconds.", DefaultValueFactory = _ => defaultSeconds });
+
+    public static Option<int> Silos() => new("--silos") { Description = "Silos per site.", DefaultValueFactory = _ => 2 };
+
+    public static Option<int> Workers() =>
+        new("--workers") { Description = "Schedules to run in parallel.", DefaultValueFactory = _ => 1 };
+
+    public static Option<bool> Trace() => new("--trace") { Description = "Print the events of the first schedule." };
 }

@@ -5,9 +5,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Simulation.Strong;
 
 /// <summary>
-/// One process of a silo: the product's <see cref="SiloOwnership"/> with its holders, a clock of its own, and the thin wiring a real host
-/// has. May be paused, which keeps everything that arrives until it wakes, and killed. A name may have a paused process and its successor
-/// at once.
+/// One silo process: the product's <see cref="SiloOwnership"/> with its holders, its own clock, and a real host's thin wiring. It can be
+/// killed, or paused, which queues its input. A paused process and its successor can share a name.
 /// </summary>
 internal sealed class SimulatedSilo
 {
@@ -19,6 +18,7 @@ internal sealed class SimulatedSilo
     private readonly Dictionary<GroupId, HostedGroup> _hosted = [];
     private readonly Dictionary<GroupId, (LogCopy Log, GroupState State)> _earlyCopies = [];
     private readonly SiloOwnership _ownership;
+    private readonly ArbiterMutations _mutations;
     private TimeSpan _clockShift;
     private long _pauseAfterSend;
     private bool _diesWithinWrite;
@@ -31,6 +31,7 @@ internal sealed class SimulatedSilo
         _offset = _world.Between(0, 1_000_000);
         _ownership = new SiloOwnership(
             new SiloIncarnation(site, name, $"{name}.{run}"), simulation.Sites, simulation.TimingsOf(site), simulation.Limits);
+        _mutations = new ArbiterMutations(simulation, site, name);
         _world.At(_world.Between(0, 200), Tick);
     }
 
@@ -60,10 +61,10 @@ internal sealed class SimulatedSilo
         };
     }
 
-    /// <summary>Falls asleep right behind the next transaction or write that leaves: what comes of it is learned late.</summary>
+    /// <summary>Pauses right after sending its next transaction or write, so that it learns the outcome late.</summary>
     public void PauseAfterNextSend(long duration) => _pauseAfterSend = duration;
 
-    /// <summary>Dies in the middle of its next write: one store is sent it, the other is not.</summary>
+    /// <summary>Dies during its next write, after sending it to only one store.</summary>
     public void KillWithinNextWrite() => _diesWithinWrite = true;
 
     public bool Serves(GroupId group) => IsAlive && !IsPaused && WouldRead(group);
@@ -123,7 +124,7 @@ internal sealed class SimulatedSilo
         Write(hosted, request);
     });
 
-    /// <summary>The instant the machine is told; the same as the clock unless a mistake is planted.</summary>
+    /// <summary>The time given to the state machine; only a mutant makes it differ from the clock.</summary>
     private MonotonicTime MachineNow => Now - _clockShift;
 
     private void Write(HostedGroup hosted, ClientRequest request)
@@ -151,7 +152,7 @@ internal sealed class SimulatedSilo
         hosted.Wait(operation, request);
     }
 
-    /// <summary>One timer: while the process sleeps it comes due once, and not once per period.</summary>
+    /// <summary>A single timer: during a pause it fires once, not once per period.</summary>
     private void Tick() => Run(() =>
     {
         _ownership.Tick(MachineNow);
@@ -212,7 +213,8 @@ internal sealed class SimulatedSilo
         switch (output)
         {
             case ReadOwnership read:
-                _simulation.Arbiter.Read(Site, answer => Run(() => _ownership.OnRead(read.Request, Doctor(answer), MachineNow)));
+                _simulation.Arbiter.Read(
+                    Site, answer => Run(() => _ownership.OnRead(read.Request, _mutations.Doctor(answer), MachineNow)));
                 break;
             case CommitOwnership commit:
                 Commit(commit);
@@ -239,7 +241,7 @@ internal sealed class SimulatedSilo
 
     private void Commit(CommitOwnership commit)
     {
-        var transaction = Tamper(commit.Transaction);
+        var transaction = _mutations.Tamper(commit.Transaction);
         foreach (var write in transaction.Writes) _simulation.Invariants.OnClaim(_ownership.Self, write);
         var sentAt = Now;
         var isAnswered = false;
@@ -249,10 +251,10 @@ internal sealed class SimulatedSilo
             isAnswered = true;
             if (_simulation.Options.Mutant == Mutant.BlindRetry && outcome.Status == ArbiterCommitStatus.Unknown)
                 outcome = _simulation.Arbiter.Apply(_simulation.Arbiter.Rebase(transaction));
-            // Planted: the machine's clock is set back by the time the answer took, which is to count the lease from the answer.
+            // Mutant: set the clock back by the round trip, so that the lease counts from the reply.
             if (_simulation.Options.Mutant == Mutant.DeadlineFromAnswer && outcome.Status == ArbiterCommitStatus.Committed)
                 _clockShift = Now - sentAt;
-            _ownership.OnCommit(commit.Request, Doctor(outcome), MachineNow);
+            _ownership.OnCommit(commit.Request, _mutations.Doctor(outcome), MachineNow);
         });
         if (_simulation.Links.IsCut(Site.Value, Links.Arbiter) && _world.Chance(0.5))
         {
@@ -318,7 +320,7 @@ internal sealed class SimulatedSilo
             return;
         }
 
-        // The states are read after the log, and only the holder whose fence stands may; meanwhile the group is written to.
+        // States are read after the log, and only under a valid fence; writes continue meanwhile.
         var log = own.Log(group).Copy().UpTo(request.After);
         _world.At(_world.Between(0, 500), () => Run(() =>
         {
@@ -369,46 +371,4 @@ internal sealed class SimulatedSilo
 
     private void Answer(ClientRequest request, ClientAnswer answer) =>
         _world.At(_world.Between(0.1, 3), () => request.Client.Take(request, answer));
-
-    /// <summary>Planted: the own store is shown in every set, or that take-overs need no word of an operator.</summary>
-    private ArbiterEntry Doctor(ArbiterEntry entry)
-    {
-        if (_simulation.Options.Mutant == Mutant.TakeOverUnasked && entry.Key == OwnershipKeys.TakeOvers)
-            return entry with { Value = OwnershipRecords.Encode(TakeOverRule.Initial) };
-        if (_simulation.Options.Mutant != Mutant.TakeOverFromOutside || !entry.Exists || !OwnershipKeys.TryParseGroup(entry.Key, out _))
-            return entry;
-        var record = OwnershipRecords.DecodeGroup(entry.Value.Span);
-        return record.Holder?.Site == Site || record.InSync.Any(m => m.Site == Site)
-            ? entry
-            : entry with { Value = OwnershipRecords.Encode(record with { InSync = [.. record.InSync, _simulation.Store(Site).Member] }) };
-    }
-
-    private ArbiterRead Doctor(ArbiterRead read) => read with { Entries = [.. read.Entries.Select(Doctor)] };
-
-    private ArbiterCommit Doctor(ArbiterCommit commit) => commit with { Current = [.. commit.Current.Select(Doctor)] };
-
-    private ArbiterTransaction Tamper(ArbiterTransaction transaction)
-    {
-        if (_simulation.Options.Mutant is not (Mutant.TakeOverWithoutTombstone or Mutant.TakeOverKeepsLostSite)) return transaction;
-        var own = OwnershipKeys.Session(Site, Name);
-        var tampered = ArbiterTransaction.Empty;
-        foreach (var write in transaction.Writes)
-        {
-            var value = write.Value;
-            if (_simulation.Options.Mutant == Mutant.TakeOverWithoutTombstone && write.Key != own
-                && OwnershipKeys.TryParseSession(write.Key, out _, out _)) continue;
-            if (_simulation.Options.Mutant == Mutant.TakeOverKeepsLostSite && write.Kind == ArbiterWriteKind.Put
-                && OwnershipKeys.TryParseGroup(write.Key, out _))
-            {
-                var before = _simulation.Arbiter.Register.Read(write.Key);
-                var (old, next) = (OwnershipRecords.DecodeGroup(before.Value.Span), OwnershipRecords.DecodeGroup(value.Span));
-                if (old.Epoch < next.Epoch) value = OwnershipRecords.Encode(next with { InSync = old.InSync });
-            }
-
-            tampered = write.Kind == ArbiterWriteKind.Put
-                ? tampered.Put(write.Key, write.Expected, value) : tampered.Expect(write.Key, write.Expected);
-        }
-
-        return tampered;
-    }
 }

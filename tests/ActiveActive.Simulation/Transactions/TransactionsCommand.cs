@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace ActiveActive.Simulation.Transactions;
 
-/// <summary><c>transactions</c>: runs schedules until a number or a time is reached, or one breaks.</summary>
+/// <summary><c>transactions</c>: runs schedules until a count or time limit is reached, or one fails.</summary>
 internal static class TransactionsCommand
 {
     public static Command Create()
@@ -11,7 +11,7 @@ internal static class TransactionsCommand
         var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: 60);
         var mutant = new Option<TransactionMutant>("--mutant") { Description = "A mistake to plant." };
         var calm = new Option<bool>("--calm") { Description = "Nothing breaks, and every transaction has to commit soon." };
-        var trace = new Option<bool>("--trace") { Description = "Print the events of the first schedule." };
+        var trace = ScheduleOptions.Trace();
         var command = new Command("transactions", "Transactions: locks, two-phase commit, take-overs.")
         {
             seed, schedules, seconds, mutant, calm, trace,

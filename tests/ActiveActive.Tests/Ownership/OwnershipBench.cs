@@ -3,16 +3,21 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Tests.Ownership;
 
-/// <summary>One silo's ownership in hand: time moves when told, the arbiter answers when told, the own store is a real log.</summary>
+/// <summary>
+/// Drives one silo's ownership by hand: the test advances time and releases the arbiter's replies. The stores are real logs.
+/// </summary>
 internal sealed class OwnershipBench
 {
     public static readonly SiteId A = SiteId.Parse("a");
     public static readonly SiteId B = SiteId.Parse("b");
     public static readonly GroupId Group = new(0);
+    public static readonly SiloIncarnation Self = new(A, "a-1", "n1");
 
     private readonly List<OwnershipOutput> _waiting = [];
     private readonly Dictionary<OwnershipOutput, MonotonicTime> _askedAt = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<SiteId, GroupLog> _logs = new() { [A] = new GroupLog("a0"), [B] = new GroupLog("b0") };
+    private readonly List<GroupHolder> _holders = [];
+    private int _operations;
 
     public OwnershipBench(SiloIncarnation self, ArbiterRegister arbiter, LeaseTimings? timings = null)
     {
@@ -41,7 +46,7 @@ internal sealed class OwnershipBench
 
     public bool Serves => Ownership.Serves(Group, Now);
 
-    /// <summary>Which life the own store says it is.</summary>
+    /// <summary>The incarnation that the local store reports.</summary>
     public string OwnStore { get; set; } = "a0";
 
     /// <summary>Whether the own store does not answer.</summary>
@@ -55,6 +60,39 @@ internal sealed class OwnershipBench
         var register = new ArbiterRegister();
         register.Apply(OwnershipOperations.Create([Group], [new(A, "a0"), new(B, "b0")], _ => A));
         return register;
+    }
+
+    /// <summary>An arbiter whose groups have only site a's store in their in-sync set.</summary>
+    public static ArbiterRegister NewArbiterWithOwnStoreOnly(int groups)
+    {
+        var register = new ArbiterRegister();
+        register.Apply(OwnershipOperations.Create([.. Enumerable.Range(0, groups).Select(g => new GroupId(g))], [new(A, "a0")], _ => A));
+        return register;
+    }
+
+    /// <summary>Creates or overwrites a silo's session record.</summary>
+    public static void PutSession(ArbiterRegister arbiter, SiteId site, string silo, SessionRecord session)
+    {
+        var key = OwnershipKeys.Session(site, silo);
+        var commit = arbiter.Apply(ArbiterTransaction.Empty.Put(key, arbiter.Read(key).Revision, OwnershipRecords.Encode(session)));
+        Assert.Equal(ArbiterCommitStatus.Committed, commit.Status);
+    }
+
+    /// <summary>Runs <see cref="Self"/> until it serves the group.</summary>
+    public static OwnershipBench Serving(ArbiterRegister? arbiter = null)
+    {
+        var bench = new OwnershipBench(Self, arbiter ?? NewArbiter());
+        bench.Run(TimeSpan.FromSeconds(1));
+        Assert.True(bench.Serves, bench.Record.ToString());
+        return bench;
+    }
+
+    /// <summary>Submits a write. Returns its position in the log, or null if the holder refuses it.</summary>
+    public long? Submit()
+    {
+        var place = Holder.Submit(OperationId.Parse($"op-{++_operations}"), new byte[] { 1 }, Now);
+        Collect();
+        return place;
     }
 
     /// <summary>Lets time pass in steps, everything answered at once.</summary>
@@ -81,7 +119,7 @@ internal sealed class OwnershipBench
 
     public void AnswerAll() => AnswerAfter(TimeSpan.Zero);
 
-    /// <summary>Answers what has waited for so long; with what the arbiter knows now.</summary>
+    /// <summary>Answers requests that have waited this long, from the arbiter's current state.</summary>
     public void AnswerAfter(TimeSpan wait)
     {
         while (_waiting.Where(o => Now - _askedAt[o] >= wait).ToArray() is { Length: > 0 } due)
@@ -109,7 +147,7 @@ internal sealed class OwnershipBench
         Collect();
     }
 
-    /// <summary>Has every listing that waits fail.</summary>
+    /// <summary>Fails every pending listing.</summary>
     public void RefuseRead(string reason)
     {
         foreach (var read in _waiting.OfType<ReadOwnership>().ToArray())
@@ -138,8 +176,6 @@ internal sealed class OwnershipBench
         while (_holders.SelectMany(h => h.TakeOutput().Select(o => (Holder: h, Output: o))).ToArray() is { Length: > 0 } outputs)
             foreach (var (holder, output) in outputs) CarryOut(holder, output);
     }
-
-    private readonly List<GroupHolder> _holders = [];
 
     private void Await(OwnershipOutput output)
     {

@@ -6,7 +6,7 @@ using static ActiveActive.Tests.SiteLink.LinkHost;
 
 namespace ActiveActive.Tests.SiteLink;
 
-/// <summary>X1 under F29: who is not the peer it claims to be is refused and logged, and nothing it sent reaches a handler.</summary>
+/// <summary>X1 under F29: an impostor is refused and logged, and nothing it sent reaches a handler.</summary>
 public sealed class SiteLinkSecurityTests
 {
     private readonly string _folder = TestFolder.Create();
@@ -79,10 +79,7 @@ public sealed class SiteLinkSecurityTests
     public async Task Dial_CertificateHasEnded_IsRefused()
     {
         await using var pair = await LinkPair.StartAsync();
-        using var authority = SiteLinkAuthority.FromPem(
-            File.ReadAllText(pair.Files[A].AuthorityFile), File.ReadAllText(Path.Combine(pair.CertificateFolder, "authority.key")));
-        var now = pair.Clock.GetUtcNow();
-        var files = Write("short", authority.Issue(A, [], now.AddHours(-1), now.AddHours(1)), pair.Files[A].AuthorityFile);
+        var files = IssueShortLived(pair, TimeSpan.FromHours(1));
 
         // The dialler's clock is still inside the certificate's validity; the answering end's is not.
         var slow = new ArmedClock();
@@ -97,10 +94,7 @@ public sealed class SiteLinkSecurityTests
     public async Task Connection_PeersCertificateEnds_IsClosedByTheAnsweringEnd()
     {
         await using var pair = await LinkPair.StartAsync();
-        using var authority = SiteLinkAuthority.FromPem(
-            File.ReadAllText(pair.Files[A].AuthorityFile), File.ReadAllText(Path.Combine(pair.CertificateFolder, "authority.key")));
-        var now = pair.Clock.GetUtcNow();
-        var files = Write("short", authority.Issue(A, [], now.AddHours(-1), now.AddSeconds(30)), pair.Files[A].AuthorityFile);
+        var files = IssueShortLived(pair, TimeSpan.FromSeconds(30));
         await using var caller = await LinkHost.StartAsync(A, "a-2", files, pair.Clock, [(B, [pair.Answering.Url])]);
         await caller.Link.GetPeer(B).WaitForConnectionAsync().WaitAsync(Limit);
 
@@ -174,7 +168,7 @@ public sealed class SiteLinkSecurityTests
         Assert.Equal(1, (await pair.Peer.CallAsync("sitelink.echo", new byte[1], Deadline)).Length);
     }
 
-    /// <summary>As in a volume of Kubernetes: names lead through one link to a folder, and only that link is replaced.</summary>
+    /// <summary>As in a Kubernetes volume: the paths go through one symlink, and only that link is replaced.</summary>
     [Fact]
     public async Task Certificates_ReplacedBehindALink_AreTakenUp()
     {
@@ -243,6 +237,15 @@ public sealed class SiteLinkSecurityTests
         var path = Path.Combine(_folder, "bundle.pem");
         File.WriteAllText(path, string.Concat(files.Select(File.ReadAllText)));
         return path;
+    }
+
+    /// <summary>A certificate for site a, from the pair's own authority, that expires soon.</summary>
+    private SiteLinkCertificateFiles IssueShortLived(LinkPair pair, TimeSpan validFor)
+    {
+        using var authority = SiteLinkAuthority.FromPem(
+            File.ReadAllText(pair.Files[A].AuthorityFile), File.ReadAllText(Path.Combine(pair.CertificateFolder, "authority.key")));
+        var now = pair.Clock.GetUtcNow();
+        return Write("short", authority.Issue(A, [], now.AddHours(-1), now + validFor), pair.Files[A].AuthorityFile);
     }
 
     private SiteLinkCertificateFiles Write(string name, SiteLinkKeyPair pair, string authority)

@@ -22,12 +22,23 @@ public class EtcdCluster : ArbiterCluster
     /// <summary>Client addresses of the members.</summary>
     public IReadOnlyList<Uri> Endpoints => [.. Enumerable.Range(0, 3).Select(Address)];
 
+    /// <summary>Starts a one-member etcd on loopback, for tests that need flags of their own.</summary>
+    internal static (ChildProcess Process, Uri Address) StartSingle(string program, string folder, string scheme, params string[] flags)
+    {
+        var ports = FreePorts.Take(2);
+        var (client, peer) = ($"{scheme}://127.0.0.1:{ports[0]}", $"http://127.0.0.1:{ports[1]}");
+        string[] arguments =
+        [
+            "--data-dir", Path.Combine(folder, "data"), "--listen-client-urls", client, "--advertise-client-urls", client,
+            "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", $"default={peer}", .. flags,
+        ];
+        return (ChildProcess.Start(program, arguments, Path.Combine(folder, "log")), new Uri(client));
+    }
+
     /// <summary>Where a member listens.</summary>
     protected virtual string Host(int member) => "127.0.0.1";
 
-    /// <summary>
-    /// Beats and how long a member waits for one, in ms. A leader that a busy machine holds up for a second is not to lose its place here.
-    /// </summary>
+    /// <summary>Heartbeat interval and election timeout, in ms. A leader that a busy machine stalls for a second keeps its role.</summary>
     protected virtual (int Heartbeat, int Election) Beats => (200, 2000);
 
     private protected virtual ChildProcess Launch(int member, string program, IEnumerable<string> arguments, string logFile) =>
