@@ -27,8 +27,8 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#transactionsunfinished
-              summary: '2 states cannot be told of a commit by coordinators in site a'
-              description: Nothing is lost. Their group has no owner, or their grain cannot be activated; the log of the coordinator's silo names them.
+              summary: 'Coordinators in site a cannot notify 2 participants of a commit'
+              description: Nothing is lost. The participants' group has no owner, or their grain cannot be activated. The log of the coordinator's silo names them.
       - { eval_time: 45s, alertname: OwnershipGroupsUnowned, exp_alerts: [] }
       - eval_time: 75s
         alertname: OwnershipGroupsUnowned
@@ -36,8 +36,8 @@ tests:
           - exp_labels: { site: a, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#ownershipgroupsunowned
-              summary: '5 groups have no live owner, as site a knows'
-              description: What is in them takes no call. A silo whose store is in a group's in-sync set takes it over by itself; when there is none, 'operator take-over' says what may be lost.
+              summary: '5 groups have no live owner, according to site a'
+              description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'operator take-over' reports what may be lost.
       - { eval_time: 4m, alertname: OwnershipGroupsInOneStore, exp_alerts: [] }
       - eval_time: 6m
         alertname: OwnershipGroupsInOneStore
@@ -45,8 +45,8 @@ tests:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershipgroupsinonestore
-              summary: '7 groups of site b are in its store only'
-              description: Another loss would stop them, or lose what is acknowledged. The other site's store or the site link is away; the set is made whole by itself when it is back.
+              summary: '7 groups of site b are only in its own store'
+              description: A second failure would stop them or lose acknowledged writes. The other site's store or the site link is down. The in-sync set recovers automatically once it is back.
       - { eval_time: 2m, alertname: OwnershipLeaseNearlyOver, exp_alerts: [] }
       - eval_time: 8m
         alertname: OwnershipLeaseNearlyOver
@@ -54,26 +54,26 @@ tests:
           - exp_labels: { site: a, instance: a-1, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershipleasenearlyover
-              summary: 'Silo a-1 renewed its lease just before its end, 4 times'
-              description: The arbiter is slow or the silo pauses. A little later it would have held nothing any more.
+              summary: 'Silo a-1 renewed its lease just before expiry 4 times'
+              description: The arbiter is slow or the silo is pausing. Any later and the silo would have lost all its groups.
       - eval_time: 3m
         alertname: OwnershipMachineFailed
         exp_alerts:
           - exp_labels: { site: b, instance: b-2, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#ownershipmachinefailed
-              summary: 'The ownership machine of b-2 gave up and began anew'
-              description: A bug. Nothing was acknowledged wrongly, what it held was closed. Keep the silo's log.
+              summary: 'The ownership state machine on b-2 failed and restarted'
+              description: This is a bug. The silo released its groups, and nothing was wrongly acknowledged. Keep the silo's log.
       - { eval_time: 1m, alertname: OwnershipChangesOften, exp_alerts: [] }
-      # The first time that a silo loses what it holds is enough.
+      # Fires the first time a silo loses its groups.
       - eval_time: 8m
         alertname: OwnershipChangesOften
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershipchangesoften
-              summary: 'Site a lost 32 holds in ten minutes'
-              description: Callers wait at every one. Look at the arbiter, at pauses of the silos, and at the clocks' rate.
+              summary: 'Site a lost ownership of a group 32 times in ten minutes'
+              description: Callers wait each time. Check the arbiter, silo pauses and clock drift.
       - { eval_time: 1m, alertname: OwnershipStoreSilent, exp_alerts: [] }
       - eval_time: 5m
         alertname: OwnershipStoreSilent
@@ -81,21 +81,21 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershipstoresilent
-              summary: 'Stores do not answer site a: 4.0 requests a second'
-              description: See which in the silo's log. Writes wait for it until it leaves the in-sync set.
+              summary: '4.0 store requests per second from site a go unanswered'
+              description: The silo's log names the store. Writes wait for it until it leaves the in-sync set.
       - eval_time: 9m
         alertname: OwnershipWritesRefused
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershipwritesrefused
-              summary: 'Site b refuses 2.0 operations on strong state a second'
-              description: Known not applied. A few at every change of owner are in order; many for minutes are not.
+              summary: 'Site b is rejecting 2.0 strong state operations per second'
+              description: They were not applied. A few are normal when ownership changes; a sustained rate is not.
 
   - interval: 10m
     input_series:
       - { series: 'activeactive_strong_arbiter_not_compacted_total{site="a",instance="a-1"}', values: '0+1x24' }
-      # An arbiter that was away for a moment.
+      # A brief arbiter outage.
       - { series: 'activeactive_strong_arbiter_not_compacted_total{site="b",instance="b-1"}', values: '0 1 2x23' }
     alert_rule_test:
       - { eval_time: 1h, alertname: OwnershipArbiterFillsUp, exp_alerts: [] }
@@ -105,8 +105,8 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#ownershiparbiterfillsup
-              summary: 'Site a cannot free etcd of what is old'
-              description: Within weeks it is full, and then no lease is renewed. The silo's log says what is missing, most often the role root of Arbiter:UserName.
+              summary: 'Site a cannot compact etcd'
+              description: etcd will be full within weeks, and leases then cannot be renewed. The silo's log says why. Usually the Arbiter:UserName user lacks the root role.
 
   - name: a drill that has just run is named, and what was counted is a whole number
     interval: 70s
@@ -121,5 +121,5 @@ tests:
           - exp_labels: { severity: warning, site: a }
             exp_annotations:
               runbook: docs/alerts.md#ownershipchangesoften
-              summary: 'Site a lost 43 holds in ten minutes (the drill site-loss may be the cause)'
-              description: Callers wait at every one. Look at the arbiter, at pauses of the silos, and at the clocks' rate.
+              summary: 'Site a lost ownership of a group 43 times in ten minutes (the drill site-loss may be the cause)'
+              description: Callers wait each time. Check the arbiter, silo pauses and clock drift.

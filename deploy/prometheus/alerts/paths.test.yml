@@ -19,7 +19,7 @@ tests:
       - { series: 'activeactive_sitelink_connected{site="b",instance="b-1",peer="a"}', values: '1 0x19' }
       - { series: 'activeactive_sitelink_fill{site="a",instance="a-1",peer="b"}', values: '0 0.9x19' }
       - { series: 'activeactive_sitelink_refused_total{site="a",instance="a-1",reason="Certificate"}', values: '0x9 1x10' }
-      # A test's time begins in 1970.
+      # Test time starts in 1970.
       - { series: 'activeactive_sitelink_certificate_end_seconds{site="a",instance="a-1"}', values: '1728600x40' }
       - { series: 'activeactive_sitelink_certificate_end_seconds{site="b",instance="b-1"}', values: '2592000x40' }
       - { series: 'activeactive_tls_certificate_end_seconds{site="a",instance="a-1",use="service"}', values: '1728600x40' }
@@ -28,7 +28,7 @@ tests:
       - { series: 'activeactive_operators_refused_total{site="a",instance="gateway-a",reason="role"}', values: '0x9 2x10' }
       - { series: 'activeactive_hub_produce_failures_total{site="a",instance="a-1",provider="replication",outcome="Unknown"}', values: '0x4 0+3x15' }
       - { series: 'activeactive_hub_read_failures_total{site="b",instance="b-1",provider="replication-a",partition="3"}', values: '0+1x20' }
-      # Once, and then no more: a broker was started anew.
+      # A one-off failure: a broker restarted.
       - { series: 'activeactive_hub_produce_failures_total{site="b",instance="b-1",provider="once",outcome="Unknown"}', values: '0x3 1x17' }
       - { series: 'activeactive_hub_read_failures_total{site="a",instance="a-1",provider="once",partition="3"}', values: '0x3 1x17' }
       - { series: 'activeactive_hub_lag_events{site="b",instance="b-1",provider="replication-a",partition="3"}', values: '90000x20' }
@@ -43,8 +43,8 @@ tests:
           - exp_labels: { activeactive_site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#trafficsitenotserving
-              summary: 'Site b is reached and does not serve calls; other sites take them'
-              description: Its callers notice nothing yet. 'client status' says why; look at its store first.
+              summary: 'Site b is reachable but not serving calls; they fail over to other sites'
+              description: Callers are not affected yet. 'client status' gives the cause. Check the site's store first.
       - { eval_time: 2m, alertname: StoreTakesNoWrites, exp_alerts: [] }
       - eval_time: 4m
         alertname: StoreTakesNoWrites
@@ -52,8 +52,8 @@ tests:
           - exp_labels: { activeactive_site: a, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#storetakesnowrites
-              summary: 'The store of site a takes no writes'
-              description: Its callers are served by the other site. 'client doctor' says why, and what to do.
+              summary: 'The store of site a is not accepting writes'
+              description: The other site serves its callers. 'client doctor' gives the cause and the fix.
       - { eval_time: 4m, alertname: TrafficSiteDown, exp_alerts: [] }
       - eval_time: 4m
         alertname: TrafficSitePartlyDown
@@ -61,24 +61,24 @@ tests:
           - exp_labels: { activeactive_site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#trafficsitepartlydown
-              summary: 'Some gateways do not reach site b, and others do'
-              description: A path is cut, and not the site. 'client status' at each gateway says who sees what.
+              summary: 'Only some gateways can reach site b'
+              description: A network path is down, not the site. Run 'client status' against each gateway to see which are affected.
       - eval_time: 6m
         alertname: TrafficSiteDown
         exp_alerts:
           - exp_labels: { activeactive_site: b, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#trafficsitedown
-              summary: 'No gateway reaches site b'
-              description: Its callers are served by the other site. Replicated state of its own writes is missing there until it is back; strong state is taken over.
+              summary: 'No gateway can reach site b'
+              description: The other site serves its callers and takes over strong state. Writes it had not yet replicated are missing there until it returns.
       - eval_time: 6m
         alertname: TrafficShed
         exp_alerts:
           - exp_labels: { activeactive_site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#trafficshed
-              summary: 'Gateways refuse 5.0 calls a second to site a'
-              description: As many calls are under way to it as may be. Add silos, or shift load; callers were told when to try again.
+              summary: 'Gateways are shedding 5.0 calls per second to site a'
+              description: The limit on in-flight calls to the site has been reached. Add silos or shift traffic. Callers were told when to retry.
       - { eval_time: 30s, alertname: TrafficNearlyFull, exp_alerts: [] }
       - eval_time: 2m
         alertname: TrafficNearlyFull
@@ -86,16 +86,16 @@ tests:
           - exp_labels: { instance: gateway-a, activeactive_site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#trafficnearlyfull
-              summary: 'gateway-a has 84% of the calls under way to site a that there may be'
-              description: At 100 % it refuses more. Answers are slow, or the load is too much for the site.
+              summary: 'gateway-a is at 84% of its limit for in-flight calls to site a'
+              description: At 100% it sheds calls. The site is responding slowly or is overloaded.
       - eval_time: 8m
         alertname: TrafficOutcomesUnknown
         exp_alerts:
           - exp_labels: { activeactive_site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#trafficoutcomesunknown
-              summary: '0.5 calls a second to site a end without a known outcome'
-              description: Some at every lost silo are in order. For minutes, silos are frozen or the path loses what it carries.
+              summary: '0.5 calls per second to site a end with an unknown outcome'
+              description: A few are normal when a silo dies. A sustained rate means frozen silos or packet loss.
       - { eval_time: 1m, alertname: SiteLinkDown, exp_alerts: [] }
       - eval_time: 3m
         alertname: SiteLinkDown
@@ -103,16 +103,16 @@ tests:
           - exp_labels: { site: b, peer: a, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#sitelinkdown
-              summary: 'No silo of site b reaches site a'
-              description: Strong state goes on in one store, and replicated state is not compared. Look at the network, then at the certificates' dates.
+              summary: 'No silo in site b can reach site a'
+              description: Strong state continues on one store, and replicated state is not being compared. Check the network, then the certificates' validity dates.
       - eval_time: 3m
         alertname: SiteLinkNearlyFull
         exp_alerts:
           - exp_labels: { site: a, peer: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#sitelinknearlyfull
-              summary: 'A silo of site a has 90% of what may wait to be sent to site b'
-              description: At 100 % further requests are refused. The path is too narrow or loses too much.
+              summary: 'A send queue from site a to site b is 90% full'
+              description: At 100% new requests are rejected. The path lacks bandwidth or is losing packets.
       - { eval_time: 4m, alertname: SiteLinkRefused, exp_alerts: [] }
       - eval_time: 6m
         alertname: SiteLinkRefused
@@ -120,8 +120,8 @@ tests:
           - exp_labels: { site: a, reason: Certificate, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#sitelinkrefused
-              summary: 'Site a refused connections from another site: Certificate'
-              description: A certificate has expired or is of another authority, a site is configured as another one, or somebody knocks who should not.
+              summary: 'Site a rejected connections from another site: Certificate'
+              description: A certificate has expired or is from the wrong CA, a site is configured with another site's id, or someone unauthorized is trying to connect.
       - { eval_time: 9m, alertname: SiteLinkCertificateEnds, exp_alerts: [] }
       - eval_time: 10m
         alertname: SiteLinkCertificateEnds
@@ -129,24 +129,24 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#sitelinkcertificateends
-              summary: 'The certificate of site a ends in 20d 0h 0m 0s'
-              description: It should have been renewed by now. When it ends, the sites refuse each other's connections.
+              summary: 'The site link certificate of site a expires in 20d 0h 0m 0s'
+              description: It should have been renewed by now. Once it expires, the sites reject each other's connections.
       - eval_time: 10m
         alertname: CertificateEnds
         exp_alerts:
           - exp_labels: { site: a, use: service, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#certificateends
-              summary: 'A certificate of site a (service) ends in 20d 0h 0m 0s'
-              description: It should have been renewed by now. When it ends, new connections are refused.
+              summary: 'A certificate of site a (service) expires in 20d 0h 0m 0s'
+              description: It should have been renewed by now. Once it expires, new connections are rejected.
       - eval_time: 10m
         alertname: OperatorsRefused
         exp_alerts:
           - exp_labels: { site: a, reason: credential, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#operatorsrefused
-              summary: 'Site a keeps refusing somebody as an operator (credential)'
-              description: A script has an old key, or somebody guesses. The logs have the addresses.
+              summary: 'Site a keeps rejecting operator requests (credential)'
+              description: A script is using an old key, or someone is guessing credentials. The logs have the source addresses.
       - { eval_time: 2m, alertname: HubNotWritten, exp_alerts: [] }
       - eval_time: 6m
         alertname: HubNotWritten
@@ -155,31 +155,31 @@ tests:
             exp_annotations:
               runbook: docs/alerts.md#hubnotwritten
               summary: 'Site a cannot write to its hub (replication)'
-              description: What is written meanwhile waits in the outbox. See the silo's log for the hub's answer.
+              description: New writes wait in the outbox. The silo's log has the hub's error.
       - eval_time: 6m
         alertname: HubNotRead
         exp_alerts:
           - exp_labels: { site: b, provider: replication-a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#hubnotread
-              summary: 'Site b cannot read a hub (replication-a)'
-              description: What the other site writes does not arrive. It is read later, or, if the hub trims it before that, exchanged as state.
+              summary: 'Site b cannot read from a hub (replication-a)'
+              description: The other site's writes are not arriving. They will be read later, or fetched as state if the hub trims them first.
       - eval_time: 6m
         alertname: HubReaderBehind
         exp_alerts:
           - exp_labels: { site: b, provider: replication-a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#hubreaderbehind
-              summary: 'Site b has 150000 events of a hub still to read (replication-a)'
-              description: More comes in than is applied. What is older than the hub's retention when its turn comes is exchanged as state.
+              summary: 'Site b is 150000 events behind on a hub (replication-a)'
+              description: Events are arriving faster than they are applied. Any that exceed the hub's retention before they are read are fetched as state.
       - eval_time: 6m
         alertname: HubCacheFull
         exp_alerts:
           - exp_labels: { site: b, provider: replication-a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#hubcachefull
-              summary: 'Site b applies events more slowly than it reads them (replication-a)'
-              description: A partition's cache is full, and reading it pauses. Look at the site's store.
+              summary: 'Site b is reading events faster than it applies them (replication-a)'
+              description: A partition's cache is full, which pauses reading. Check the site's store.
       - { eval_time: 4m, alertname: HubEventsRefusedForLong, exp_alerts: [] }
       - eval_time: 6m
         alertname: HubEventsRefusedForLong
@@ -187,5 +187,5 @@ tests:
           - exp_labels: { site: b, provider: orders, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#hubeventsrefusedforlong
-              summary: 'Events of a hub are refused again and again at site b (orders)'
-              description: Their partition stands still. The silo's log says why; of replicated state, 'client replication parked' does.
+              summary: 'Site b keeps rejecting events from a hub (orders)'
+              description: Their partition is blocked. The silo's log says why; for replicated state, so does 'client replication parked'.

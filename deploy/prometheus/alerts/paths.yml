@@ -1,4 +1,4 @@
-# The ways between things: gateways to the sites, silos to the other site's silos, silos to the hubs. A fill is a share of the most that there may be.
+# Network paths: gateways to sites, silos to the other site's silos, silos to hubs. A fill metric is the fraction of a limit in use.
 groups:
   - name: paths
     rules:
@@ -8,8 +8,8 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#trafficsitedown
-          summary: 'No gateway reaches site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Its callers are served by the other site. Replicated state of its own writes is missing there until it is back; strong state is taken over.
+          summary: 'No gateway can reach site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: The other site serves its callers and takes over strong state. Writes it had not yet replicated are missing there until it returns.
 
       - alert: StoreTakesNoWrites
         expr: max by (activeactive_site) (activeactive_traffic_site_store) == 0
@@ -17,8 +17,8 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#storetakesnowrites
-          summary: 'The store of site {{ $labels.activeactive_site }} takes no writes{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Its callers are served by the other site. 'client doctor' says why, and what to do.
+          summary: 'The store of site {{ $labels.activeactive_site }} is not accepting writes{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: The other site serves its callers. 'client doctor' gives the cause and the fix.
 
       - alert: TrafficSitePartlyDown
         expr: min by (activeactive_site) (activeactive_traffic_site_up) == 0 and max by (activeactive_site) (activeactive_traffic_site_up) == 1
@@ -26,16 +26,16 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficsitepartlydown
-          summary: 'Some gateways do not reach site {{ $labels.activeactive_site }}, and others do{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: A path is cut, and not the site. 'client status' at each gateway says who sees what.
+          summary: 'Only some gateways can reach site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: A network path is down, not the site. Run 'client status' against each gateway to see which are affected.
 
       - alert: TrafficSiteNotServing
         expr: sum by (activeactive_site) (increase(activeactive_traffic_failovers_total{activeactive_reason=~"unavailable|unknown"}[5m])) > 0
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficsitenotserving
-          summary: 'Site {{ $labels.activeactive_site }} is reached and does not serve calls; other sites take them{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Its callers notice nothing yet. 'client status' says why; look at its store first.
+          summary: 'Site {{ $labels.activeactive_site }} is reachable but not serving calls; they fail over to other sites{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: Callers are not affected yet. 'client status' gives the cause. Check the site's store first.
 
       - alert: TrafficShed
         expr: sum by (activeactive_site) (rate(activeactive_traffic_refusals_total[5m])) > 1
@@ -43,8 +43,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficshed
-          summary: 'Gateways refuse {{ $value | printf "%.1f" }} calls a second to site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: As many calls are under way to it as may be. Add silos, or shift load; callers were told when to try again.
+          summary: 'Gateways are shedding {{ $value | printf "%.1f" }} calls per second to site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: The limit on in-flight calls to the site has been reached. Add silos or shift traffic. Callers were told when to retry.
 
       - alert: TrafficNearlyFull
         expr: max by (instance, activeactive_site) (activeactive_traffic_fill) > 0.8
@@ -52,8 +52,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficnearlyfull
-          summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of the calls under way to site {{ $labels.activeactive_site }} that there may be{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: At 100 % it refuses more. Answers are slow, or the load is too much for the site.
+          summary: '{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit for in-flight calls to site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: At 100% it sheds calls. The site is responding slowly or is overloaded.
 
       - alert: TrafficOutcomesUnknown
         expr: sum by (activeactive_site) (rate(activeactive_traffic_failures_total{activeactive_outcome="unknown"}[5m])) > 0.1
@@ -61,8 +61,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#trafficoutcomesunknown
-          summary: '{{ $value | printf "%.1f" }} calls a second to site {{ $labels.activeactive_site }} end without a known outcome{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Some at every lost silo are in order. For minutes, silos are frozen or the path loses what it carries.
+          summary: '{{ $value | printf "%.1f" }} calls per second to site {{ $labels.activeactive_site }} end with an unknown outcome{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: A few are normal when a silo dies. A sustained rate means frozen silos or packet loss.
 
       - alert: SiteLinkDown
         expr: max by (site, peer) (activeactive_sitelink_connected) == 0
@@ -70,8 +70,8 @@ groups:
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#sitelinkdown
-          summary: 'No silo of site {{ $labels.site }} reaches site {{ $labels.peer }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Strong state goes on in one store, and replicated state is not compared. Look at the network, then at the certificates' dates.
+          summary: 'No silo in site {{ $labels.site }} can reach site {{ $labels.peer }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: Strong state continues on one store, and replicated state is not being compared. Check the network, then the certificates' validity dates.
 
       - alert: SiteLinkNearlyFull
         expr: max by (site, peer) (activeactive_sitelink_fill) > 0.8
@@ -79,16 +79,16 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#sitelinknearlyfull
-          summary: 'A silo of site {{ $labels.site }} has {{ $value | humanizePercentage }} of what may wait to be sent to site {{ $labels.peer }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: At 100 % further requests are refused. The path is too narrow or loses too much.
+          summary: 'A send queue from site {{ $labels.site }} to site {{ $labels.peer }} is {{ $value | humanizePercentage }} full{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: At 100% new requests are rejected. The path lacks bandwidth or is losing packets.
 
       - alert: SiteLinkRefused
         expr: sum by (site, reason) (increase(activeactive_sitelink_refused_total[10m])) > 0
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#sitelinkrefused
-          summary: 'Site {{ $labels.site }} refused connections from another site: {{ $labels.reason }}'
-          description: A certificate has expired or is of another authority, a site is configured as another one, or somebody knocks who should not.
+          summary: 'Site {{ $labels.site }} rejected connections from another site: {{ $labels.reason }}'
+          description: A certificate has expired or is from the wrong CA, a site is configured with another site's id, or someone unauthorized is trying to connect.
 
       - alert: SiteLinkCertificateEnds
         expr: min by (site) (activeactive_sitelink_certificate_end_seconds) - time() < 21 * 86400
@@ -96,8 +96,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#sitelinkcertificateends
-          summary: 'The certificate of site {{ $labels.site }} ends in {{ $value | humanizeDuration }}'
-          description: It should have been renewed by now. When it ends, the sites refuse each other's connections.
+          summary: 'The site link certificate of site {{ $labels.site }} expires in {{ $value | humanizeDuration }}'
+          description: It should have been renewed by now. Once it expires, the sites reject each other's connections.
 
       - alert: CertificateEnds
         expr: min by (site, use) (activeactive_tls_certificate_end_seconds) - time() < 21 * 86400
@@ -105,16 +105,16 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#certificateends
-          summary: 'A certificate of site {{ $labels.site }} ({{ $labels.use }}) ends in {{ $value | humanizeDuration }}'
-          description: It should have been renewed by now. When it ends, new connections are refused.
+          summary: 'A certificate of site {{ $labels.site }} ({{ $labels.use }}) expires in {{ $value | humanizeDuration }}'
+          description: It should have been renewed by now. Once it expires, new connections are rejected.
 
       - alert: OperatorsRefused
         expr: sum by (site, reason) (increase(activeactive_operators_refused_total[10m])) > 10
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#operatorsrefused
-          summary: 'Site {{ $labels.site }} keeps refusing somebody as an operator ({{ $labels.reason }})'
-          description: A script has an old key, or somebody guesses. The logs have the addresses.
+          summary: 'Site {{ $labels.site }} keeps rejecting operator requests ({{ $labels.reason }})'
+          description: A script is using an old key, or someone is guessing credentials. The logs have the source addresses.
 
       - alert: HubNotWritten
         expr: sum by (site, provider) (rate(activeactive_hub_produce_failures_total[1m])) > 0
@@ -123,7 +123,7 @@ groups:
         annotations:
           runbook: docs/alerts.md#hubnotwritten
           summary: 'Site {{ $labels.site }} cannot write to its hub ({{ $labels.provider }}){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: What is written meanwhile waits in the outbox. See the silo's log for the hub's answer.
+          description: New writes wait in the outbox. The silo's log has the hub's error.
 
       - alert: HubNotRead
         expr: sum by (site, provider) (rate(activeactive_hub_read_failures_total[1m])) > 0
@@ -131,8 +131,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#hubnotread
-          summary: 'Site {{ $labels.site }} cannot read a hub ({{ $labels.provider }}){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: What the other site writes does not arrive. It is read later, or, if the hub trims it before that, exchanged as state.
+          summary: 'Site {{ $labels.site }} cannot read from a hub ({{ $labels.provider }}){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: The other site's writes are not arriving. They will be read later, or fetched as state if the hub trims them first.
 
       - alert: HubReaderBehind
         expr: sum by (site, provider) (activeactive_hub_lag_events) > 100000
@@ -140,8 +140,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#hubreaderbehind
-          summary: 'Site {{ $labels.site }} has {{ $value | printf "%.0f" }} events of a hub still to read ({{ $labels.provider }})'
-          description: More comes in than is applied. What is older than the hub's retention when its turn comes is exchanged as state.
+          summary: 'Site {{ $labels.site }} is {{ $value | printf "%.0f" }} events behind on a hub ({{ $labels.provider }})'
+          description: Events are arriving faster than they are applied. Any that exceed the hub's retention before they are read are fetched as state.
 
       - alert: HubCacheFull
         expr: max by (site, provider) (activeactive_hub_cache_fill) > 0.8
@@ -149,13 +149,13 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#hubcachefull
-          summary: 'Site {{ $labels.site }} applies events more slowly than it reads them ({{ $labels.provider }})'
-          description: A partition's cache is full, and reading it pauses. Look at the site's store.
+          summary: 'Site {{ $labels.site }} is reading events faster than it applies them ({{ $labels.provider }})'
+          description: A partition's cache is full, which pauses reading. Check the site's store.
 
       - alert: HubEventsRefusedForLong
         expr: sum by (site, provider) (increase(activeactive_hub_undeliverable_total[10m])) > 0
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#hubeventsrefusedforlong
-          summary: 'Events of a hub are refused again and again at site {{ $labels.site }} ({{ $labels.provider }})'
-          description: Their partition stands still. The silo's log says why; of replicated state, 'client replication parked' does.
+          summary: 'Site {{ $labels.site }} keeps rejecting events from a hub ({{ $labels.provider }})'
+          description: Their partition is blocked. The silo's log says why; for replicated state, so does 'client replication parked'.

@@ -39,29 +39,29 @@ tests:
           - exp_labels: { site: b, peer: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationdifferedsilently
-              summary: 'Sites b and a had held 1 grain differently without knowing'
-              description: They are repaired. That nothing had noticed before is a mistake somewhere; a write that takes longer than Replication:CompareSettleTime to cross looks the same.
+              summary: 'Sites b and a had silently diverged on 1 grain'
+              description: They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.
       - eval_time: 10m
         alertname: ReplicationDifferedSilently
         exp_alerts:
           - exp_labels: { site: b, peer: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationdifferedsilently
-              summary: 'Sites b and a had held 1 grain differently without knowing'
-              description: They are repaired. That nothing had noticed before is a mistake somewhere; a write that takes longer than Replication:CompareSettleTime to cross looks the same.
+              summary: 'Sites b and a had silently diverged on 1 grain'
+              description: They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationdifferedsilently
-              summary: 'The store of site b had damaged what grains had written, 2 times'
-              description: Look at its disk and memory. What another site had is whole again; calls of a grain that no site could give back fail, and say why. The command client repair reads every state, and mends those that are damaged.
+              summary: 'The store of site b corrupted grain state 2 times'
+              description: Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run client repair to read all state and fix what is corrupt.
       - eval_time: 8m
         alertname: ReplicationNotCompared
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationnotcompared
-              summary: 'A partition of site b was not compared with another site for 1h 6m 40s'
-              description: The site link is away, or comparisons fail. What differs without having been noticed is not repaired meanwhile. Raise the limit when Replication:ComparePeriod is longer than half an hour.
+              summary: 'A partition in site b has not been compared with another site for 1h 6m 40s'
+              description: The site link is down, or comparisons are failing. Silent divergence is not being repaired. Raise this alert's threshold if Replication:ComparePeriod is longer than half an hour.
       - { eval_time: 2m, alertname: ReplicationOutboxAging, exp_alerts: [] }
       - eval_time: 4m
         alertname: ReplicationOutboxAging
@@ -70,7 +70,7 @@ tests:
             exp_annotations:
               runbook: docs/alerts.md#replicationoutboxaging
               summary: 'Site a has not shipped writes for 1m 0s'
-              description: Its hub is away or too slow. Nothing is lost while the site lives; what waits would be lost with it. See 'client replication status'.
+              description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'client replication status'.
       - { eval_time: 3m, alertname: ReplicationOutboxNearlyFull, exp_alerts: [] }
       - eval_time: 6m
         alertname: ReplicationOutboxNearlyFull
@@ -78,8 +78,8 @@ tests:
           - exp_labels: { site: a, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#replicationoutboxnearlyfull
-              summary: 'A partition of site a has 90% of the grains that may wait'
-              description: At 100 % first writes of further grains are refused (429). Bring the hub back, or raise Replication:MaxDirtyGrains.
+              summary: 'The outbox of a partition in site a is 90% full'
+              description: At 100%, writes to grains not already in it are rejected (429). Bring the hub back, or raise Replication:MaxDirtyGrains.
       - eval_time: 3m
         alertname: ReplicationEventsParked
         exp_alerts:
@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               runbook: docs/alerts.md#replicationeventsparked
               summary: 'Site b could not apply 3 events'
-              description: The sites differ by them. 'client replication parked' says why; 'client replication replay' tries again, e.g. after an upgrade. Quarantined ones (FarFuture) end by themselves and mean that a clock is wrong.
+              description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. Quarantined events (FarFuture) are retried automatically and mean that a clock is wrong.
       - { eval_time: 3m, alertname: ReplicationConflictsLost, exp_alerts: [] }
       - eval_time: 10m
         alertname: ReplicationConflictsLost
@@ -95,8 +95,8 @@ tests:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationconflictslost
-              summary: 'The conflict ledger of site b lost 2 records'
-              description: What merges discarded could not all be kept. 'client conflicts list' shows what is left; raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or keep both sites from writing the same fields.
+              summary: 'The conflict ledger of site b dropped 2 records'
+              description: The ledger could not keep every write that a merge discarded. 'client conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
       - { eval_time: 3m, alertname: ReplicationEventsMissing, exp_alerts: [] }
       - eval_time: 7m
         alertname: ReplicationEventsMissing
@@ -104,16 +104,16 @@ tests:
           - exp_labels: { site: b, origin: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationeventsmissing
-              summary: 'Events of site a were missing at site b'
-              description: The hub lost or trimmed them before they were read. Their state is asked for over the site link; 'client verify' says when the sites are the same again.
+              summary: 'Site b missed events from site a'
+              description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'client verify' shows when the sites have converged.
       - eval_time: 8m
         alertname: ReplicationStoreNotPowerSafe
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationstorenotpowersafe
-              summary: 'The store of site b acknowledges before it flushes'
-              description: A loss of power takes acknowledged writes, and how many cannot be known. Set appendfsync always (Redis) or commit wait (Garnet).
+              summary: 'The store of site b acknowledges writes before flushing them'
+              description: A power failure would lose an unknown number of acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet).
       - { eval_time: 10m, alertname: ReplicationTombstonesNotCollected, exp_alerts: [] }
       - eval_time: 15m
         alertname: ReplicationTombstonesNotCollected
@@ -121,8 +121,8 @@ tests:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationtombstonesnotcollected
-              summary: 'Site a cannot forget emptied grains for 2h 0m 0s'
-              description: A registered site does not confirm them, so they take space. Bring it back, or, when it will not come back, remove it with 'client sites remove'.
+              summary: 'Tombstone collection in site a is 2h 0m 0s overdue'
+              description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'client sites remove'.
       - { eval_time: 3m, alertname: ReplicationParkedNearlyFull, exp_alerts: [] }
       - eval_time: 6m
         alertname: ReplicationParkedNearlyFull
@@ -130,16 +130,16 @@ tests:
           - exp_labels: { site: b, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#replicationparkednearlyfull
-              summary: 'A partition of site b has 90% of the events that may be parked'
-              description: At 100 % the partition stands still until some are replayed or dropped.
+              summary: 'A partition in site b is at 90% of its limit for parked events'
+              description: At 100% the partition stalls until some are replayed or dropped.
       - eval_time: 10m
         alertname: ReplicationLagHigh
         exp_alerts:
           - exp_labels: { site: b, origin: a, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationlaghigh
-              summary: 'What site a writes is at site b after 9.9s (99th percentile)'
-              description: By the origin's clock; look at the clocks too.
+              summary: 'Replication lag from site a to site b is 9.9s (99th percentile)'
+              description: Lag is measured against the origin's clock, so check for clock skew too.
       - { eval_time: 6m, alertname: ReplicationStateNotReceived, exp_alerts: [] }
       - eval_time: 10m
         alertname: ReplicationStateNotReceived
@@ -147,8 +147,8 @@ tests:
           - exp_labels: { site: a, origin: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationstatenotreceived
-              summary: 'Site a waits for the state of 8 partitions of site b'
-              description: The site link is away, or some of that state is refused (written by newer code, or by a clock far ahead).
+              summary: 'Site a is waiting for the state of 8 partitions from site b'
+              description: The site link is down, or some of the state is being rejected (written by newer code, or timestamped far in the future).
       - { eval_time: 4m, alertname: ReplicationLossAtStake, exp_alerts: [] }
       - eval_time: 6m
         alertname: ReplicationLossAtStake
@@ -157,7 +157,7 @@ tests:
             exp_annotations:
               runbook: docs/alerts.md#replicationlossatstake
               summary: 'Losing site a now would lose 1200 grains and events'
-              description: Acknowledged there and not known to be at the other site. 'client replication status' has it by grain type.
+              description: They are acknowledged there but not known to have reached the other site. 'client replication status' lists them by grain type.
       - { eval_time: 3m, alertname: ReplicationEventsRefused, exp_alerts: [] }
       - eval_time: 6m
         alertname: ReplicationEventsRefused
@@ -165,5 +165,5 @@ tests:
           - exp_labels: { site: b, origin: a, reason: Forged, severity: critical }
             exp_annotations:
               runbook: docs/alerts.md#replicationeventsrefused
-              summary: 'Site b refused events of site a: Forged'
-              description: UnknownKey means that a key change has not reached all silos, and the partition waits. Forged or misplaced events come from somebody who may write to the hub and should not.
+              summary: 'Site b rejected events from site a: Forged'
+              description: UnknownKey means that a new key has not reached all silos, and the partition is waiting for it. Forged or misplaced events mean that someone unauthorized can write to the hub.

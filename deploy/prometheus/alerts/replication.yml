@@ -1,4 +1,4 @@
-# Replicated state. Figures of one silo are those of the partitions it ships: sums over a site are the site's, ages and fills are its highest.
+# Replicated state. Each silo reports the partitions it ships: counts are summed per site; ages and fills take the site's maximum.
 groups:
   - name: replication
     rules:
@@ -9,15 +9,15 @@ groups:
         annotations:
           runbook: docs/alerts.md#replicationoutboxaging
           summary: 'Site {{ $labels.site }} has not shipped writes for {{ $value | humanizeDuration }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Its hub is away or too slow. Nothing is lost while the site lives; what waits would be lost with it. See 'client replication status'.
+          description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'client replication status'.
 
       - alert: ReplicationOutboxNearlyFull
         expr: max by (site) (activeactive_replication_outbox_fill) > 0.8
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#replicationoutboxnearlyfull
-          summary: 'A partition of site {{ $labels.site }} has {{ $value | humanizePercentage }} of the grains that may wait{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: At 100 % first writes of further grains are refused (429). Bring the hub back, or raise Replication:MaxDirtyGrains.
+          summary: 'The outbox of a partition in site {{ $labels.site }} is {{ $value | humanizePercentage }} full{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: At 100%, writes to grains not already in it are rejected (429). Bring the hub back, or raise Replication:MaxDirtyGrains.
 
       - alert: ReplicationEventsParked
         expr: sum by (site) (activeactive_replication_parked) > 0
@@ -26,23 +26,23 @@ groups:
         annotations:
           runbook: docs/alerts.md#replicationeventsparked
           summary: 'Site {{ $labels.site }} could not apply {{ $value | printf "%.0f" }} event{{ if ge $value 1.5 }}s{{ end }}'
-          description: The sites differ by them. 'client replication parked' says why; 'client replication replay' tries again, e.g. after an upgrade. Quarantined ones (FarFuture) end by themselves and mean that a clock is wrong.
+          description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. Quarantined events (FarFuture) are retried automatically and mean that a clock is wrong.
 
       - alert: ReplicationConflictsLost
         expr: sum by (site) (increase(activeactive_replication_conflicts_lost_total[10m])) > 0
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationconflictslost
-          summary: 'The conflict ledger of site {{ $labels.site }} lost {{ $value | printf "%.0f" }} record{{ if ge $value 1.5 }}s{{ end }}'
-          description: What merges discarded could not all be kept. 'client conflicts list' shows what is left; raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or keep both sites from writing the same fields.
+          summary: 'The conflict ledger of site {{ $labels.site }} dropped {{ $value | printf "%.0f" }} record{{ if ge $value 1.5 }}s{{ end }}'
+          description: The ledger could not keep every write that a merge discarded. 'client conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
 
       - alert: ReplicationParkedNearlyFull
         expr: max by (site) (activeactive_replication_parked_fill) > 0.8
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#replicationparkednearlyfull
-          summary: 'A partition of site {{ $labels.site }} has {{ $value | humanizePercentage }} of the events that may be parked'
-          description: At 100 % the partition stands still until some are replayed or dropped.
+          summary: 'A partition in site {{ $labels.site }} is at {{ $value | humanizePercentage }} of its limit for parked events'
+          description: At 100% the partition stalls until some are replayed or dropped.
 
       - alert: ReplicationLagHigh
         expr: (histogram_quantile(0.99, sum by (site, origin, le) (rate(activeactive_replication_lag_milliseconds_bucket[5m]))) > 5000) / 1000
@@ -50,16 +50,16 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationlaghigh
-          summary: 'What site {{ $labels.origin }} writes is at site {{ $labels.site }} after {{ $value | humanizeDuration }} (99th percentile){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: By the origin's clock; look at the clocks too.
+          summary: 'Replication lag from site {{ $labels.origin }} to site {{ $labels.site }} is {{ $value | humanizeDuration }} (99th percentile){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: Lag is measured against the origin's clock, so check for clock skew too.
 
       - alert: ReplicationEventsMissing
         expr: sum by (site, origin) (increase(activeactive_replication_gaps_total[10m])) > 0
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationeventsmissing
-          summary: 'Events of site {{ $labels.origin }} were missing at site {{ $labels.site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: The hub lost or trimmed them before they were read. Their state is asked for over the site link; 'client verify' says when the sites are the same again.
+          summary: 'Site {{ $labels.site }} missed events from site {{ $labels.origin }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'client verify' shows when the sites have converged.
 
       - alert: ReplicationStateNotReceived
         expr: sum by (site, origin) (activeactive_replication_state_pending) > 0
@@ -67,10 +67,10 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationstatenotreceived
-          summary: 'Site {{ $labels.site }} waits for the state of {{ $value | printf "%.0f" }} partition{{ if ge $value 1.5 }}s{{ end }} of site {{ $labels.origin }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: The site link is away, or some of that state is refused (written by newer code, or by a clock far ahead).
+          summary: 'Site {{ $labels.site }} is waiting for the state of {{ $value | printf "%.0f" }} partition{{ if ge $value 1.5 }}s{{ end }} from site {{ $labels.origin }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: The site link is down, or some of the state is being rejected (written by newer code, or timestamped far in the future).
 
-      # Of what a store had damaged there is no peer: the site has it again from any other.
+      # Store corruption has no peer label: the site restores the state from any other site.
       - alert: ReplicationDifferedSilently
         expr: |
           sum by (site, peer) (increase(activeactive_replication_differences_total{cause="lasting"}[15m])) > 0
@@ -78,8 +78,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationdifferedsilently
-          summary: '{{ if $labels.peer }}Sites {{ $labels.site }} and {{ $labels.peer }} had held {{ $value | printf "%.0f" }} grain{{ if ge $value 1.5 }}s{{ end }} differently without knowing{{ else }}The store of site {{ $labels.site }} had damaged what grains had written, {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ end }}'
-          description: '{{ if $labels.peer }}They are repaired. That nothing had noticed before is a mistake somewhere; a write that takes longer than Replication:CompareSettleTime to cross looks the same.{{ else }}Look at its disk and memory. What another site had is whole again; calls of a grain that no site could give back fail, and say why. The command client repair reads every state, and mends those that are damaged.{{ end }}'
+          summary: '{{ if $labels.peer }}Sites {{ $labels.site }} and {{ $labels.peer }} had silently diverged on {{ $value | printf "%.0f" }} grain{{ if ge $value 1.5 }}s{{ end }}{{ else }}The store of site {{ $labels.site }} corrupted grain state {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ end }}'
+          description: '{{ if $labels.peer }}They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.{{ else }}Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run client repair to read all state and fix what is corrupt.{{ end }}'
 
       - alert: ReplicationNotCompared
         expr: (max by (site) (activeactive_replication_compared_age_milliseconds) > 3600000) / 1000
@@ -87,8 +87,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationnotcompared
-          summary: 'A partition of site {{ $labels.site }} was not compared with another site for {{ $value | humanizeDuration }}'
-          description: The site link is away, or comparisons fail. What differs without having been noticed is not repaired meanwhile. Raise the limit when Replication:ComparePeriod is longer than half an hour.
+          summary: 'A partition in site {{ $labels.site }} has not been compared with another site for {{ $value | humanizeDuration }}'
+          description: The site link is down, or comparisons are failing. Silent divergence is not being repaired. Raise this alert's threshold if Replication:ComparePeriod is longer than half an hour.
 
       - alert: ReplicationTombstonesNotCollected
         expr: (max by (site) (activeactive_replication_tombstones_overdue_milliseconds) > 3600000) / 1000
@@ -96,8 +96,8 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationtombstonesnotcollected
-          summary: 'Site {{ $labels.site }} cannot forget emptied grains for {{ $value | humanizeDuration }}'
-          description: A registered site does not confirm them, so they take space. Bring it back, or, when it will not come back, remove it with 'client sites remove'.
+          summary: 'Tombstone collection in site {{ $labels.site }} is {{ $value | humanizeDuration }} overdue'
+          description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'client sites remove'.
 
       - alert: ReplicationLossAtStake
         expr: sum by (site) (activeactive_replication_loss) > 1000
@@ -106,7 +106,7 @@ groups:
         annotations:
           runbook: docs/alerts.md#replicationlossatstake
           summary: 'Losing site {{ $labels.site }} now would lose {{ $value | printf "%.0f" }} grains and events{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Acknowledged there and not known to be at the other site. 'client replication status' has it by grain type.
+          description: They are acknowledged there but not known to have reached the other site. 'client replication status' lists them by grain type.
 
       - alert: ReplicationStoreNotPowerSafe
         expr: min by (site) (activeactive_replication_store_durability) < 2
@@ -114,13 +114,13 @@ groups:
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationstorenotpowersafe
-          summary: 'The store of site {{ $labels.site }} acknowledges before it flushes'
-          description: A loss of power takes acknowledged writes, and how many cannot be known. Set appendfsync always (Redis) or commit wait (Garnet).
+          summary: 'The store of site {{ $labels.site }} acknowledges writes before flushing them'
+          description: A power failure would lose an unknown number of acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet).
 
       - alert: ReplicationEventsRefused
         expr: sum by (site, origin, reason) (increase(activeactive_replication_refused_events_total[10m])) > 0
         labels: { severity: critical }
         annotations:
           runbook: docs/alerts.md#replicationeventsrefused
-          summary: 'Site {{ $labels.site }} refused events of site {{ $labels.origin }}: {{ $labels.reason }}'
-          description: UnknownKey means that a key change has not reached all silos, and the partition waits. Forged or misplaced events come from somebody who may write to the hub and should not.
+          summary: 'Site {{ $labels.site }} rejected events from site {{ $labels.origin }}: {{ $labels.reason }}'
+          description: UnknownKey means that a new key has not reached all silos, and the partition is waiting for it. Forged or misplaced events mean that someone unauthorized can write to the hub.
