@@ -1,13 +1,13 @@
 # Both sites on one machine: per site PostgreSQL (membership), Redis (grain state), Apache Kafka (hub), three silos and a gateway; three etcd
-# members (A, B and the witness W); Prometheus and Alertmanager. Keys, passwords and certificates make themselves.
+# members (A, B and the witness W); Prometheus and Alertmanager. Keys, passwords and certificates are generated automatically.
 #
 #   cp .env.example .env
 #   docker compose up --build
 #
 # The hub is chosen by COMPOSE_PROFILES in .env: kafka, or eventhubs-emulator for the Event Hubs emulator instead.
-# Published on the host: gateways, consoles, dashboards and name servers; and, on loopback only, Prometheus, Alertmanager, Grafana and traces, which ask for no key.
+# Published on the host: gateways, consoles, dashboards and name servers; and, on loopback only, Prometheus, Alertmanager, Grafana and traces, which have no authentication.
 #
-# In earnest each site has a host of its own, and the witness a third one: docs/deployment.md. It needs Docker Compose 2.24 or later.
+# In production, each site has its own host and the witness a third: see docs/deployment.md. Requires Docker Compose 2.24 or later.
 include:
   - deploy/secrets.yml
   - deploy/site-a.yml

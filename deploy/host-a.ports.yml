@@ -1,4 +1,4 @@
-# What the other hosts reach of site A, and where site A finds them. Not to be started by itself.
+# The ports that site A exposes to the other hosts, and their addresses. Not a standalone file.
 
 x-elsewhere: &elsewhere
   extra_hosts:
@@ -12,7 +12,7 @@ x-elsewhere: &elsewhere
     - "silo-b-3:${HOST_B}"
     - "gateway-b:${HOST_B}"
 
-# Silos share the host's address, so each has ports of its own.
+# Silos share the host's address, so each has its own ports.
 x-silo: &silo
   Silo__Address: ${HOST_A:?set HOST_A, HOST_B and HOST_W in .env}
   Silo__ListenAddress: 0.0.0.0
@@ -21,7 +21,7 @@ x-silo: &silo
   SiteLink__Peers__b__2: https://silo-b-3:8443
 
 services:
-  # On one machine it makes them.
+  # Here it only checks the secrets; on one machine it generates them.
   secrets:
     image: alpine/openssl:3.5.1
     entrypoint: ["/bin/sh", "-c", "[ -s /secrets/site.pem ] || [ -s /secrets/silo/site.pem ] || { echo 'SECRETS_A in .env is not the folder that deploy/make-secrets wrote for site a'; exit 1; }"]

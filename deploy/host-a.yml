@@ -1,8 +1,8 @@
-# Site A on a host of its own:
+# Site A on its own host:
 #
 #   docker compose --env-file .env -f deploy/host-a.yml up -d --build
 #
-# What is different from one machine is in host-a.ports.yml; docs/deployment.md says what has to be done before.
+# Differences from the single-machine setup are in host-a.ports.yml; docs/deployment.md lists the prerequisites.
 include:
   - path: [site-a.yml, tools.yml, host-a.ports.yml]
   - monitoring.yml

@@ -1,7 +1,7 @@
-# Site B on a host of its own:
+# Site B on its own host:
 #
 #   docker compose --env-file .env -f deploy/host-b.yml up -d --build
 #
-# What is different from one machine is in host-b.ports.yml; docs/deployment.md says what has to be done before.
+# Differences from the single-machine setup are in host-b.ports.yml; docs/deployment.md lists the prerequisites.
 include:
   - path: [site-b.yml, tools.yml, monitoring.yml, host-b.ports.yml]

@@ -1,4 +1,4 @@
-# The witness on a host of its own:
+# The witness on its own host:
 #
 #   docker compose --env-file .env -f deploy/host-w.yml up -d
 include:

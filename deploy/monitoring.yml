@@ -1,4 +1,4 @@
-# Watches the sites that are on the same machine. These ask for no key, and are therefore published on loopback only.
+# Monitors the sites on this machine. These services have no authentication, so they are published on loopback only.
 include: [networks.yml, volumes.yml]
 
 services:
@@ -39,7 +39,7 @@ services:
       retries: 6
     networks: [intersite]
 
-  # Dashboards of what Prometheus has, and of traces.
+  # Dashboards for metrics and traces.
   grafana:
     image: grafana/grafana:12.4.5
     logging: *logging
@@ -63,7 +63,7 @@ services:
       retries: 6
     networks: [intersite]
 
-  # A collector of traces that also shows them. It keeps them in memory.
+  # Trace collector and UI, with in-memory storage.
   traces:
     image: jaegertracing/all-in-one:1.70.0
     logging: *logging

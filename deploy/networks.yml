@@ -1,5 +1,5 @@
-# The networks of both sites on one machine. Silos have fixed addresses below 128; the engine gives the others to whoever comes. An .env of earlier versions
-# does not say so, and their networks stay as they are: to change one, Compose stops all that is in it.
+# Both sites' networks on one machine. Silos have fixed addresses below .128; Docker assigns the rest dynamically. An .env from an earlier version
+# does not set these ranges, so its networks stay as they are: to change a network, Compose stops all its containers.
 networks:
   site-a:
     ipam: { config: [{ subnet: 172.30.1.0/24, ip_range: "${FREE_ADDRESSES_A:-}" }] }

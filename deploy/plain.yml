@@ -1,5 +1,5 @@
 # The services as earlier releases ran them, for an .env without SECURITY: passwords from .env, and TLS on the site link only.
-# Whoever reaches their networks is an operator. New installations use tls.yml. Not to be started by itself.
+# Anyone who can reach their networks has operator access. New installations use tls.yml. Not a standalone file.
 services:
   secrets:
     extends: { file: services.yml, service: secrets }
@@ -30,7 +30,7 @@ services:
     ports:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:18080:8080"
       - "${ADMIN_ADDRESS:-${PUBLISH_ADDRESS:-127.0.0.1}}:18090:8090"
-      # The same port inside: the console links to it.
+      # Same port inside the container, because the console links to it.
       - "${ADMIN_ADDRESS:-${PUBLISH_ADDRESS:-127.0.0.1}}:18100:18100"
     environment:
       Gateway__DashboardUrl: http://0.0.0.0:18100
@@ -59,7 +59,7 @@ services:
     ports:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:28080:8080"
       - "${ADMIN_ADDRESS:-${PUBLISH_ADDRESS:-127.0.0.1}}:28090:8090"
-      # The same port inside: the console links to it.
+      # Same port inside the container, because the console links to it.
       - "${ADMIN_ADDRESS:-${PUBLISH_ADDRESS:-127.0.0.1}}:28100:28100"
     environment:
       Gateway__DashboardUrl: http://0.0.0.0:28100

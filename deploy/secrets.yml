@@ -2,11 +2,11 @@
 include: [volumes.yml]
 
 services:
-  # Draws keys and passwords, and issues certificates; everything waits for it.
+  # Generates keys and passwords and issues certificates. All other services wait for it.
   secrets:
     extends: { file: "${SECURITY:-plain}.yml", service: secrets }
 
-  # Renews certificates 30 days before they end; services take them up by themselves.
+  # Renews certificates 30 days before expiry; services reload them automatically.
   certificates:
     extends: { file: "${SECURITY:-plain}.yml", service: secrets }
     init: true
@@ -21,7 +21,7 @@ services:
     depends_on:
       secrets: { condition: service_completed_successfully }
 
-  # Replaces keys and passwords while everything runs: docker compose run --rm rotate
+  # Rotates keys and passwords without downtime: docker compose run --rm rotate
   rotate:
     extends: { file: "${SECURITY:-plain}.yml", service: rotate }
     profiles: [tools]

@@ -1,7 +1,7 @@
-# What the services of both sites have in common. tls.yml or plain.yml, as SECURITY in .env says, add how they prove themselves.
-# Not to be started by itself.
+# Service definitions shared by both sites. tls.yml or plain.yml, selected by SECURITY in .env, adds authentication.
+# Not a standalone file.
 
-# A site that is away is told of in every other one's log: without a bound a disk would fill up.
+# Other sites keep logging while a site is down, so unbounded logs would fill the disk.
 x-logging: &logging
   driver: json-file
   options: { max-size: 50m, max-file: "5" }
@@ -94,7 +94,7 @@ services:
   store:
     <<: *stays
     image: redis:7.4-alpine
-    # appendfsync always: an acknowledged write is on the disk. noeviction: a full store refuses writes instead of forgetting state.
+    # appendfsync always: an acknowledged write is on disk. noeviction: a full store rejects writes instead of evicting state.
     command: [redis-server, --appendonly, "yes", --appendfsync, always, --maxmemory-policy, noeviction, --save, ""]
     healthcheck: *check
 
@@ -120,7 +120,7 @@ services:
       timeout: 10s
       start_period: 20s
 
-  # Makes the topic once; silos wait for the hub by themselves.
+  # Creates the topic once. Silos wait for the hub on their own.
   hub-topic:
     image: apache/kafka:3.9.2
     profiles: [kafka]
@@ -135,7 +135,7 @@ services:
       <<: *check
       test: ["CMD", "nc", "-z", "127.0.0.1", "10000"]
 
-  # No health check: the image promises no shell and no HTTP client to make one with. Clients connect when it is ready.
+  # No health check: the image is not guaranteed to have a shell or an HTTP client. Clients connect when it is ready.
   hub-emulator:
     <<: *stays
     image: mcr.microsoft.com/azure-messaging/eventhubs-emulator:2.1.0
@@ -143,7 +143,7 @@ services:
     environment:
       ACCEPT_EULA: ${EVENTHUBS_EMULATOR_ACCEPT_EULA:-N}
 
-  # Asks the gateway of its site where the shop's name leads (docs/traffic.md).
+  # Resolves the shop's name by querying its site's gateway (docs/traffic.md).
   names:
     <<: *stays
     image: powerdns/pdns-auth-49:4.9.8
@@ -152,7 +152,7 @@ services:
       <<: *check
       test: ["CMD", "pdns_control", "rping"]
 
-  # From 3.5.28 on it does not answer with old values after a pause or a change of leader.
+  # 3.5.28 and later do not serve stale reads after a pause or a leader change.
   etcd:
     <<: *stays
     image: quay.io/coreos/etcd:v3.5.36

@@ -118,7 +118,7 @@ services:
     volumes: ["etcd-a:/etcd-data"]
     networks: [site-a, intersite]
 
-  # Creates the ownership groups of strong state, once; does nothing when they are there.
+  # Creates the ownership groups of strong state, once; does nothing if they exist.
   ownership:
     extends: { file: "${SECURITY:-plain}.yml", service: operator }
     build: { context: .., target: operator }

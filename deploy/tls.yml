@@ -1,6 +1,6 @@
-# The services with TLS everywhere and credentials of their own (SECURITY=tls in .env; docs/security.md). Not to be started by itself.
+# The services with TLS everywhere and per-service credentials (SECURITY=tls in .env; docs/security.md). Not a standalone file.
 #
-# Each mounts only its own folder of what make-secrets writes: the volume secrets-a-silo on one machine, or $SECRETS_A/silo where that is set.
+# Each mounts only its own folder of the make-secrets output: the volume secrets-a-silo on one machine, or $SECRETS_A/silo if that is set.
 
 x-tls: &tls
   Tls__CertificateFile: /secrets/service.pem
@@ -130,7 +130,7 @@ services:
     environment:
       ETCD_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
       ETCD_LISTEN_PEER_URLS: https://0.0.0.0:2380
-      # Metrics and health alone: a certificate for Prometheus would open everything.
+      # Metrics and health only: a client certificate would give Prometheus full access.
       ETCD_LISTEN_METRICS_URLS: http://0.0.0.0:2381
       ETCD_INITIAL_CLUSTER: a=https://etcd-a:2380,b=https://etcd-b:2380,w=https://etcd-w:2380
       ETCD_CERT_FILE: /secrets/etcd.pem
@@ -141,7 +141,7 @@ services:
       ETCD_PEER_KEY_FILE: /secrets/etcd.pem
       ETCD_PEER_TRUSTED_CA_FILE: /secrets/arbiter.pem
       ETCD_PEER_CLIENT_CERT_AUTH: "true"
-      # Members come through address translation, so their addresses are not those in their certificates.
+      # Members connect through NAT, so their addresses do not match their certificates.
       ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION: "true"
       ETCDCTL_ENDPOINTS: https://localhost:2379
       ETCDCTL_CACERT: /secrets/arbiter.pem
@@ -184,7 +184,7 @@ services:
     ports:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:18080:8080"
       - "${ADMIN_ADDRESS:-127.0.0.1}:18090:8090"
-      # The same port inside: the console links to it.
+      # Same port inside the container, because the console links to it.
       - "${ADMIN_ADDRESS:-127.0.0.1}:18100:18100"
     environment:
       Gateway__DashboardUrl: https://0.0.0.0:18100
@@ -227,7 +227,7 @@ services:
     ports:
       - "${PUBLISH_ADDRESS:-127.0.0.1}:28080:8080"
       - "${ADMIN_ADDRESS:-127.0.0.1}:28090:8090"
-      # The same port inside: the console links to it.
+      # Same port inside the container, because the console links to it.
       - "${ADMIN_ADDRESS:-127.0.0.1}:28100:28100"
     environment:
       Gateway__DashboardUrl: https://0.0.0.0:28100

@@ -6,7 +6,7 @@ services:
     extends: { file: "${SECURITY:-plain}.yml", service: operator }
     build: { context: .., target: operator }
     profiles: [tools]
-    # Backups belong to root, and are read by nobody else.
+    # Backups are owned by root and readable only by root.
     user: "0"
     working_dir: /backups
     volumes: ["${BACKUPS:-../backups}:/backups"]

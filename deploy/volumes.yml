@@ -1,4 +1,4 @@
-# Where keys and certificates are on one machine. Only those in use are made.
+# Volumes for keys and certificates on one machine. Only those in use are created.
 volumes:
   authority:
   secrets-a:

@@ -1,4 +1,4 @@
-# The third member of the arbiter, for a place that neither site's loss takes along.
+# The arbiter's third member. Run it in a location that survives the loss of either site.
 include: [networks.yml, volumes.yml]
 
 services:

@@ -1,4 +1,4 @@
-# Who is told of an alert. 'start' puts in the addresses of the environment.
+# Alert routing. The 'start' script fills in the webhook URLs from the environment.
 route:
   receiver: ticket
   group_by: [alertname, site, activeactive_site]
@@ -12,7 +12,7 @@ route:
       group_interval: 1m
       repeat_interval: 1h
 
-# What follows from a cause is not told beside it.
+# Suppress symptoms while their cause is firing.
 inhibit_rules:
   - source_matchers: [alertname = SiteLinkDown]
     target_matchers: [alertname = OwnershipGroupsInOneStore]

@@ -9,7 +9,7 @@ alerting:
     - static_configs:
         - targets: ['alertmanager:9093']
 
-# By name, so that each host watches the site that it has.
+# Discovered by name, so that each host scrapes its own site.
 scrape_configs:
   - job_name: silo
     dns_sd_configs:

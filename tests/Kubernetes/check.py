@@ -13,14 +13,14 @@ PLAIN = ["--values", f"{HERE}/values/plain.yaml", "--set", "site=a"]
 # Options on top of the plain values, and what the refusal has to say.
 REFUSED = {
     "--set site=": "site: which of `sites` this release is, e.g. --set site=a",
-    "--set site=c": "sites.c: what the site of this release consists of; there are only: a, b",
+    "--set site=c": "sites.c: the services of this release's site; defined sites: a, b",
     "--set site=A": "'A' does not match pattern",
     "--set sites.b.sql=": "sites.b.sql: connection string of the site's PostgreSQL",
     "--set sites.a.store=": "sites.a.store: connection string of the site's Redis",
     "--set-json sites.b.hub={}": "sites.b.hub: the site's Kafka or Event Hubs",
-    "--set-json sites.b.siteLink=[]": "sites.b.siteLink: where silos of other sites reach it",
+    "--set-json sites.b.siteLink=[]": "sites.b.siteLink: the site link address for silos of other sites",
     "--set sites.b.siteLink={http://b:8443}": "does not match pattern '^https:",
-    "--set-json arbiter.endpoints=[]": "arbiter.endpoints: client addresses of all members of etcd",
+    "--set-json arbiter.endpoints=[]": "arbiter.endpoints: client addresses of all etcd members",
     "--set arbiter.endpoints={etcd:2379}": "does not match pattern '^https?:",
     "--set image.tag=": "image.tag: the tag you pushed them with",
     "--set silo.replica=3": "additional properties 'replica' not allowed",

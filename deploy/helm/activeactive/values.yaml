@@ -1,70 +1,70 @@
-# One release is one site. Install it in the cluster of each site, from one file with the values of all of them:
+# One release is one site. Install it in each site's cluster, using one values file that describes all sites:
 #
 #   helm install shop deploy/helm/activeactive -f shop.yaml --set site=a
 #   helm install shop deploy/helm/activeactive -f shop.yaml --set site=b
 #
-# docs/kubernetes.md has such a file, and says what has to be there before.
+# docs/kubernetes.md has an example file and lists the prerequisites.
 #
-# Where a value says "text or secret", it is a text, or { secret: NAME, key: KEY } of the release's namespace. A text may have $(NAME) for what `env` names.
+# "String or secret" means a string, or { secret: NAME, key: KEY } in the release's namespace. A string can refer to `env` entries as $(NAME).
 
-# Id of the site that this release is: one of `sites`.
+# This release's site id: a key of `sites`.
 site: ""
 
-# What silos and gateways of every site have to know of each. By id, e.g. a and b; ids stay for the life of the data.
+# How silos and gateways reach each site, keyed by site id, e.g. a and b. Ids are fixed for the life of the data.
 sites: {}
 #  a:
-#    # PostgreSQL that lists the silos. Text or secret. Gateways of all sites read it.
+#    # PostgreSQL for cluster membership. String or secret. Gateways of all sites read it.
 #    sql: Host=sql-a.example;Database=orleans;Username=orleans;Password=$(SQL_PASSWORD)
-#    # Redis with the grain state. Text or secret. It has to flush before it acknowledges (docs/configuration.md).
+#    # Redis for grain state. String or secret. It must flush writes before acknowledging them (docs/configuration.md).
 #    store: store-a.example:6379,password=$(STORE_PASSWORD)
-#    # Kafka or Event Hubs: any setting of Replication:Hubs:{site}, each text or secret. Silos of all sites read it.
+#    # Kafka or Event Hubs: any setting of Replication:Hubs:{site}, each a string or secret. Silos of all sites read it.
 #    hub: { BootstrapServers: "hub-a.example:9092" }
-#    # Where silos of the other sites reach the site link: the address of silo.siteLink.service.
+#    # Site link address for silos of other sites: that of silo.siteLink.service.
 #    siteLink: ["https://link-a.example:8443"]
-#    # Where gateways of the other sites reach the admin listener of this site's (gateway.admin.service). Without it, changes of the traffic policy do not
-#    # spread while the arbiter is away.
+#    # Admin address for gateways of other sites: that of gateway.admin.service. Without it, traffic policy changes do not
+#    # propagate while the arbiter is down.
 #    admin: http://admin-a.example:8090
 
-# The arbiter: etcd with members in both sites and a third place.
+# The arbiter: etcd with members in both sites and a third location.
 arbiter:
   # Client addresses of all members, e.g. [http://etcd-a.example:2379, http://etcd-b.example:2379, http://etcd-w.example:2379]
   endpoints: []
-  # With etcd's own authentication and with TLS. Files are named as the pods see them: /secrets/NAME, from `secrets`.
+  # For etcd authentication and TLS. Use paths as the pods see them: /secrets/NAME, mounted from `secrets`.
   userName: ""
   passwordFile: ""
   authorityFile: ""
   certificateFile: ""
   privateKeyFile: ""
 
-# Environment of all pods, each text or secret, e.g. SQL_PASSWORD: { secret: sql, key: password }, or OTEL_EXPORTER_OTLP_ENDPOINT: http://traces:4317
+# Environment variables for all pods, each a string or secret, e.g. SQL_PASSWORD: { secret: sql, key: password }, or OTEL_EXPORTER_OTLP_ENDPOINT: http://traces:4317
 env: {}
 
 secrets:
   # Secret with the files that deploy/make-secrets writes for the site: kubectl create secret generic activeactive --from-file=secrets-a
   name: activeactive
-  # Names of more secrets, whose files the pods find in /secrets, too.
+  # Additional secrets to mount in /secrets.
   more: []
 
-# Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/security.md). Off only so that releases
-# of earlier versions can be upgraded: switch it on for a new one. `secrets.name` is then the folder `silo` that SECURITY=tls deploy/make-secrets writes.
+# Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/security.md). Off by default only so that
+# older releases can be upgraded: enable it for new ones. `secrets.name` then holds the `silo` folder that SECURITY=tls deploy/make-secrets writes.
 tls:
   enabled: false
-  # Secret with the folder `gateway`.
+  # Secret holding the `gateway` folder.
   gatewaySecret: activeactive-gateway
-  # Settings that may do without TLS, e.g. "Arbiter:Endpoints,Replication:Hubs". Pods refuse to start with any other such address.
+  # Settings allowed to use plain text, e.g. "Arbiter:Endpoints,Replication:Hubs". Pods refuse to start with any other plain-text address.
   allowPlainText: ""
 
-# cert-manager makes and renews the certificate of the site link when an issuer is named. It has to be of the same authority in all sites, and to tell it (ca.crt),
-# as issuers of kind CA do. `secrets.name` then needs only admin.key and replication.key.
+# If an issuer is set, cert-manager issues and renews the site link certificate. The issuer must use the same CA in all sites and provide ca.crt,
+# as CA issuers do. `secrets.name` then needs only admin.key and replication.key.
 certificate:
   issuer: {}
   # name: site-link
   # kind: ClusterIssuer
 
 image:
-  # Where the images are, e.g. registry.example/shop
+  # Image registry, e.g. registry.example/shop
   registry: ""
-  # Their tag. Another one is how you update.
+  # Image tag. Change it to update.
   tag: ""
   pullPolicy: IfNotPresent
   # e.g. [{ name: registry }]
@@ -72,23 +72,23 @@ image:
 
 silo:
   image: activeactive-silo
-  # Three at least: fewer cannot tell a cut-off silo from a lost majority. They are replaced one at a time, each when the one before is ready.
+  # At least three: fewer cannot tell an isolated silo from a lost majority. Updates replace them one at a time, waiting for each to be ready.
   replicas: 3
-  # Under which address others reach a silo, gateways of the other sites too. "pod": its own, where these are routed between the clusters. "node": that of its
-  # node, where they are not. Then the ports 8443, 11111 and 30000 of the node lead to it, and a node has one silo at most.
+  # The address a silo advertises, including to other sites' gateways. "pod": the pod IP, if pod IPs are routable between clusters.
+  # "node": the node IP, if they are not. The silo then uses host ports 8443, 11111 and 30000, so each node runs at most one.
   address: pod
-  # Any setting of a silo in docs/configuration.md, text or secret, e.g. Strong__SiteGrace: 5s
+  # Any silo setting from docs/configuration.md, string or secret, e.g. Strong__SiteGrace: 5s
   settings: {}
   siteLink:
-    # Where silos of the other sites come in. A load balancer has to pass TLS on as it is: both ends check each other's certificate.
+    # Entry point for silos of other sites. A load balancer must use TLS passthrough: both ends verify each other's certificate.
     service:
       annotations: {}
-      # As in a Service, e.g. { type: LoadBalancer }
+      # Service spec fields, e.g. { type: LoadBalancer }
       spec: {}
   resources:
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 2Gi }
-  # For Event Hubs with workload identity: the account, and podLabels: { azure.workload.identity/use: "true" }
+  # For Event Hubs with workload identity: set the service account, and podLabels: { azure.workload.identity/use: "true" }
   serviceAccountName: default
   podLabels: {}
   podAnnotations: {}
@@ -100,20 +100,20 @@ silo:
 gateway:
   image: activeactive-gateway
   replicas: 2
-  # Any setting of a gateway in docs/configuration.md, text or secret.
+  # Any gateway setting from docs/configuration.md, string or secret.
   settings: {}
-  # Where callers come in: port 80. Put your Ingress or HTTPRoute before it, or make it a load balancer.
+  # Entry point for callers, on port 80. Put your Ingress or HTTPRoute in front of it, or make it a load balancer.
   service:
     annotations: {}
     spec: {}
-  # The console, `client` and gateways of other sites: port 8090, with the admin key but without TLS. Keep it on a private network.
+  # Port 8090, for the console, `client` and other sites' gateways. It requires the admin key but has no TLS unless tls.enabled is set. Keep it on a private network.
   admin:
     service:
       annotations: {}
       spec: {}
-  # Seconds for which a gateway that is told to stop serves on, while load balancers take it out. More than yours need for that.
+  # Seconds a terminating gateway keeps serving while load balancers deregister it. Set it higher than yours need.
   leaveSeconds: 10
-  # For the audit log and the traffic policy. `size: ""` keeps them as long as the pod.
+  # For the audit log and the traffic policy. `size: ""` keeps them only for the life of the pod.
   storage:
     size: 1Gi
     className: ""
@@ -129,17 +129,17 @@ gateway:
 
 # The ownership groups of strong state.
 groups:
-  # How many. Fixed for the life of the data.
+  # Number of groups. Fixed for the life of the data.
   count: 64
-  # Site whose release makes them when it is installed, before its silos start; by default the first of `sites`. The stores of all sites have to be up then.
+  # The site whose release creates them on install, before its silos start. Default: the first of `sites`. All sites' stores must be up by then.
   createdBy: ""
   image: activeactive-operator
 
 monitoring:
-  # For a Prometheus that looks for prometheus.io/scrape.
+  # Adds prometheus.io/scrape annotations.
   annotations: true
-  # For the Prometheus operator: what to scrape, and the alerts of docs/alerts.md.
+  # For the Prometheus Operator: a PodMonitor, and the alert rules of docs/alerts.md.
   podMonitor: false
   rules: false
-  # Labels by which it chooses both, e.g. { release: prometheus }
+  # Labels that the operator selects both by, e.g. { release: prometheus }
   labels: {}

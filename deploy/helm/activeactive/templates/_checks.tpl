@@ -1,14 +1,14 @@
-{{/* Tells of all values that are needed and missing at once. Their form is checked by values.schema.json. */}}
+{{/* Reports all missing required values at once. values.schema.json validates their format. */}}
 {{- define "activeactive.check" -}}
 {{- $missing := list }}
 {{- $sites := .Values.sites }}
 {{- if not $sites }}
-{{- $missing = append $missing "sites: what each site consists of, by its id; values.yaml shows how" }}
+{{- $missing = append $missing "sites: each site's services, keyed by site id; see values.yaml" }}
 {{- end }}
 {{- if not .Values.site }}
 {{- $missing = append $missing "site: which of `sites` this release is, e.g. --set site=a" }}
 {{- else if and $sites (not (hasKey $sites .Values.site)) }}
-{{- $missing = append $missing (printf "sites.%s: what the site of this release consists of; there are only: %s" .Values.site (keys $sites | sortAlpha | join ", ")) }}
+{{- $missing = append $missing (printf "sites.%s: the services of this release's site; defined sites: %s" .Values.site (keys $sites | sortAlpha | join ", ")) }}
 {{- end }}
 {{- range $id, $site := $sites }}
 {{- if not $site.sql }}
@@ -21,14 +21,14 @@
 {{- $missing = append $missing (printf "sites.%s.hub: the site's Kafka or Event Hubs, e.g. { BootstrapServers: \"hub-%s:9092\" }" $id $id) }}
 {{- end }}
 {{- if and (not $site.siteLink) (ne $id $.Values.site) }}
-{{- $missing = append $missing (printf "sites.%s.siteLink: where silos of other sites reach it, e.g. [https://link-%s:8443]" $id $id) }}
+{{- $missing = append $missing (printf "sites.%s.siteLink: the site link address for silos of other sites, e.g. [https://link-%s:8443]" $id $id) }}
 {{- end }}
 {{- end }}
 {{- if not .Values.arbiter.endpoints }}
-{{- $missing = append $missing "arbiter.endpoints: client addresses of all members of etcd, e.g. [http://etcd-a:2379, http://etcd-b:2379, http://etcd-w:2379]" }}
+{{- $missing = append $missing "arbiter.endpoints: client addresses of all etcd members, e.g. [http://etcd-a:2379, http://etcd-b:2379, http://etcd-w:2379]" }}
 {{- end }}
 {{- if not .Values.image.registry }}
-{{- $missing = append $missing "image.registry: where you pushed the images to, e.g. registry.example/shop" }}
+{{- $missing = append $missing "image.registry: the registry you pushed the images to, e.g. registry.example/shop" }}
 {{- end }}
 {{- if not .Values.image.tag }}
 {{- $missing = append $missing "image.tag: the tag you pushed them with, e.g. --set image.tag=1" }}
@@ -36,7 +36,7 @@
 {{- with $missing }}{{ fail (printf "these values are missing:\n\n  %s\n" (join "\n  " .)) }}{{ end }}
 {{- end }}
 
-{{/* Not empty when this release makes the groups of strong state. */}}
+{{/* Not empty when this release creates the strong state groups. */}}
 {{- define "activeactive.makesGroups" -}}
 {{- if eq .Values.site (.Values.groups.createdBy | default (keys .Values.sites | sortAlpha | first)) }}yes{{ end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{/* Names tell the site, because a silo's name is that of its pod, and has to be unique in the whole installation. */}}
+{{/* Names include the site: a silo is named after its pod, and its name must be unique across all sites. */}}
 {{- define "activeactive.name" -}}
 {{ .Release.Name | trunc 30 | trimSuffix "-" }}-{{ .Values.site }}
 {{- end }}
@@ -16,17 +16,17 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 site: {{ .Values.site }}
 {{- end }}
 
-{{/* Of all listeners. An upgrade with --reuse-values may have no `tls` at all. */}}
+{{/* The URL scheme of all listeners. An upgrade with --reuse-values may have no `tls` at all. */}}
 {{- define "activeactive.scheme" -}}
 {{ if (.Values.tls).enabled }}https{{ else }}http{{ end }}
 {{- end }}
 
-{{/* A number is not to become one with an exponent. */}}
+{{/* Keeps numbers from being rendered in exponent notation. */}}
 {{- define "activeactive.text" -}}
 {{ kindIs "string" . | ternary . (toJson .) }}
 {{- end }}
 
-{{/* Environment from a list of maps, of which later ones win. What comes from elsewhere stands first: Kubernetes puts it where a text after it says $(NAME). */}}
+{{/* Builds env from a list of maps; later maps win. References come first, because Kubernetes expands $(NAME) only from earlier entries. */}}
 {{- define "activeactive.env" -}}
 {{- $all := dict }}
 {{- range . }}{{ range $name, $value := . }}{{ $_ := set $all $name $value }}{{ end }}{{ end }}
@@ -49,12 +49,12 @@ site: {{ .Values.site }}
 {{- end }}
 {{- end }}
 
-{{/* What all pods have in common, from the root and the values of the part. */}}
+{{/* Pod spec shared by all components. Takes the root context and the component's values. */}}
 {{- define "activeactive.pod" -}}
 {{- $root := index . 0 }}{{ $part := index . 1 -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-# Another process is the first one, so that a program that gives up ends with the code of docs/configuration.md.
+# Keeps the program from being PID 1, so that on a fatal error it exits with the code in docs/configuration.md.
 shareProcessNamespace: true
 securityContext:
   runAsNonRoot: true
@@ -82,7 +82,7 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* Different nodes and zones, where there are such. */}}
+{{/* Spreads pods across nodes and zones where possible. */}}
 {{- define "activeactive.spread" -}}
 {{- $root := index . 0 }}{{ $component := index . 1 -}}
 topologySpreadConstraints:
@@ -97,7 +97,7 @@ topologySpreadConstraints:
   {{- end }}
 {{- end }}
 
-{{/* The volume behind /secrets, from the root, the names of its files and their secret. The certificate has the same ones wherever it comes from. */}}
+{{/* The /secrets volume. Takes the root context, the file names and their secret. Certificate files have the same names whatever their source. */}}
 {{- define "activeactive.secrets" -}}
 {{- $root := index . 0 }}{{ $files := index . 1 -}}
 {{- $certificate := dict }}

@@ -1,4 +1,4 @@
-{{/* What the chart says to a silo; docs/configuration.md has the meaning of each. */}}
+{{/* Silo settings; see docs/configuration.md. */}}
 {{- define "activeactive.siloSettings" -}}
 Silo__Site: {{ .Values.site }}
 Silo__ClusterId: {{ .Values.site }}
@@ -45,7 +45,7 @@ Arbiter__{{ title $key }}: {{ toJson $value }}
 {{- end }}
 {{- end }}
 
-{{/* What it says to a gateway. */}}
+{{/* Gateway settings. */}}
 {{- define "activeactive.gatewaySettings" -}}
 {{- $name := include "activeactive.name" . -}}
 Gateway__Site: {{ .Values.site }}

@@ -10,7 +10,7 @@ spec:
   secretName: {{ $name }}
   issuerRef:
     {{- toYaml . | nindent 4 }}
-  # Names the site, not a host: by this both ends of the link know each other.
+  # Names the site, not a host: the two ends of the link identify each other by it.
   uris: ["urn:activeactive:site:{{ $.Values.site }}"]
   dnsNames: [site-{{ $.Values.site }}]
   usages: [digital signature, server auth, client auth]

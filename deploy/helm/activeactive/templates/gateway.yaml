@@ -35,7 +35,7 @@ spec:
     spec:
       {{- include "activeactive.pod" (list . .Values.gateway) | nindent 6 }}
       {{- include "activeactive.spread" (list . "gateway") | nindent 6 }}
-      # It says that it is not ready, serves on for leaveSeconds, and then ends what is under way. No preStop hook is needed.
+      # On shutdown it reports not ready, keeps serving for leaveSeconds, then finishes in-flight calls. No preStop hook is needed.
       terminationGracePeriodSeconds: {{ add .Values.gateway.leaveSeconds 20 }}
       containers:
         - name: gateway
@@ -94,7 +94,7 @@ spec:
   {{- end }}
   {{- end }}
 ---
-# Gives each gateway its name.
+# Gives each gateway its DNS name.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,5 @@
 {{- if include "activeactive.makesGroups" . }}
-# Makes the groups of strong state before the first silo starts. Does nothing when they are there.
+# Creates the strong state groups before the first silo starts. Does nothing if they exist.
 apiVersion: batch/v1
 kind: Job
 metadata:

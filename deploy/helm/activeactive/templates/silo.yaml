@@ -11,7 +11,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.silo.replicas }}
-  # All start at once. Updates replace one at a time all the same, and one that failed can be mended by the next.
+  # Pods start in parallel. Updates still replace one at a time, and a failed update can be fixed by the next.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -39,7 +39,7 @@ spec:
       {{- include "activeactive.pod" (list . .Values.silo) | nindent 6 }}
       {{- include "activeactive.spread" (list . "silo") | nindent 6 }}
       serviceAccountName: {{ .Values.silo.serviceAccountName }}
-      # It hands over what it owns.
+      # Time to hand over its groups.
       terminationGracePeriodSeconds: 30
       containers:
         - name: silo
@@ -52,7 +52,7 @@ spec:
             - { name: clients, containerPort: 30000{{ if $isAtNode }}, hostPort: 30000{{ end }} }
             - { name: site-link, containerPort: 8443{{ if $isAtNode }}, hostPort: 8443{{ end }} }
             - { name: operations, containerPort: 8081 }
-          # It listens there when it has joined its cluster.
+          # The port opens once the silo has joined its cluster.
           startupProbe:
             httpGet: { path: /healthz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 2
@@ -62,7 +62,7 @@ spec:
             httpGet: { path: /readyz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 5
             timeoutSeconds: 5
-          # One that stands still for a minute. Its peers have replaced it long before.
+          # Restarts a silo that hangs for a minute. Its peers will have replaced it long before.
           livenessProbe:
             httpGet: { path: /healthz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 10
@@ -80,7 +80,7 @@ spec:
         {{- if (.Values.tls).enabled }}{{ $files = concat $files (list "service.pem" "services.pem") }}{{ end }}
         {{- include "activeactive.secrets" (list . $files .Values.secrets.name) | nindent 8 }}
 ---
-# Gives each silo its name.
+# Gives each silo its DNS name.
 apiVersion: v1
 kind: Service
 metadata:
@@ -122,7 +122,7 @@ metadata:
     {{- include "activeactive.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # While the store is away no silo is ready, and a node may be emptied all the same.
+  # No silo is ready while the store is down, but nodes must still be drainable.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
