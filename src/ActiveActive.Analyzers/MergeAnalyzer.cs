@@ -41,7 +41,8 @@ public sealed class MergeAnalyzer : DiagnosticAnalyzer
         if (context.Symbol is not IMethodSymbol { MethodKind: MethodKind.Constructor } constructor) return;
         foreach (var parameter in constructor.Parameters)
         {
-            if (parameter.Type is not INamedTypeSymbol { TypeArguments.Length: 1 } asked || asked.TypeArguments[0] is not INamedTypeSymbol type
+            if (parameter.Type is not INamedTypeSymbol { TypeArguments.Length: 1 } asked
+                || asked.TypeArguments[0] is not INamedTypeSymbol type
                 || !SymbolEqualityComparer.Default.Equals(asked.OriginalDefinition, state)
                 || !parameter.GetAttributes().Any(a => SymbolEqualityComparer.Default.Equals(a.AttributeClass, attribute))) continue;
             foreach (var problem in MergeRules.Problems(type))

@@ -11,7 +11,10 @@ namespace ActiveActive.Analyzers;
 internal static class MergeRules
 {
     private static readonly HashSet<string> Sets =
-        ["System.Collections.Generic.ISet<T>", "System.Collections.Generic.IReadOnlySet<T>", "System.Collections.Immutable.IImmutableSet<T>"];
+    [
+        "System.Collections.Generic.ISet<T>", "System.Collections.Generic.IReadOnlySet<T>",
+        "System.Collections.Immutable.IImmutableSet<T>"
+    ];
 
     private static readonly HashSet<string> Dictionaries =
         ["System.Collections.Generic.IDictionary<TKey, TValue>", "System.Collections.Generic.IReadOnlyDictionary<TKey, TValue>"];
@@ -41,11 +44,13 @@ internal static class MergeRules
         if (EntryOf(type, Sets) is not null) return;
         var entry = type is IArrayTypeSymbol array ? array.ElementType : EntryOf(type, Lists);
         if (entry is null) LookAtMembers((INamedTypeSymbol)type, at, seen, problems);
-        else if (!IsValue(entry) && MembersOf(entry).Any(member => Has(member.Named, "KeyAttribute"))) Look(entry, $"{at}[]", seen, problems);
+        else if (!IsValue(entry) && MembersOf(entry).Any(member => Has(member.Named, "KeyAttribute")))
+            Look(entry, $"{at}[]", seen, problems);
         else
             problems.Add(
-                $"{at}: nothing tells which entries of a {Name(type)} are the same in two sites. Make it a set or a dictionary, put [Key] on the "
-                + $"member of {Name(entry)} that identifies it, or put [OneValue] on the member that holds it to keep the later one as a whole");
+                $"{at}: nothing tells which entries of a {Name(type)} are the same in two sites. Make it a set or a dictionary, "
+                + $"put [Key] on the member of {Name(entry)} that identifies it, or put [OneValue] on the member that holds it "
+                + $"to keep the later one as a whole");
     }
 
     private static void LookAtMembers(INamedTypeSymbol type, string at, HashSet<ISymbol> seen, List<string> problems)
@@ -56,8 +61,8 @@ internal static class MergeRules
             if (!Has(named, "AddsUpAttribute")) Look(of, $"{at}.{named.Name}", seen, problems);
             else if (!AddsUp(of) && (EntryOf(of, Dictionaries) is not { } entry || !AddsUp(entry)))
                 problems.Add(
-                    $"{at}.{named.Name}: a {Name(of)} does not add up. [AddsUp] is for whole numbers and decimal, which are not null, and for "
-                    + $"dictionaries of them");
+                    $"{at}.{named.Name}: a {Name(of)} does not add up. "
+                    + $"[AddsUp] is for whole numbers and decimal, which are not null, and for dictionaries of them");
         }
     }
 
@@ -85,14 +90,16 @@ internal static class MergeRules
 
     private static bool IsLeftOut(ISymbol member) =>
         member is IEventSymbol || Has(member, "JsonIgnoreAttribute") || Has(member, "NonSerializedAttribute")
-        || (member.DeclaredAccessibility != Accessibility.Public && Has(member.ContainingType, "GenerateSerializerAttribute") && !Has(member, "IdAttribute"));
+        || (member.DeclaredAccessibility != Accessibility.Public
+            && Has(member.ContainingType, "GenerateSerializerAttribute") && !Has(member, "IdAttribute"));
 
     /// <summary>Whether a type is kept whole.</summary>
     private static bool IsValue(ITypeSymbol type) =>
         type.IsValueType || type.SpecialType is SpecialType.System_String or SpecialType.System_Object || type.TypeKind == TypeKind.Delegate
         || type is IArrayTypeSymbol { ElementType.SpecialType: SpecialType.System_Byte }
         || (type.TypeKind == TypeKind.Interface && EntryOf(type, Lists) is null)
-        || (type is INamedTypeSymbol && type.ContainingNamespace?.ToDisplayString() is "System" or "System.Text.Json" or "System.Text.Json.Nodes")
+        || (type is INamedTypeSymbol
+            && type.ContainingNamespace?.ToDisplayString() is "System" or "System.Text.Json" or "System.Text.Json.Nodes")
         || Has(type, "OneValueAttribute") || Has(type, "JsonConverterAttribute") || Has(type, "JsonDerivedTypeAttribute");
 
     private static ITypeSymbol? EntryOf(ITypeSymbol type, HashSet<string> kinds) =>

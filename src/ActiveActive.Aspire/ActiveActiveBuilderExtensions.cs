@@ -111,7 +111,8 @@ public static class ActiveActiveBuilderExtensions
     /// <param name="builder">The two sites.</param>
     /// <param name="serviceId">The id. Keep it the same for the same data.</param>
     /// <returns>The two sites.</returns>
-    public static IResourceBuilder<ActiveActiveResource> WithServiceId(this IResourceBuilder<ActiveActiveResource> builder, string serviceId)
+    public static IResourceBuilder<ActiveActiveResource> WithServiceId(
+        this IResourceBuilder<ActiveActiveResource> builder, string serviceId)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(serviceId);

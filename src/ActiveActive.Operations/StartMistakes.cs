@@ -36,7 +36,9 @@ internal static class StartMistakes
     {
         Func<Exception, Exception?>[] explanations;
         lock (Explanations) explanations = [.. Explanations];
-        var known = Read(error) ?? explanations.Select(explain => explain(error) is { } explained ? Read(explained) : null).FirstOrDefault(told => told is not null);
+        var known = Read(error)
+            ?? explanations.Select(explain => explain(error) is { } explained ? Read(explained) : null)
+                .FirstOrDefault(told => told is not null);
         if (known is not var (lines, exitCode)) return;
         foreach (var line in lines) Console.Error.WriteLine(line);
         Environment.Exit(exitCode);

@@ -45,19 +45,21 @@ public sealed class CallHistory
         var (numbers, values) = (keys.Where(IsNumber).SelectMany(key => key), keys.Where(key => !IsNumber(key)).SelectMany(key => key));
         var found = new[]
         {
-            LinearizabilityChecker.Check(numbers, new CounterModel()).Explanation, LinearizabilityChecker.Check(values, new RegisterModel()).Explanation,
+            LinearizabilityChecker.Check(numbers, new CounterModel()).Explanation,
+            LinearizabilityChecker.Check(values, new RegisterModel()).Explanation,
         };
         return Array.Find(found, text => text.Length > 0);
     }
 
     private static bool IsNumber(IEnumerable<RecordedOperation> key) => key.Any(operation => operation.Kind == OperationKind.Add);
 
-    private async Task<bool> RecordAsync(string key, OperationKind kind, long? argument, Func<RecordedOperation, Task<RecordedOperation>> call)
+    private async Task<bool> RecordAsync(
+        string key, OperationKind kind, long? argument, Func<RecordedOperation, Task<RecordedOperation>> call)
     {
         var intent = new RecordedOperation
         {
-            Client = $"{Environment.CurrentManagedThreadId}", Key = key, Kind = kind, Argument = argument, Outcome = RecordedOutcome.Applied, InvokedAt = 0,
-            ReturnedAt = 0,
+            Client = $"{Environment.CurrentManagedThreadId}", Key = key, Kind = kind, Argument = argument,
+            Outcome = RecordedOutcome.Applied, InvokedAt = 0, ReturnedAt = 0,
         };
         var told = await _recorder.RecordAsync(intent, async operation =>
         {

@@ -79,7 +79,8 @@ public sealed class TestSite
     {
         if (_silos[silo] is not { } app) return;
         _silos[silo] = null;
-        await app.StopAsync(isInOrder ? cancellationToken : new CancellationToken(canceled: true)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await app.StopAsync(isInOrder ? cancellationToken : new CancellationToken(canceled: true))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await app.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -106,12 +107,13 @@ public sealed class TestSite
     /// <summary>The settings of one silo.</summary>
     internal SiloSettings ReadSettings(int silo) => SiloSettings.Read(Configure(new ConfigurationBuilder(), silo).Build(), _memory);
 
-    private IConfigurationBuilder Configure(IConfigurationBuilder configuration, int silo) => configuration.AddInMemoryCollection(new Dictionary<string, string?>
-    {
-        ["Silo:Name"] = $"{Id}-{silo + 1}", ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
-        // A silo that is merely slow on a busy machine must not count as dead.
-        ["Membership:ProbeTimeout"] = "00:00:20", ["Store:CommandTimeout"] = "00:00:20", ["Silo:ResponseTimeout"] = "00:01:00",
-    }).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
+    private IConfigurationBuilder Configure(IConfigurationBuilder configuration, int silo) =>
+        configuration.AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["Silo:Name"] = $"{Id}-{silo + 1}", ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
+            // A silo that is merely slow on a busy machine must not count as dead.
+            ["Membership:ProbeTimeout"] = "00:00:20", ["Store:CommandTimeout"] = "00:00:20", ["Silo:ResponseTimeout"] = "00:01:00",
+        }).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
 
     private async Task<WebApplication> StartAsync(int silo, CancellationToken cancellationToken)
     {
@@ -125,7 +127,9 @@ public sealed class TestSite
         WebApplication? app = null;
         builder.Services.Replace(ServiceDescriptor.Singleton<IFatalErrorHandler>(provider => new FatalErrors(
             // A stopping silo also sees itself as dead, and may have been replaced by now.
-            () => _ = ReferenceEquals(_silos[silo], app) ? EndSiloAsync(silo, isInOrder: false, CancellationToken.None) : Task.CompletedTask,
+            () => _ = ReferenceEquals(_silos[silo], app)
+                ? EndSiloAsync(silo, isInOrder: false, CancellationToken.None)
+                : Task.CompletedTask,
             provider.GetRequiredService<ILogger<FatalErrors>>())));
         builder.Extend(_configure);
         app = builder.Build();

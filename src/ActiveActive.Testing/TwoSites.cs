@@ -43,13 +43,16 @@ public sealed class TwoSites : IAsyncDisposable
         Action<ISiloBuilder>? configure = null, TwoSitesOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new TwoSitesOptions();
-        if (options.Silos is < 1 or > 5) throw new ArgumentOutOfRangeException(nameof(options), options.Silos, "a site has 1 to 5 silos in a test.");
+        if (options.Silos is < 1 or > 5)
+            throw new ArgumentOutOfRangeException(nameof(options), options.Silos, "a site has 1 to 5 silos in a test.");
         var sites = new TwoSites(options, configure);
         try
         {
             await sites._world.CreateGroupsAsync(sites.A.ReadSettings(0), cancellationToken).ConfigureAwait(false);
             await Task.WhenAll(sites.A.StartAsync(cancellationToken), sites.B.StartAsync(cancellationToken)).ConfigureAwait(false);
-            await Task.WhenAll(sites.A.WhenCompleteAsync(sites.B.Id, cancellationToken), sites.B.WhenCompleteAsync(sites.A.Id, cancellationToken)).ConfigureAwait(false);
+            await Task.WhenAll(
+                    sites.A.WhenCompleteAsync(sites.B.Id, cancellationToken), sites.B.WhenCompleteAsync(sites.A.Id, cancellationToken))
+                .ConfigureAwait(false);
             return sites;
         }
         catch
@@ -126,7 +129,8 @@ public sealed class TwoSites : IAsyncDisposable
     private static async Task SettledAsync(TestSite site, CancellationToken cancellationToken)
     {
         var from = site.Clock.GetUtcNow();
-        while (await site.Grains.GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false) is not { } settled || settled.Until < from)
+        while (await site.Grains.GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false) is not { } settled
+            || settled.Until < from)
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
     }
 }

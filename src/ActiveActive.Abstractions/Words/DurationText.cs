@@ -38,7 +38,11 @@ internal static partial class DurationText
     private static partial Regex Clock();
 
     [GeneratedRegex(
-        @"^((?<d>\d{1,12}(\.\d{1,7})?)\s*(d|days?)\s*)?((?<h>\d{1,12}(\.\d{1,7})?)\s*(h|hrs?|hours?)\s*)?((?<m>\d{1,12}(\.\d{1,7})?)\s*(m|mins?|minutes?)\s*)?((?<s>\d{1,12}(\.\d{1,7})?)\s*(s|secs?|seconds?)\s*)?((?<ms>\d{1,12}(\.\d{1,7})?)\s*(ms|milliseconds?))?$",
+        @"^((?<d>\d{1,12}(\.\d{1,7})?)\s*(d|days?)\s*)?"
+        + @"((?<h>\d{1,12}(\.\d{1,7})?)\s*(h|hrs?|hours?)\s*)?"
+        + @"((?<m>\d{1,12}(\.\d{1,7})?)\s*(m|mins?|minutes?)\s*)?"
+        + @"((?<s>\d{1,12}(\.\d{1,7})?)\s*(s|secs?|seconds?)\s*)?"
+        + @"((?<ms>\d{1,12}(\.\d{1,7})?)\s*(ms|milliseconds?))?$",
         RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase)]
     private static partial Regex Units();
 

@@ -58,7 +58,9 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
     private Process Start(string folder, int silosPerSite, string? serviceId)
     {
         var silos = silosPerSite.ToString(CultureInfo.InvariantCulture);
-        var start = new ProcessStartInfo("dotnet", [Find(), "plan", "--data", folder, "--silos", silos, .. serviceId is null ? (string[])[] : ["--service-id", serviceId]])
+        var start = new ProcessStartInfo(
+            "dotnet",
+            [Find(), "plan", "--data", folder, "--silos", silos, .. serviceId is null ? (string[])[] : ["--service-id", serviceId]])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

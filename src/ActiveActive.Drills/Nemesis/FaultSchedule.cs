@@ -298,7 +298,8 @@ public sealed record PlannedFault
     /// <inheritdoc/>
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"#{Number} {Kind} {Target}{(Lasts > TimeSpan.Zero ? $" for {Lasts.TotalSeconds:0.0} s" : "")}{(Delay is { } late ? $" by {late.TotalMilliseconds:0} ms" : "")}");
+        $"#{Number} {Kind} {Target}{(Lasts > TimeSpan.Zero ? $" for {Lasts.TotalSeconds:0.0} s" : "")}"
+        + $"{(Delay is { } late ? $" by {late.TotalMilliseconds:0} ms" : "")}");
 }
 
 /// <summary>What a nemesis may target.</summary>

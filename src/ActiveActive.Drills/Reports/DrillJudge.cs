@@ -22,8 +22,8 @@ internal static class DrillJudge
     /// <summary>The data correctness checks. A run's other checks concern its faults, or things only a local world exposes.</summary>
     private static readonly string[] OfData =
     [
-        "StatesIdentical", "AddsKept", "RemovalsStay", "NothingInvented", "CountersExact", "AppliedOnce", "RegistersAnswer", "Linearizability",
-        nameof(MoneyKept), TransactionChecks.Answer,
+        "StatesIdentical", "AddsKept", "RemovalsStay", "NothingInvented", "CountersExact", "AppliedOnce", "RegistersAnswer",
+        "Linearizability", nameof(MoneyKept), TransactionChecks.Answer,
     ];
 
     /// <summary>Judges.</summary>
@@ -74,7 +74,8 @@ internal static class DrillJudge
         }
 
         if (whole is { } again)
-            figures.Add(new("whole again after the last fault", Math.Round(again.TotalSeconds, 1), "s", objectives.WholeAgain?.TotalSeconds));
+            figures.Add(new(
+                "whole again after the last fault", Math.Round(again.TotalSeconds, 1), "s", objectives.WholeAgain?.TotalSeconds));
         return (figures, [.. verdicts.Select(v => new DrillVerdict(v.Promise, v.Violations.Count, [.. v.Violations.Take(MostCases)]))]);
 
         DrillFigure Paused(string name, IReadOnlyList<long> writes) => new(
@@ -106,7 +107,8 @@ internal static class DrillJudge
 
     private static int Acknowledged(RecordedRun run) =>
         run.Strong.Count(o => o is { Kind: not OperationKind.Read, Outcome: RecordedOutcome.Applied, Succeeded: true })
-        + run.Replicated.Where(o => o is { IsRead: false, Outcome: RecordedOutcome.Applied }).DistinctBy(o => (o.Client, o.Operation)).Count();
+        + run.Replicated.Where(o => o is { IsRead: false, Outcome: RecordedOutcome.Applied })
+            .DistinctBy(o => (o.Client, o.Operation)).Count();
 }
 
 /// <summary>What must hold. Every drill also requires that no acknowledged write is lost or applied twice.</summary>

@@ -10,17 +10,26 @@ internal static class JUnitReport
     public static string Write(DrillReport report)
     {
         var kind = report.IsPractice ? "practice" : "drill";
-        var cases = new List<XElement> { Case("the drill was carried through", report.Outcome == DrillOutcome.Aborted ? Or(report.Why) : null) };
+        var cases = new List<XElement>
+        {
+            Case("the drill was carried through", report.Outcome == DrillOutcome.Aborted ? Or(report.Why) : null)
+        };
         cases.AddRange(report.Figures.Where(f => f.Objective is not null).Select(f => Case(
-            f.Name, f.IsMet ? null : string.Create(CultureInfo.InvariantCulture, $"{f.Value} {f.Unit}, at most {f.Objective} {f.Unit} is allowed"))));
+            f.Name,
+            f.IsMet
+                ? null
+                : string.Create(CultureInfo.InvariantCulture, $"{f.Value} {f.Unit}, at most {f.Objective} {f.Unit} is allowed"))));
         cases.AddRange(report.Verdicts.Select(v => Case(v.Promise, v.Violations == 0 ? null : Or(string.Join('\n', v.First)))));
         var failures = cases.Count(c => c.HasElements);
         // A drill can fail because a condition never held, which has no test case of its own.
-        if (failures == 0 && report.Outcome == DrillOutcome.Failed) (cases[0], failures) = (Case("the drill was carried through", Or(report.Why)), 1);
+        if (failures == 0 && report.Outcome == DrillOutcome.Failed)
+            (cases[0], failures) = (Case("the drill was carried through", Or(report.Why)), 1);
         return new XDocument(new XElement(
             "testsuite", new XAttribute("name", $"{kind} {report.Drill}"), new XAttribute("tests", cases.Count),
-            new XAttribute("failures", failures), new XAttribute("timestamp", report.BeganAt.UtcDateTime.ToString("s", CultureInfo.InvariantCulture)),
-            new XAttribute("time", (report.EndedAt - report.BeganAt).TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture)), cases)).ToString();
+            new XAttribute("failures", failures),
+            new XAttribute("timestamp", report.BeganAt.UtcDateTime.ToString("s", CultureInfo.InvariantCulture)),
+            new XAttribute("time", (report.EndedAt - report.BeganAt).TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture)),
+            cases)).ToString();
 
         XElement Case(string name, string? failure) => new(
             "testcase", new XAttribute("classname", $"{kind}.{report.Drill}"), new XAttribute("name", Legal(name)),

@@ -24,7 +24,8 @@ internal static class MissingParts
         var sites = Math.Max(world.Sites.Count, 1);
         if (ownership.Groups.Count == 0) return "no groups of strong state are known";
         return ownership.Groups.FirstOrDefault(g => !g.IsLive || g.InSync.Count < sites) is { } group
-            ? $"group {group.Group} of strong state {(group.IsLive ? $"is in the store of {string.Join(", ", group.InSync)} only" : "has no live owner")}"
+            ? $"group {group.Group} of strong state "
+                + $"{(group.IsLive ? $"is in the store of {string.Join(", ", group.InSync)} only" : "has no live owner")}"
             : null;
     }
 

@@ -48,7 +48,8 @@ public static class RunChecker
     ];
 
     private static CheckVerdict PerSite(
-        RecordedRun run, string name, string promise, Func<IReadOnlyCollection<ReplicatedOperation>, SiteState, IReadOnlyList<string>> check) =>
+        RecordedRun run, string name, string promise,
+        Func<IReadOnlyCollection<ReplicatedOperation>, SiteState, IReadOnlyList<string>> check) =>
         new(name, promise, [.. run.States.SelectMany(state => check(run.Replicated, state))]);
 
     private static List<string> EnoughSeen(RecordedRun run)

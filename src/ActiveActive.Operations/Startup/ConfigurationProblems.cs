@@ -71,7 +71,8 @@ public sealed record ConfigurationProblem(string Key, string? Value, string Reme
 
     /// <summary>One line.</summary>
     public override string ToString() =>
-        $"{Key}{(IsKeyWrong ? "" : Value is null ? " is not set" : $" = '{Secrets.Show(Key, Value)}'")}: {ShownRemedy()}".ReplaceLineEndings(" ");
+        $"{Key}{(IsKeyWrong ? "" : Value is null ? " is not set" : $" = '{Secrets.Show(Key, Value)}'")}: {ShownRemedy()}"
+            .ReplaceLineEndings(" ");
 
     /// <summary>A failed call's message often echoes its input.</summary>
     private string ShownRemedy() =>

@@ -41,8 +41,8 @@ public static class OperationsTelemetry
     }
 
     /// <summary>
-    /// Sends traces to the collector that <see cref="CollectorKey"/> names; does nothing without it. Everything else is set by the variables
-    /// of the OpenTelemetry specification, e.g. <c>OTEL_TRACES_SAMPLER</c>.
+    /// Sends traces to the collector that <see cref="CollectorKey"/> names; does nothing without it. Everything else is set by the
+    /// variables of the OpenTelemetry specification, e.g. <c>OTEL_TRACES_SAMPLER</c>.
     /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="configuration">The host's configuration.</param>

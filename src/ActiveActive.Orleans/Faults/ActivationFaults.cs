@@ -21,7 +21,8 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
     private Standing _standing = None;
 
     /// <summary>The current fault and the keys it affects.</summary>
-    public (ActivationFault Fault, string Keys) Current => IsOver(_standing) ? (ActivationFault.Allow, "") : (_standing.Fault, _standing.Keys);
+    public (ActivationFault Fault, string Keys) Current =>
+        IsOver(_standing) ? (ActivationFault.Allow, "") : (_standing.Fault, _standing.Keys);
 
     /// <summary>Sets or clears a fault. Affected grains are deactivated, so that they have to activate again.</summary>
     /// <param name="fault">What happens to activations from now on.</param>

@@ -30,12 +30,13 @@ internal static class FaultHosting
         if (!options.Enabled) return;
         var faults = app.MapGroup("/faults");
         faults.MapGet("/connections", (ConnectionGate gate) => ConnectionFaultStatus.Of(gate));
-        faults.MapPut("/connections", (HttpContext http, ConnectionGate gate) => FaultBody.HandleAsync<ConnectionFaultRequest>(http, request =>
-        {
-            if (request.Validate() is { } problem) return problem;
-            gate.Set(request.Fault!.Value, TimeSpan.FromSeconds(request.DurationSeconds));
-            return Results.Ok(ConnectionFaultStatus.Of(gate));
-        }));
+        faults.MapPut("/connections", (HttpContext http, ConnectionGate gate) => FaultBody.HandleAsync<ConnectionFaultRequest>(
+            http, request =>
+            {
+                if (request.Validate() is { } problem) return problem;
+                gate.Set(request.Fault!.Value, TimeSpan.FromSeconds(request.DurationSeconds));
+                return Results.Ok(ConnectionFaultStatus.Of(gate));
+            }));
         faults.MapGet("/activations", (ActivationFaults activations) => ActivationFaultStatus.Of(activations));
         faults.MapPut("/activations", (HttpContext http, ActivationFaults activations) => FaultBody.HandleAsync<ActivationFaultRequest>(
             http, request =>

@@ -37,7 +37,8 @@ internal static class OwnAddresses
     public static int RedirectionPort(IConfiguration configuration, IReadOnlyList<BindingAddress> addresses)
     {
         const int Nowhere = -1;
-        var endpoints = configuration.GetSection("Kestrel:Endpoints").GetChildren().Select(endpoint => endpoint["Url"]).OfType<string>().Select(BindingAddress.Parse);
+        var endpoints = configuration.GetSection("Kestrel:Endpoints").GetChildren()
+            .Select(endpoint => endpoint["Url"]).OfType<string>().Select(BindingAddress.Parse);
         return addresses.Concat(endpoints).FirstOrDefault(address => address.Scheme == "https")?.Port ?? Nowhere;
     }
 
@@ -46,7 +47,8 @@ internal static class OwnAddresses
         var configuration = builder.Configuration;
         builder.Services.PostConfigure<HttpsRedirectionOptions>(options =>
         {
-            if (configuration["https_port"] is null && configuration["ANCM_HTTPS_PORT"] is null) options.HttpsPort ??= RedirectionPort(configuration, addresses);
+            if (configuration["https_port"] is null && configuration["ANCM_HTTPS_PORT"] is null)
+                options.HttpsPort ??= RedirectionPort(configuration, addresses);
         });
     }
 
@@ -55,11 +57,16 @@ internal static class OwnAddresses
     {
         var urls = Split(configuration[Urls]);
         if (urls.Length == 0)
-            urls = [.. Split(configuration[HttpPorts]).Select(port => $"http://*:{port}"), .. Split(configuration[HttpsPorts]).Select(port => $"https://*:{port}")];
+            urls =
+            [
+                .. Split(configuration[HttpPorts]).Select(port => $"http://*:{port}"),
+                .. Split(configuration[HttpsPorts]).Select(port => $"https://*:{port}")
+            ];
         return [.. urls.Select(BindingAddress.Parse)];
     }
 
-    private static string[] Split(string? text) => text?.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
+    private static string[] Split(string? text) =>
+        text?.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
 
     private static void Listen(KestrelServerOptions kestrel, BindingAddress address)
     {

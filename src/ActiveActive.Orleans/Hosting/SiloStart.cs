@@ -12,7 +12,9 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
     private Task? _prepared;
 
     /// <summary>Checks that the ports are free, and creates the membership tables. Runs once.</summary>
-    /// <exception cref="Operations.ConfigurationException">An address cannot be listened on, or the database is newer than this silo.</exception>
+    /// <exception cref="Operations.ConfigurationException">
+    /// An address cannot be listened on, or the database is newer than this silo.
+    /// </exception>
     /// <exception cref="Operations.HostStartException">The database does not answer.</exception>
     public Task PrepareAsync(CancellationToken cancellationToken) => _prepared ??= ApplyAsync(cancellationToken);
 
@@ -49,7 +51,8 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
         ListenPort.RequireFree("Silo:SiloPort", settings.ListenAddress, settings.Silo.SiloPort!.Value);
         ListenPort.RequireFree("Silo:GatewayPort", settings.ListenAddress, settings.Silo.GatewayPort!.Value);
         ListenPort.RequireFree("Silo:OperationsUrl", settings.OperationsAddress, settings.OperationsUrl.Port);
-        if (services.GetService<MembershipSchema>() is { } schema) await schema.ApplyAsync(settings.Membership.StartTimeout, cancellationToken);
+        if (services.GetService<MembershipSchema>() is { } schema)
+            await schema.ApplyAsync(settings.Membership.StartTimeout, cancellationToken);
     }
 
     [LoggerMessage(1, LogLevel.Information,

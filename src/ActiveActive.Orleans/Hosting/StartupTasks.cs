@@ -8,7 +8,8 @@ namespace ActiveActive.Silo;
 /// may own a grain they call, and the two sites would wait for each other.
 /// </summary>
 internal sealed class StartupTasks(
-    IEnumerable<StartupTasks.Postponed> tasks, IServiceProvider services, ISiteLink link, IGroupOwnership ownership, TimeProvider time) : IHostedLifecycleService
+    IEnumerable<StartupTasks.Postponed> tasks, IServiceProvider services, ISiteLink link, IGroupOwnership ownership, TimeProvider time)
+    : IHostedLifecycleService
 {
     /// <summary>Wait for the other site, which may be down, then for all groups to be owned (one lease if an owner died).</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -33,7 +34,8 @@ internal sealed class StartupTasks(
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         foreach (var peer in link.Peers)
-            await peer.WaitForConnectionAsync(cancellationToken).WaitAsync(Patience, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await peer.WaitForConnectionAsync(cancellationToken).WaitAsync(Patience, time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await UntilOwnedAsync(ownership, time, cancellationToken);
         foreach (var task in tasks)
             foreach (var part in SiloParts.Of((ILifecycleParticipant<ISiloLifecycle>)task.Create(services)))
@@ -44,7 +46,8 @@ internal sealed class StartupTasks(
     public static async Task UntilOwnedAsync(IGroupOwnership ownership, TimeProvider time, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
-        while (!IsOwned(ownership.Snapshot()) && time.GetElapsedTime(began) < Patience) await Task.Delay(LookEvery, time, cancellationToken);
+        while (!IsOwned(ownership.Snapshot()) && time.GetElapsedTime(began) < Patience)
+            await Task.Delay(LookEvery, time, cancellationToken);
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -57,10 +60,13 @@ internal sealed class StartupTasks(
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static bool IsOwned(OwnershipSnapshot known) => known.Groups.Count > 0 && known.Groups.All(g => g.IsServedHere || (g.IsOwnerLive && (g.OwnerSite, g.OwnerSilo) != (known.Site, known.Silo)));
+    private static bool IsOwned(OwnershipSnapshot known) =>
+        known.Groups.Count > 0
+        && known.Groups.All(g => g.IsServedHere || (g.IsOwnerLive && (g.OwnerSite, g.OwnerSilo) != (known.Site, known.Silo)));
 
     /// <summary>Whether <c>AddStartupTask</c> registered it.</summary>
-    private static bool IsTask(ServiceDescriptor service) => !service.IsKeyedService && service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>)
+    private static bool IsTask(ServiceDescriptor service) =>
+        !service.IsKeyedService && service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>)
         && service.ImplementationFactory?.Method.DeclaringType?.DeclaringType == typeof(SiloBuilderStartupExtensions);
 
     /// <summary>A task.</summary>

@@ -74,8 +74,8 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             throw new SiteUnavailableException(
-                $"the state '{from.ImportState ?? from.Name}' of {grain} cannot be read from the storage '{from.ImportFrom}': {error.Message} "
-                + $"Nothing was changed.");
+                $"the state '{from.ImportState ?? from.Name}' of {grain} cannot be read from the storage '{from.ImportFrom}': "
+                + $"{error.Message} Nothing was changed.");
         }
 
         return held.RecordExists ? held.State : null;
@@ -87,12 +87,14 @@ internal sealed class FormerStateHandler(FormerStates former, StateCodec states,
 {
     public const string Name = "import.read";
 
-    private static readonly MethodInfo Read = typeof(FormerStateHandler).GetMethod(nameof(ReadAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
+    private static readonly MethodInfo Read =
+        typeof(FormerStateHandler).GetMethod(nameof(ReadAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        if (JsonSerializer.Deserialize<string[]>(request.Payload.Span) is not [{ } id, { } name] || !GrainId.TryParse(id, null, out var grain))
+        if (JsonSerializer.Deserialize<string[]>(request.Payload.Span) is not [{ } id, { } name]
+            || !GrainId.TryParse(id, null, out var grain))
             throw new InvalidRequestException("request", "the request does not identify a state.");
         var found = classes.TryGetGrainClass(grain.Type, out var type)
             ? ImportedParameters.Of(type).FirstOrDefault(state => state.From.Name == name) : default;

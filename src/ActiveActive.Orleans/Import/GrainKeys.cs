@@ -16,7 +16,8 @@ internal sealed class GrainKeys
         if (typeof(IGrainWithStringKey).IsAssignableFrom(grainClass)) return;
         _isGuid = typeof(IGrainWithGuidKey).IsAssignableFrom(grainClass) || typeof(IGrainWithGuidCompoundKey).IsAssignableFrom(grainClass);
         _isInteger = !_isGuid
-            && (typeof(IGrainWithIntegerKey).IsAssignableFrom(grainClass) || typeof(IGrainWithIntegerCompoundKey).IsAssignableFrom(grainClass));
+            && (typeof(IGrainWithIntegerKey).IsAssignableFrom(grainClass)
+                || typeof(IGrainWithIntegerCompoundKey).IsAssignableFrom(grainClass));
     }
 
     /// <summary>Whether keys are strings.</summary>

@@ -11,8 +11,8 @@ namespace ActiveActive.Silo.Import;
 
 /// <summary>Imports the pre-migration state of whole grain classes, for <c>operator import</c>.</summary>
 internal sealed class ImportDesk(
-    IOptions<GrainTypeOptions> options, GrainTypeResolver types, IGrainFactory grains, IServiceProvider services, IOptions<ClusterOptions> cluster,
-    ISiteIdentity site, IFormerStates former, TimeProvider time)
+    IOptions<GrainTypeOptions> options, GrainTypeResolver types, IGrainFactory grains, IServiceProvider services,
+    IOptions<ClusterOptions> cluster, ISiteIdentity site, IFormerStates former, TimeProvider time)
 {
     /// <summary>Maximum keys per request.</summary>
     private const int Most = 1000;
@@ -35,7 +35,8 @@ internal sealed class ImportDesk(
            from state in ImportedParameters.Of(grain)
            orderby type, state.From.Name
            select new ImportableState(
-               type, grain.Name, state.From.Name, state.From.ImportFrom!, state.From.ImportState ?? state.From.Name, StorageOf(state.From.ImportFrom) is not null),
+               type, grain.Name, state.From.Name, state.From.ImportFrom!, state.From.ImportState ?? state.From.Name,
+               StorageOf(state.From.ImportFrom) is not null),
     ]);
 
     /// <summary>The keys of the grains that have state in this site's storages.</summary>
@@ -48,7 +49,8 @@ internal sealed class ImportDesk(
             if (StorageOf(from.ImportFrom) is not { } storage) continue;
             var state = from.ImportState ?? from.Name;
             if (storage is AdoNetGrainStorage) RequireAlone(grain, from.ImportFrom!, state);
-            await foreach (var key in _stored.ListAsync(from.ImportFrom!, storage, types.GetGrainType(grain), keys, state, cancellationToken))
+            await foreach (var key in _stored.ListAsync(
+                from.ImportFrom!, storage, types.GetGrainType(grain), keys, state, cancellationToken))
                 if (keys.Show(key.Key) is { } shown) yield return key with { Key = shown };
         }
     }
@@ -61,7 +63,8 @@ internal sealed class ImportDesk(
         var (type, readable, began) = (types.GetGrainType(Find(name)), new GrainKeys(Find(name)), time.GetTimestamp());
         var (taken, empty, failed) = (0, 0, new ConcurrentBag<FailedImport>());
         RequestContext.Set(ImportedStates.Mark, true);
-        await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (key, _) =>
+        await Parallel.ForEachAsync(
+            keys, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (key, _) =>
         {
             try
             {
@@ -86,7 +89,8 @@ internal sealed class ImportDesk(
                 return await grains.GetGrain<IImportExtension>(grain).Import();
             }
             catch (Exception error)
-                when (error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException && time.GetElapsedTime(began) < Patience)
+                when (error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException
+                    && time.GetElapsedTime(began) < Patience)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(100), time, cancellationToken);
             }
@@ -100,7 +104,8 @@ internal sealed class ImportDesk(
             ?? Array.Find(classes, grain => string.Equals(grain.Name, name, StringComparison.OrdinalIgnoreCase))
             ?? throw new InvalidRequestException("grain", classes.Length == 0
                 ? "no state of this application has ImportFrom: name the storage there that has the old data."
-                : $"there is no grain '{name}' with ImportFrom; there are {string.Join(", ", classes.Select(grain => types.GetGrainType(grain)))}.");
+                : $"there is no grain '{name}' with ImportFrom; "
+                    + $"there are {string.Join(", ", classes.Select(grain => types.GetGrainType(grain)))}.");
         return found.ContainsGenericParameters
             ? throw new InvalidRequestException("grain",
                 $"{found.Name} is generic: call each of its grains once, which also imports it.") : found;

@@ -39,12 +39,14 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="InvalidRequestException">This storage cannot list its keys.</exception>
     public IAsyncEnumerable<StoredKey> ListAsync(
-        string name, IGrainStorage storage, GrainType grain, GrainKeys keys, string state, CancellationToken cancellationToken) => storage switch
+        string name, IGrainStorage storage, GrainType grain, GrainKeys keys, string state, CancellationToken cancellationToken) =>
+        storage switch
         {
             RedisGrainStorage => ListRedisAsync(Options<RedisStorageOptions>(name), $"{serviceId}/state/{grain}/", $"/{state}"),
             AdoNetGrainStorage => ListDatabaseAsync(Options<AdoNetGrainStorageOptions>(name), keys, state, cancellationToken),
             AzureBlobGrainStorage => ListBlobsAsync(Options<AzureBlobStorageOptions>(name), $"{state}-{grain}/", cancellationToken),
-            AzureTableGrainStorage => ListTableAsync(Options<AzureTableStorageOptions>(name), $"{serviceId}/{grain}/", state, cancellationToken),
+            AzureTableGrainStorage =>
+                ListTableAsync(Options<AzureTableStorageOptions>(name), $"{serviceId}/{grain}/", state, cancellationToken),
             _ => throw Silent($"the storage '{name}' is a {storage.GetType().Name}, which"),
         };
 
@@ -61,9 +63,12 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
         {
             var servers = redis.GetServers().Where(server => !server.IsReplica).ToArray();
             if (servers.Length == 0 || Array.Find(servers, server => !server.IsConnected) is not null)
-                throw new SiteUnavailableException($"not every server of the Redis {redis.GetServers().FirstOrDefault()?.EndPoint} can be reached: it may have more grains. Try again.");
+                throw new SiteUnavailableException(
+                    $"not every server of the Redis {redis.GetServers().FirstOrDefault()?.EndPoint} can be reached: "
+                    + $"it may have more grains. Try again.");
             foreach (var server in servers)
-                await foreach (var key in server.KeysAsync(redis.GetDatabase().Database, $"{Literally(before)}*{Literally(after)}", pageSize: 1000))
+                await foreach (var key in server.KeysAsync(
+                    redis.GetDatabase().Database, $"{Literally(before)}*{Literally(after)}", pageSize: 1000))
                     yield return new StoredKey(key.ToString()[before.Length..^after.Length]);
         }
         finally
@@ -93,7 +98,8 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
         await using var rows = await command.ExecuteReaderAsync(cancellationToken);
         while (await rows.ReadAsync(cancellationToken))
             yield return Read(
-                Convert.ToInt64(rows.GetValue(0), CultureInfo.InvariantCulture), Convert.ToInt64(rows.GetValue(1), CultureInfo.InvariantCulture),
+                Convert.ToInt64(rows.GetValue(0), CultureInfo.InvariantCulture),
+                Convert.ToInt64(rows.GetValue(1), CultureInfo.InvariantCulture),
                 await rows.IsDBNullAsync(2, cancellationToken) ? null : rows.GetString(2), keys);
     }
 
@@ -104,7 +110,8 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     private static DbConnection Connect(AdoNetGrainStorageOptions options)
     {
         if (options.DataSource is { } source) return source.CreateConnection();
-        if (!Drivers.TryGetValue(options.Invariant, out var driver) || Type.GetType(driver)?.GetField("Instance")?.GetValue(null) is not DbProviderFactory factory)
+        if (!Drivers.TryGetValue(options.Invariant, out var driver)
+            || Type.GetType(driver)?.GetField("Instance")?.GetValue(null) is not DbProviderFactory factory)
             throw Silent($"a database of kind {options.Invariant}");
         var connection = factory.CreateConnection()!;
         connection.ConnectionString = options.ConnectionString;
@@ -120,7 +127,9 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
         Span<byte> guid = stackalloc byte[16];
         System.Buffers.Binary.BinaryPrimitives.WriteInt64LittleEndian(guid, first);
         System.Buffers.Binary.BinaryPrimitives.WriteInt64LittleEndian(guid[8..], second);
-        var key = keys.AreGuids || first != 0 ? GrainIdKeyExtensions.CreateGuidKey(new Guid(guid), text) : GrainIdKeyExtensions.CreateIntegerKey(second, text);
+        var key = keys.AreGuids || first != 0
+            ? GrainIdKeyExtensions.CreateGuidKey(new Guid(guid), text)
+            : GrainIdKeyExtensions.CreateIntegerKey(second, text);
         return new StoredKey(key.ToString()!, !keys.AreText);
     }
 
@@ -141,7 +150,8 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
         AzureTableStorageOptions options, string before, string state, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (from, row) = (Clean(before), Clean(state));
-        var table = (options.TableServiceClient ?? throw Silent("a table storage without TableServiceClient")).GetTableClient(options.TableName);
+        var table = (options.TableServiceClient ?? throw Silent("a table storage without TableServiceClient"))
+            .GetTableClient(options.TableName);
         var to = from[..^1] + (char)(from[^1] + 1);
         var found = table.QueryAsync<TableEntity>(
             TableClient.CreateQueryFilter($"PartitionKey ge {from} and PartitionKey lt {to} and RowKey eq {row}"),

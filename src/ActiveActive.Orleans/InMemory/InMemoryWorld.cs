@@ -20,7 +20,8 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     /// <param name="time">The clock of the network.</param>
     /// <param name="seed">Seeds the losses of a lossy network.</param>
     /// <param name="hubPartitions">Partitions of each hub.</param>
-    public InMemoryWorld(IEnumerable<SiteId> sites, TimeProvider time, int seed = 1, int hubPartitions = ReplicationOptions.DefaultHubPartitions)
+    public InMemoryWorld(
+        IEnumerable<SiteId> sites, TimeProvider time, int seed = 1, int hubPartitions = ReplicationOptions.DefaultHubPartitions)
     {
         (Hubs, Links) = (new VolatileNetwork(time, seed), new VolatileLinks(new VolatileNetwork(time, seed)));
         Sites = sites.ToDictionary(site => site, site => new InMemorySite(this, site, hubPartitions));
@@ -45,13 +46,15 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     public async Task CreateGroupsAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
         var stores = Sites.Values.ToDictionary(site => site.Id, site => new RedisStrongStore(
-            new RedisStrongStoreOptions { ConnectionString = site.Store.ConnectionString }, settings.Silo.ServiceId, site.Id, settings.Strong.Groups, Arbiter,
+            new RedisStrongStoreOptions { ConnectionString = site.Store.ConnectionString },
+            settings.Silo.ServiceId, site.Id, settings.Strong.Groups, Arbiter,
             () => $"{Guid.NewGuid():n}", NullLogger<RedisStrongStore>.Instance));
         try
         {
             await new GroupCreation(
                 Arbiter,
-                stores.ToDictionary(store => store.Key, store => (Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>>)store.Value.PrepareAsync),
+                stores.ToDictionary(
+                    store => store.Key, store => (Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>>)store.Value.PrepareAsync),
                 [Sites.Keys.First()]).RunAsync(settings.Strong.Groups, cancellationToken);
         }
         finally

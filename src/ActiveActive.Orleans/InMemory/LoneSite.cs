@@ -7,12 +7,14 @@ namespace ActiveActive.Silo.InMemory;
 /// error.
 /// </summary>
 internal sealed partial class LoneSite(
-    InMemoryWorld world, SiloSettings settings, IGroupOwnership ownership, TimeProvider time, ILogger<LoneSite> logger) : IHostedLifecycleService
+    InMemoryWorld world, SiloSettings settings, IGroupOwnership ownership, TimeProvider time, ILogger<LoneSite> logger)
+    : IHostedLifecycleService
 {
     private static readonly SiteId Id = SiteId.Parse("a");
 
     /// <summary>Sections that configure a site or its storage.</summary>
-    private static readonly string[] Sections = ["Silo:Site", "Silo:ClusterId", "Membership", "Store", "Arbiter", "Replication", "SiteLink", "Streams"];
+    private static readonly string[] Sections =
+        ["Silo:Site", "Silo:ClusterId", "Membership", "Store", "Arbiter", "Replication", "SiteLink", "Streams"];
 
     /// <summary>Whether no site setting is given.</summary>
     public static bool IsMeant(IConfiguration configuration) => !Sections.Any(section => configuration.GetSection(section).Exists());

@@ -69,7 +69,7 @@ internal sealed class VolatileMembership : IMembershipTable
     private static MembershipEntry Copy(MembershipEntry entry) => new()
     {
         SiloAddress = entry.SiloAddress, Status = entry.Status, SuspectTimes = entry.SuspectTimes is null ? [] : [.. entry.SuspectTimes],
-        ProxyPort = entry.ProxyPort, HostName = entry.HostName, SiloName = entry.SiloName, RoleName = entry.RoleName, UpdateZone = entry.UpdateZone,
-        FaultZone = entry.FaultZone, StartTime = entry.StartTime, IAmAliveTime = entry.IAmAliveTime,
+        ProxyPort = entry.ProxyPort, HostName = entry.HostName, SiloName = entry.SiloName, RoleName = entry.RoleName,
+        UpdateZone = entry.UpdateZone, FaultZone = entry.FaultZone, StartTime = entry.StartTime, IAmAliveTime = entry.IAmAliveTime,
     };
 }

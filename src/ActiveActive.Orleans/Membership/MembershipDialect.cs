@@ -26,7 +26,8 @@ internal sealed class MembershipDialect
     private readonly Func<DbConnection> _connect;
 
     private MembershipDialect(
-        string invariant, string connectionString, string scripts, string begin, Func<string, string> countTables, Func<DbConnection> connect)
+        string invariant, string connectionString, string scripts, string begin, Func<string, string> countTables,
+        Func<DbConnection> connect)
     {
         Invariant = invariant;
         ConnectionString = connectionString;

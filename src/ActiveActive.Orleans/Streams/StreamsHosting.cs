@@ -93,7 +93,8 @@ internal sealed class ApplicationHub(
     string name, HubPartitions partitions, EventHubOptions hub, EventHubReceiverOptions receiver,
     EventHubStreamCachePressureOptions pressure, StreamCacheEvictionOptions eviction, StreamStatisticOptions statistics,
     IEventHubDataAdapter data, IServiceProvider services, ILoggerFactory loggers, IEnvironmentStatisticsProvider environment)
-    : Orleans.Streaming.EventHubs.EventHubAdapterFactory(name, hub, receiver, pressure, eviction, statistics, data, services, loggers, environment)
+    : Orleans.Streaming.EventHubs.EventHubAdapterFactory(
+        name, hub, receiver, pressure, eviction, statistics, data, services, loggers, environment)
 {
     private readonly CancellationToken _stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
 

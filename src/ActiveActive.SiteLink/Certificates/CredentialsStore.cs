@@ -11,7 +11,8 @@ namespace ActiveActive.SiteLink;
 /// new files are invalid, the old credentials stay. Thread-safe.
 /// </summary>
 internal sealed partial class CredentialsStore(
-    IOptions<SiteLinkOptions> options, TimeProvider time, SiteLinkMetrics metrics, SiteLinkDiagnostics diagnostics, ILogger<CredentialsStore> log)
+    IOptions<SiteLinkOptions> options, TimeProvider time, SiteLinkMetrics metrics, SiteLinkDiagnostics diagnostics,
+    ILogger<CredentialsStore> log)
 {
     private readonly SiteLinkOptions _options = options.Value;
     private readonly Lock _lock = new();

@@ -42,7 +42,9 @@ internal sealed class SiteLinkMetrics
         _batchFrames = Meter.CreateHistogram("activeactive.sitelink.batch.frames", null, "Frames that shared one message.", null, Frames);
         Meter.CreateObservableGauge(
             "activeactive.sitelink.certificate.end",
-            () => Interlocked.Read(ref _certificateEnds) is > 0 and var end ? [new Measurement<long>(end)] : (IEnumerable<Measurement<long>>)[],
+            () => Interlocked.Read(ref _certificateEnds) is > 0 and var end
+                ? [new Measurement<long>(end)]
+                : (IEnumerable<Measurement<long>>)[],
             "s", "When the certificate in force ends, or the authority's if that is sooner, as seconds since 1970.");
     }
 

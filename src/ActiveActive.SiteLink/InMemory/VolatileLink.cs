@@ -8,10 +8,12 @@ namespace ActiveActive.SiteLink.InMemory;
 /// A silo's end of the link when all sites run in this process: calls travel in memory, through a network that a test may cut.
 /// </summary>
 internal sealed partial class VolatileLink(
-    SiteId site, string name, IReadOnlyCollection<SiteId> peers, VolatileLinks links, HandlerRegistry handlers, TimeProvider time, ILogger<VolatileLink> logger)
+    SiteId site, string name, IReadOnlyCollection<SiteId> peers, VolatileLinks links, HandlerRegistry handlers, TimeProvider time,
+    ILogger<VolatileLink> logger)
     : ISiteLink, IHostedLifecycleService
 {
-    private readonly Dictionary<SiteId, VolatilePeer> _peers = peers.ToDictionary(peer => peer, peer => new VolatilePeer(site, name, peer, links, time));
+    private readonly Dictionary<SiteId, VolatilePeer> _peers =
+        peers.ToDictionary(peer => peer, peer => new VolatilePeer(site, name, peer, links, time));
 
     /// <inheritdoc/>
     public SiteId Site => site;
@@ -32,10 +34,12 @@ internal sealed partial class VolatileLink(
 
     /// <summary>Handles a call of another site.</summary>
     /// <exception cref="SiteLinkException">The failure that the caller sees.</exception>
-    public async Task HandleAsync(string handler, SiteLinkRequest request, System.Buffers.IBufferWriter<byte> response, CancellationToken cancellationToken)
+    public async Task HandleAsync(
+        string handler, SiteLinkRequest request, System.Buffers.IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var found = handlers.FindCall(System.Text.Encoding.ASCII.GetBytes(handler))
-            ?? throw new SiteLinkException(SiteLinkError.UnknownHandler, CallOutcome.NotApplied, site, $"site {site} has no handler '{handler}'.");
+            ?? throw new SiteLinkException(
+                SiteLinkError.UnknownHandler, CallOutcome.NotApplied, site, $"site {site} has no handler '{handler}'.");
         try
         {
             await found.Handler.HandleAsync(request, response, cancellationToken).ConfigureAwait(false);
@@ -48,7 +52,8 @@ internal sealed partial class VolatileLink(
         {
             LogFailed(error, handler);
             throw new SiteLinkException(
-                SiteLinkError.HandlerFailed, ErrorSlugs.Internal, CallOutcome.Unknown, site, $"handler {handler} failed; the log of {name} says why.");
+                SiteLinkError.HandlerFailed, ErrorSlugs.Internal, CallOutcome.Unknown, site,
+                $"handler {handler} failed; the log of {name} says why.");
         }
     }
 

@@ -31,11 +31,13 @@ internal sealed class VolatilePeer : ISiteLinkPeer
 
     /// <inheritdoc/>
     public async ValueTask CallAsync(
-        string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline, CancellationToken cancellationToken = default)
+        string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline,
+        CancellationToken cancellationToken = default)
     {
         HandlerName.Require(handler);
         if (_links.Network.IsCut || _links.Find(Site) is null)
-            throw new SiteLinkException(SiteLinkError.PeerUnreachable, CallOutcome.NotApplied, Site, $"there is no connection to site {Site}.");
+            throw new SiteLinkException(
+                SiteLinkError.PeerUnreachable, CallOutcome.NotApplied, Site, $"there is no connection to site {Site}.");
         using var late = new CancellationTokenSource(deadline, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _links.Network.Standing);
         Interlocked.Increment(ref _underWay);
@@ -49,7 +51,8 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         {
             throw late.IsCancellationRequested
                 ? new SiteLinkException(
-                    SiteLinkError.DeadlineExceeded, CallOutcome.Unknown, Site, $"site {Site} did not answer '{handler}' within {deadline.TotalMilliseconds:0} ms.")
+                    SiteLinkError.DeadlineExceeded, CallOutcome.Unknown, Site,
+                    $"site {Site} did not answer '{handler}' within {deadline.TotalMilliseconds:0} ms.")
                 : Lost();
         }
         finally
@@ -99,7 +102,8 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         {
             var silo = _links.Find(Site) ?? throw Lost();
             var response = new ArrayBufferWriter<byte>();
-            await silo.HandleAsync(call.Handler, new SiteLinkRequest(_from, _fromName, call.Request), response, call.Ended).ConfigureAwait(false);
+            await silo.HandleAsync(call.Handler, new SiteLinkRequest(_from, _fromName, call.Request), response, call.Ended)
+                .ConfigureAwait(false);
             if (!await _links.Network.PassAsync(call.Ended).ConfigureAwait(false)) throw Lost();
             call.Answer.TrySetResult(response.WrittenMemory);
         }

@@ -258,7 +258,8 @@ public sealed class AdminClient : IDisposable
                 if (response.IsSuccessStatusCode) return response;
                 using (response) failures.Add(await RefusedAsync(response, admin, cancellationToken).ConfigureAwait(false));
             }
-            catch (Exception e) when (e is HttpRequestException || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested))
+            catch (Exception e)
+                when (e is HttpRequestException || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested))
             {
                 failures.Add(Broken(e, admin, IsTimeLeft()));
             }

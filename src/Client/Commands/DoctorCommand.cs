@@ -24,7 +24,8 @@ internal static class DoctorCommand
                     console.WriteLine($"{finding.GetProperty("what").GetString()}{since}");
                     foreach (var line in GatewayReports.Items(finding, "lastWords")) console.WriteLine($"  log: {line}");
                     console.WriteLine($"  do: {finding.GetProperty("remedy").GetString()}");
-                    foreach (var follows in finding.GetProperty("follows").EnumerateArray()) console.WriteLine($"  so: {follows.GetString()}");
+                    foreach (var follows in finding.GetProperty("follows").EnumerateArray())
+                        console.WriteLine($"  so: {follows.GetString()}");
                 }
             });
             return findings.Length == 0 ? ClientProgram.Ok : ClientProgram.Failed;

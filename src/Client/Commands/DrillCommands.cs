@@ -79,7 +79,8 @@ internal static class DrillCommands
                 var run = await admin.BeginDrillAsync(body.ToJsonString(), stop).ConfigureAwait(false);
                 var id = run.GetProperty("id").GetString()!;
                 if (!parsed.GetValue(noWait)) return await WatchAsync(common, parsed, admin, id, stop).ConfigureAwait(false);
-                common.Screen(parsed).Show(run, console => console.WriteLine($"{Text(run, "gateway")} runs it: 'client drill watch' shows how it goes"));
+                common.Screen(parsed).Show(
+                    run, console => console.WriteLine($"{Text(run, "gateway")} runs it: 'client drill watch' shows how it goes"));
                 return ClientProgram.Ok;
             }
             catch (AdminException refused) when (file is not null)
@@ -130,7 +131,9 @@ internal static class DrillCommands
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
             foreach (var (form, file) in new[] { ("html", parsed.GetValue(html)), ("junit", parsed.GetValue(junit)) })
-                if (file is not null) await WriteAsync(file, await admin.GetDrillReportAsync(parsed.GetValue(id)!, form, stop).ConfigureAwait(false), stop).ConfigureAwait(false);
+                if (file is not null)
+                    await WriteAsync(file, await admin.GetDrillReportAsync(parsed.GetValue(id)!, form, stop).ConfigureAwait(false), stop)
+                        .ConfigureAwait(false);
             return await ShowAsync(common, parsed, admin, parsed.GetValue(id)!, tell: null, stop).ConfigureAwait(false);
         });
     }
@@ -147,7 +150,8 @@ internal static class DrillCommands
         }
     }
 
-    private static async Task<int> WatchAsync(CommonOptions common, ParseResult parsed, AdminClient admin, string id, CancellationToken stop)
+    private static async Task<int> WatchAsync(
+        CommonOptions common, ParseResult parsed, AdminClient admin, string id, CancellationToken stop)
     {
         var screen = common.Screen(parsed);
         var told = new HashSet<string>(StringComparer.Ordinal);
@@ -163,7 +167,8 @@ internal static class DrillCommands
                         return await ShowAsync(common, parsed, admin, id, Tell, stop).ConfigureAwait(false);
                     if (isKnown) Tell(run); // else the arbiter elects a new leader, and the drill goes on
                 }
-                catch (AdminException away) when (away.Slug is ErrorSlugs.SiteUnavailable or ErrorSlugs.OutcomeUnknown or ErrorSlugs.ArbiterUnreachable)
+                catch (AdminException away)
+                    when (away.Slug is ErrorSlugs.SiteUnavailable or ErrorSlugs.OutcomeUnknown or ErrorSlugs.ArbiterUnreachable)
                 {
                     // Expected in many drills. The drill continues.
                 }
@@ -216,7 +221,8 @@ internal static class DrillCommands
         }
 
         var broken = report.GetProperty("verdicts").EnumerateArray().Where(v => v.GetProperty("violations").GetInt32() > 0).ToArray();
-        foreach (var verdict in broken) console.WriteLine($"broken: {Text(verdict, "promise")}: {verdict.GetProperty("first")[0].GetString()}");
+        foreach (var verdict in broken)
+            console.WriteLine($"broken: {Text(verdict, "promise")}: {verdict.GetProperty("first")[0].GetString()}");
         if (report.GetProperty("verdicts").GetArrayLength() is > 0 and var checks && broken.Length == 0)
             console.WriteLine($"all {checks} checks of the data held");
         if (IsPractice(report)) console.WriteLine("this was practice: no fault was made, so it says nothing of a loss");

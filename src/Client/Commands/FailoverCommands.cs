@@ -80,7 +80,9 @@ internal static class FailoverCommands
         { to, from };
         command.SetAction((parsed, stop) =>
         {
-            var body = parsed.GetValue(from) is { } site ? new JsonObject { ["from"] = site } : new JsonObject { ["to"] = parsed.GetValue(to) };
+            var body = parsed.GetValue(from) is { } site
+                ? new JsonObject { ["from"] = site }
+                : new JsonObject { ["to"] = parsed.GetValue(to) };
             return RunAsync(common, parsed, (admin, end) => admin.ActOnFailoverAsync("to", body.ToJsonString(), end), stop, isAct: true);
         });
         return command;

@@ -138,7 +138,9 @@ internal static class LoadCommand
         if (s.Verification is not { } verification) return;
         console.WriteLine(verification.Holds
             ? $"verified: {verification.Checked} acknowledged facts are "
-            + $"there{(verification.Unchecked == 0 ? "" : $", {verification.Unchecked} could not be checked because their site did not answer")}"
+            + $"there{(verification.Unchecked == 0
+                ? ""
+                : $", {verification.Unchecked} could not be checked because their site did not answer")}"
             : $"NOT VERIFIED: {verification.ViolationCount} of {verification.Checked} acknowledged facts are contradicted");
         foreach (var violation in verification.Violations) console.WriteLine($"  {violation}");
     }

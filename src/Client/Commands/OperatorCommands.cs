@@ -192,7 +192,8 @@ internal static class OperatorCommands
         if (ending.Length == 0 && whenNone is not null)
             throw new AdminException(
                 ErrorSlugs.NotFound, CallOutcome.NotApplied,
-                $"{whenNone}; active are: {(active.Length == 0 ? "none" : string.Join(", ", active.Select(f => $"{f.Kind} {f.Target} ({f.Id})")))}.");
+                $"{whenNone}; "
+                + $"active are: {(active.Length == 0 ? "none" : string.Join(", ", active.Select(f => $"{f.Kind} {f.Target} ({f.Id})")))}.");
         foreach (var fault in ending) await admin.EndFaultAsync(fault.Id, stop).ConfigureAwait(false);
         common.Screen(parsed).Show(
             new { ended = ending.Select(f => f.Id) },

@@ -47,9 +47,12 @@ public sealed class WorldLocator(WorldSettings settings)
     /// <exception cref="UsageException">None can be found.</exception>
     internal IReadOnlyList<Uri> Silos()
     {
-        var silos = ReadWorld("--silo URL and --key-file FILE").Silos.Where(silo => silo is { OperationsUrl: not null, Status: WorldStatus.Up })
+        var silos = ReadWorld("--silo URL and --key-file FILE").Silos
+            .Where(silo => silo is { OperationsUrl: not null, Status: WorldStatus.Up })
             .DistinctBy(silo => silo.Site).Select(silo => Url(silo.OperationsUrl!, "world.json")).ToArray();
-        return silos.Length > 0 ? silos : throw new UsageException($"the world in '{Folder}' lists no silo that is up: wait until it is ready.");
+        return silos.Length > 0
+            ? silos
+            : throw new UsageException($"the world in '{Folder}' lists no silo that is up: wait until it is ready.");
     }
 
     /// <summary>Addresses that an option names.</summary>

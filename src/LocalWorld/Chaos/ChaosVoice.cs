@@ -80,7 +80,8 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
             Tell(
                 "verdict",
                 $"{(verdict.Held ? "held  " : "BROKEN")} {verdict.Name}: "
-                + $"{verdict.Promise}{string.Concat(violations)}{(verdict.Violations.Count > MostViolations ? $"\n      … {verdict.Violations.Count} in all" : "")}",
+                + $"{verdict.Promise}{string.Concat(violations)}"
+                + $"{(verdict.Violations.Count > MostViolations ? $"\n      … {verdict.Violations.Count} in all" : "")}",
                 new JsonObject
                 {
                     ["check"] = verdict.Name, ["held"] = verdict.Held,

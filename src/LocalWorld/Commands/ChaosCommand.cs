@@ -70,8 +70,8 @@ internal static class ChaosCommand
             "--application")
         {
             HelpName = "PATH",
-            Description = "With --silo-program: the path where its silos mirror the gateways' test endpoints, e.g. /ported. Its grains are then "
-                + "checked like the shop's."
+            Description = "With --silo-program: the path where its silos mirror the gateways' test endpoints, e.g. /ported. "
+                + "Its grains are then checked like the shop's."
         };
         seconds.TakesSeconds(5, 3600);
         runs.Validators.Add(result =>

@@ -32,7 +32,9 @@ internal sealed class WorldOptionSet
     };
 
     private readonly Option<bool> _ownSilos = new("--own-silos")
-    { Description = "Start no silos: you do, e.g. from your editor. The settings of each are written to a file, as environment variables." };
+    {
+        Description = "Start no silos: you do, e.g. from your editor. The settings of each are written to a file, as environment variables."
+    };
 
     private readonly Option<string?> _gateway = new("--gateway-program") { Description = "The gateway to run (Gateway.dll), likewise." };
     private readonly Option<string?> _hub = new("--hub-program") { Description = "The hub to run (LocalBroker.dll), likewise." };
@@ -89,7 +91,8 @@ internal sealed class WorldOptionSet
             });
         _serviceId.Validators.Add(result =>
         {
-            if (string.IsNullOrWhiteSpace(result.GetValueOrDefault<string>())) result.AddError("--service-id is empty: leave it out, or name one.");
+            if (string.IsNullOrWhiteSpace(result.GetValueOrDefault<string>()))
+                result.AddError("--service-id is empty: leave it out, or name one.");
         });
         _startWithin.TakesSeconds(1, 3600);
     }
@@ -102,8 +105,8 @@ internal sealed class WorldOptionSet
     {
         foreach (var option in new Option[]
         {
-            _silos, _profile, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId, _ownSilos, _gateway, _hub,
-            _arbiter,
+            _silos, _profile, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId, _ownSilos, _gateway,
+            _hub, _arbiter,
         })
             command.Options.Add(option);
     }

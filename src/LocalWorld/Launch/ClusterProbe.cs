@@ -38,7 +38,8 @@ internal sealed class ClusterProbe(HttpClient http, IReadOnlyList<SitePlan> site
         {
             using var response = await http.SendAsync(request, deadline.Token);
             // Another application's silos do not know the shop, nor do its gateways.
-            if (response.StatusCode is HttpStatusCode.InternalServerError or HttpStatusCode.NotFound) return await AskPlatformAsync(gateway, cluster, deadline.Token);
+            if (response.StatusCode is HttpStatusCode.InternalServerError or HttpStatusCode.NotFound)
+                return await AskPlatformAsync(gateway, cluster, deadline.Token);
             if (!response.IsSuccessStatusCode) return $"answers {(int)response.StatusCode}";
             var site = response.Headers.TryGetValues("Site", out var values) ? values.FirstOrDefault() : null;
             return site == cluster ? null : $"is answered by site {site ?? "(unnamed)"}";

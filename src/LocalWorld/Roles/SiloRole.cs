@@ -15,7 +15,8 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         foreach (var site in plan.Sites)
             for (var i = 0; i < plan.Options.Silos; i++) site.LinkUrls.Add(plan.TakeUrl("https"));
 
-        ProcessSpec[] specs = [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, program)))];
+        ProcessSpec[] specs =
+            [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, program)))];
         if (!plan.Options.OwnSilos) return Task.FromResult<IReadOnlyList<ProcessSpec>>(specs);
         foreach (var silo in specs) WriteSettings(plan, silo);
         return Task.FromResult<IReadOnlyList<ProcessSpec>>([]);
@@ -28,8 +29,13 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
         // It contains the database password.
         using var written = new StreamWriter(
-            file, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
-        foreach (var (key, value) in silo.Environment.OrderBy(setting => setting.Key, StringComparer.Ordinal)) written.WriteLine($"{key}={value}");
+            file,
+            new FileStreamOptions
+            {
+                Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite
+            });
+        foreach (var (key, value) in silo.Environment.OrderBy(setting => setting.Key, StringComparer.Ordinal))
+            written.WriteLine($"{key}={value}");
     }
 
     private ProcessSpec Plan(WorldPlan plan, SitePlan site, int number, string program)
@@ -105,7 +111,8 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
 internal static class HostProgramFile
 {
     /// <summary>
-    /// The assembly of a host: beside this one, or <c>artifacts/bin/Silo/release/Silo.dll</c> beside <c>artifacts/bin/LocalWorld/release</c>.
+    /// The assembly of a host: beside this one, or <c>artifacts/bin/Silo/release/Silo.dll</c> beside
+    /// <c>artifacts/bin/LocalWorld/release</c>.
     /// </summary>
     /// <param name="name">Name of the project, e.g. <c>Silo</c>.</param>
     /// <param name="chosen">What the user chose; null to look beside us.</param>

@@ -75,7 +75,8 @@ internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimePr
             if (!plan.Options.OwnSilos) yield return $"        silo {site.Site}-1   {site.SiloUrls[0].Origin()}";
             else
                 for (var n = 1; n <= plan.Options.Silos; n++)
-                    yield return $"        silo {site.Site}-{n}   for you to start: environment variables in {plan.Folder.SettingsOf($"{site.Site}-{n}")}";
+                    yield return $"        silo {site.Site}-{n}   for you to start: "
+                        + $"environment variables in {plan.Folder.SettingsOf($"{site.Site}-{n}")}";
         }
 
         if (plan.Alerts is { } alerts)

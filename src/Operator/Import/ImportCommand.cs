@@ -57,7 +57,8 @@ internal sealed class ImportCommand(CommonOptions common)
             [.. silos.Select(silo => new AdminClient([silo], key(), patience, common.Connections(parsed)) { CurrentKey = key })];
         try
         {
-            var can = await Task.WhenAll(sites.Select(site => site.SendJsonAsync(HttpMethod.Get, "import", null, stop))).ConfigureAwait(false);
+            var can = await Task.WhenAll(sites.Select(site => site.SendJsonAsync(HttpMethod.Get, "import", null, stop)))
+                .ConfigureAwait(false);
             if (parsed.GetValue(_grain) is not { } grain) return List(screen, can);
             if (parsed.GetValue(_keys) is null) RequireAll(can, grain, parsed.GetValue(_without));
             var (keys, unsure) = parsed.GetValue(_keys) is { } file
@@ -66,8 +67,10 @@ internal sealed class ImportCommand(CommonOptions common)
             screen.Line(string.Create(CultureInfo.InvariantCulture, $"{keys.Count:N0} grains of type {grain}"));
             var began = TimeProvider.System.GetTimestamp();
             var work = import.RunAsync(stop);
-            while (await Task.WhenAny(work, Task.Delay(TellEvery, TimeProvider.System, CancellationToken.None)).ConfigureAwait(false) != work)
-                screen.Line(string.Create(CultureInfo.InvariantCulture, $"  {import.Done:N0} of {keys.Count:N0}, {import.Failed.Count:N0} failed"));
+            while (await Task.WhenAny(work, Task.Delay(TellEvery, TimeProvider.System, CancellationToken.None))
+                .ConfigureAwait(false) != work)
+                screen.Line(string.Create(
+                    CultureInfo.InvariantCulture, $"  {import.Done:N0} of {keys.Count:N0}, {import.Failed.Count:N0} failed"));
             await work.ConfigureAwait(false);
             if (parsed.GetValue(_rest) is { } rest)
                 await File.WriteAllLinesAsync(rest, import.Failed.Select(failed => failed.Key).Concat(unsure), stop).ConfigureAwait(false);
@@ -84,12 +87,14 @@ internal sealed class ImportCommand(CommonOptions common)
     {
         screen.Show(sites, console =>
         {
-            var table = Tables.New(["grain", "state", "was in", "as", .. sites.Select(site => $"site {site.GetProperty("site").GetString()}")]);
+            var table = Tables.New(
+                ["grain", "state", "was in", "as", .. sites.Select(site => $"site {site.GetProperty("site").GetString()}")]);
             foreach (var (at, state) in sites[0].GetProperty("states").EnumerateArray().Index())
                 table.AddRow(
                 [
                     .. Columns.Select(name => Tables.Text(state.GetProperty(name).GetString())),
-                    .. sites.Select(site => Tables.Text(site.GetProperty("states")[at].GetProperty("isHere").GetBoolean() ? "has the storage" : "does not have it")),
+                    .. sites.Select(site => Tables.Text(
+                        site.GetProperty("states")[at].GetProperty("isHere").GetBoolean() ? "has the storage" : "does not have it")),
                 ]);
             if (!table.IsEmpty) console.Write(table);
             else console.WriteLine("no state of this application has ImportFrom: name the storage there that has the old data");
@@ -106,9 +111,11 @@ internal sealed class ImportCommand(CommonOptions common)
             if (!asked.Contains(site))
                 throw new UsageException($"site {site} would not be queried: specify one silo per site with --silo URL,URL. If the "
                     + $"application never ran there, add --without {site}.");
-            var missing = sites.First(s => s.GetProperty("site").GetString() == site).GetProperty("states").EnumerateArray().FirstOrDefault(state =>
-                !state.GetProperty("isHere").GetBoolean()
-                && (state.GetProperty("grain").GetString() == grain || string.Equals(state.GetProperty("class").GetString(), grain, StringComparison.OrdinalIgnoreCase)));
+            var missing = sites.First(s => s.GetProperty("site").GetString() == site).GetProperty("states").EnumerateArray()
+                .FirstOrDefault(state =>
+                    !state.GetProperty("isHere").GetBoolean()
+                    && (state.GetProperty("grain").GetString() == grain
+                        || string.Equals(state.GetProperty("class").GetString(), grain, StringComparison.OrdinalIgnoreCase)));
             if (missing.ValueKind != JsonValueKind.Undefined)
                 throw new UsageException(
                     $"the silos of site {site} do not have the storage '{missing.GetProperty("storage").GetString()}': add it as before. "
@@ -123,7 +130,8 @@ internal sealed class ImportCommand(CommonOptions common)
         var (keys, unsure) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
         foreach (var site in sites)
         {
-            var found = await site.SendJsonAsync(HttpMethod.Get, $"import/{Uri.EscapeDataString(grain)}/keys", null, stop).ConfigureAwait(false);
+            var found = await site.SendJsonAsync(HttpMethod.Get, $"import/{Uri.EscapeDataString(grain)}/keys", null, stop)
+                .ConfigureAwait(false);
             foreach (var stored in found.EnumerateArray())
                 (stored.GetProperty("isSure").GetBoolean() ? keys : unsure).Add(stored.GetProperty("key").GetString()!);
         }
@@ -144,19 +152,23 @@ internal sealed class ImportCommand(CommonOptions common)
         }
     }
 
-    private static void Report(Screen screen, string grain, GrainImport import, IReadOnlyCollection<string> unsure, TimeSpan took) => screen.Show(
+    private static void Report(
+        Screen screen, string grain, GrainImport import, IReadOnlyCollection<string> unsure, TimeSpan took) => screen.Show(
         new { grain, import.Taken, import.Empty, import.Failed, unsure, seconds = took.TotalSeconds },
         console =>
         {
             console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"{import.Taken:N0} have their state here, {import.Empty:N0} had none, {import.Failed.Count:N0} failed, after {took.TotalSeconds:0.0} s"));
+                $"{import.Taken:N0} have their state here, {import.Empty:N0} had none, "
+                + $"{import.Failed.Count:N0} failed, after {took.TotalSeconds:0.0} s"));
             foreach (var (key, reason) in import.Failed.Take(Told)) console.WriteLine($"  {key}: {reason}");
-            if (import.Failed.Count > Told) console.WriteLine($"  … and {import.Failed.Count - Told} more: --rest FILE writes the keys of all");
+            if (import.Failed.Count > Told)
+                console.WriteLine($"  … and {import.Failed.Count - Told} more: --rest FILE writes the keys of all");
             if (unsure.Count == 0) return;
             console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"{unsure.Count:N0} were left out: their storage does not tell '012' from '12', 'AB' from 'ab', or 'a/b' from 'a_b'"));
             console.WriteLine($"  {string.Join(", ", unsure.Take(Told))}{(unsure.Count > Told ? " …" : "")}");
-            console.WriteLine("  Have them written with --rest FILE, correct those that your application writes otherwise, and take them with --keys FILE.");
+            console.WriteLine("  Have them written with --rest FILE, correct those that your application writes otherwise, "
+                + "and take them with --keys FILE.");
         });
 }
 
@@ -185,7 +197,8 @@ internal sealed class GrainImport(IReadOnlyList<AdminClient> sites, string grain
     /// <summary>Imports them, in all sites at once.</summary>
     public Task RunAsync(CancellationToken stop) => Task.WhenAll(sites.Select(async site =>
     {
-        while (Interlocked.Increment(ref _next) is var next && next < portions.Count) await ImportAsync(site, portions[next], stop).ConfigureAwait(false);
+        while (Interlocked.Increment(ref _next) is var next && next < portions.Count)
+            await ImportAsync(site, portions[next], stop).ConfigureAwait(false);
     }));
 
     private async Task ImportAsync(AdminClient site, string[] keys, CancellationToken stop)

@@ -92,7 +92,9 @@ internal sealed class OwnershipAccess
         return (site, kind switch
         {
             '@' => Read(name)!,
-            '$' => Environment(name) is { Length: > 0 } value ? value : throw new UsageException($"the environment variable '{name}' is not set."),
+            '$' => Environment(name) is { Length: > 0 } value
+                ? value
+                : throw new UsageException($"the environment variable '{name}' is not set."),
             _ => parts[1],
         });
     }

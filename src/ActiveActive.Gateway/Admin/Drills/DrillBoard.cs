@@ -47,7 +47,8 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
             {
                 var (revision, state) = await ReadAsync(stop);
                 var wanted = change(state);
-                if (await _state.ReplaceAsync(revision, JsonSerializer.SerializeToUtf8Bytes(wanted, DrillJson.Default.DrillState), stop) > 0)
+                if (await _state.ReplaceAsync(
+                    revision, JsonSerializer.SerializeToUtf8Bytes(wanted, DrillJson.Default.DrillState), stop) > 0)
                     return Seen(wanted);
             }
             catch (ArbiterUnreachableException) when (time.GetElapsedTime(began) < Patience)
@@ -55,7 +56,8 @@ internal sealed class DrillBoard(IMultiClusterClient clusters, TimeProvider time
                 // Its members elect a new leader within seconds.
             }
 
-            if (time.GetElapsedTime(began) > 2 * Patience) throw new ArbiterUnreachableException("the drill's record keeps changing; try again.");
+            if (time.GetElapsedTime(began) > 2 * Patience)
+                throw new ArbiterUnreachableException("the drill's record keeps changing; try again.");
         }
     }
 

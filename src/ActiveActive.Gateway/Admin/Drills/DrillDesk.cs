@@ -93,7 +93,9 @@ internal sealed partial class DrillDesk(
             Id = Guid.NewGuid().ToString("N")[..8], Drill = plan.Name, About = plan.About, By = actor, Gateway = _name,
             IsPractice = asked.IsPractice, BeganAt = time.GetUtcNow(), Steps = [.. plan.Steps.Select(s => s.ToString()!)],
             Shares = plan.Steps.Any(s => s is ShiftStep) ? hands.Shares() : null,
-            Groups = plan.Steps.Any(s => s is FaultStep or GroupsStep or ShiftStep { WithGroups: true }) ? await hands.GroupsAsync(stop) : null,
+            Groups = plan.Steps.Any(s => s is FaultStep or GroupsStep or ShiftStep { WithGroups: true })
+                ? await hands.GroupsAsync(stop)
+                : null,
         };
         using var act = audit.Begin(actor, "drill.run", plan.Name, null, run, DrillJson.Default.DrillRun);
         // Before it is recorded, or the watcher would treat it as an orphaned drill.
@@ -135,7 +137,8 @@ internal sealed partial class DrillDesk(
         {
             var state = await board.ChangeAsync(state =>
             {
-                if (state.Run is not { Phase: DrillPhase.Running or DrillPhase.Restoring } run) throw new ConflictException("no drill runs.");
+                if (state.Run is not { Phase: DrillPhase.Running or DrillPhase.Restoring } run)
+                    throw new ConflictException("no drill runs.");
                 wasAborted ??= run.AbortedBy is not null;
                 if (run.AbortedBy is null) return state with { Run = run with { AbortedBy = actor } };
                 return mayGiveUp && wasAborted.Value && run.Phase == DrillPhase.Restoring
@@ -248,7 +251,8 @@ internal sealed partial class DrillDesk(
     private IReadOnlyList<DrillGateway> Gateways() =>
     [
         new(_name, settings.Sites.Home.Value, address.Url),
-        .. exchange.Peers.Where(p => p is { Reachable: true, Report: not null }).Select(p => new DrillGateway(p.Report!.Name, p.Report.Site, p.Url)),
+        .. exchange.Peers.Where(p => p is { Reachable: true, Report: not null })
+            .Select(p => new DrillGateway(p.Report!.Name, p.Report.Site, p.Url)),
     ];
 
     [LoggerMessage(1, LogLevel.Information, "drill {Drill} ({Id}) begins, for {By}")]

@@ -202,7 +202,8 @@ internal sealed class DrillExecution(
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(soon.Token, stop.Token);
                 await journal.SaveAsync(run => run with { Phase = DrillPhase.Restoring }, either.Token);
             }
-            catch (Exception error) when (error is ArbiterUnreachableException || (error is OperationCanceledException && !stop.IsCancellationRequested))
+            catch (Exception error)
+                when (error is ArbiterUnreachableException || (error is OperationCanceledException && !stop.IsCancellationRequested))
             {
                 // Restore anyway; a later heartbeat records it.
             }
@@ -260,7 +261,11 @@ internal sealed class DrillExecution(
         {
             if (journal.TakenOver.IsCancellationRequested || leaving.IsCancellationRequested) return null;
             Fail($"the data could not be checked: {error.Message}");
-            return report with { Outcome = report.Outcome == DrillOutcome.Aborted ? DrillOutcome.Aborted : DrillOutcome.Failed, Why = _failure, Events = journal.Events, EndedAt = time.GetUtcNow() };
+            return report with
+            {
+                Outcome = report.Outcome == DrillOutcome.Aborted ? DrillOutcome.Aborted : DrillOutcome.Failed, Why = _failure,
+                Events = journal.Events, EndedAt = time.GetUtcNow()
+            };
         }
     }
 
@@ -303,7 +308,8 @@ internal sealed class DrillExecution(
         var last = "";
         while (await missing() is { } instead)
         {
-            if (time.GetElapsedTime(began) > within) throw new DrillFailedException($"waited {within.TotalSeconds:0} s for {what}: {instead}");
+            if (time.GetElapsedTime(began) > within)
+                throw new DrillFailedException($"waited {within.TotalSeconds:0} s for {what}: {instead}");
             if (instead != last && last.Length > 0 && instead.Length > 0) journal.Note(DrillEventKind.Seen, instead);
             last = instead;
             await Task.Delay(Look, time, stop);
@@ -327,7 +333,8 @@ internal sealed class DrillExecution(
             try
             {
                 var groups = await hands.GroupsAsync(over);
-                var owned = string.Join(", ", groups.OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => $"site {g.Key} owns {g.Value.Length} groups"));
+                var owned = string.Join(
+                    ", ", groups.OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => $"site {g.Key} owns {g.Value.Length} groups"));
                 if (owned != owners && owners.Length > 0 && owned.Length > 0) journal.Note(DrillEventKind.Seen, owned);
                 if (owned.Length > 0) owners = owned;
             }
@@ -342,12 +349,14 @@ internal sealed class DrillExecution(
 
             if (time.GetElapsedTime(began) > plan.Longest) journal.Abort($"it took longer than {plan.Longest}");
             if (plan.MostFailed is { } most && time.GetElapsedTime(began) > Window
-                && load.FailedPercent(time.GetTimestamp() - (long)(Window.TotalSeconds * time.TimestampFrequency)) is { } failed && failed > most)
+                && load.FailedPercent(time.GetTimestamp() - (long)(Window.TotalSeconds * time.TimestampFrequency)) is { } failed
+                && failed > most)
                 journal.Abort($"{failed:0} % of the calls failed within {Window.TotalSeconds:0} s; {most:0} % are allowed");
         }
     }
 
-    private string Health() => string.Join(", ", traffic.Snapshot.Sites.Select(s => $"site {s.Site} is {s.Health.ToString().ToLowerInvariant()}"));
+    private string Health() =>
+        string.Join(", ", traffic.Snapshot.Sites.Select(s => $"site {s.Site} is {s.Health.ToString().ToLowerInvariant()}"));
 
     private void Fail(string why)
     {

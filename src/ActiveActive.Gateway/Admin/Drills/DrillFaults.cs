@@ -20,7 +20,8 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
     private static readonly TimeSpan Usual = TimeSpan.FromSeconds(30);
 
     /// <summary>A step as written, for a drill that injects no faults.</summary>
-    public static DrillFault AsWritten(FaultStep step) => new(step.Kind, step.Target, (step.Time ?? Usual).TotalSeconds, step.Delay?.TotalMilliseconds);
+    public static DrillFault AsWritten(FaultStep step) =>
+        new(step.Kind, step.Target, (step.Time ?? Usual).TotalSeconds, step.Delay?.TotalMilliseconds);
 
     /// <summary>Resolves a step: a part of a site becomes the matching process in the local world.</summary>
     /// <exception cref="InvalidRequestException">There is no such thing.</exception>
@@ -114,7 +115,8 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
     {
         stop.ThrowIfCancellationRequested();
         if (!FaultWords.Are(fault))
-            throw new ConflictException("the record of the drill names a fault that no drill can have: somebody else wrote it. Nothing was started.");
+            throw new ConflictException(
+                "the record of the drill names a fault that no drill can have: somebody else wrote it. Nothing was started.");
         using var deadline = new CancellationTokenSource(Patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
         string[] arguments = [what, fault.Kind, fault.Target, fault.Seconds.ToString("0.###", CultureInfo.InvariantCulture)];
@@ -135,7 +137,8 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
                 // Child processes it left behind may keep them open.
                 await Task.WhenAny(listening, Task.Delay(LastWords, time, either.Token));
                 if (process.ExitCode != 0)
-                    throw new ConflictException($"'{program} {string.Join(' ', arguments)}' ended with exit code {process.ExitCode}: {Text(said)}");
+                    throw new ConflictException(
+                        $"'{program} {string.Join(' ', arguments)}' ended with exit code {process.ExitCode}: {Text(said)}");
             }
             catch (OperationCanceledException)
             {
@@ -143,7 +146,8 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
                 {
                     process.Kill(entireProcessTree: true);
                 }
-                catch (Exception error) when (error is AggregateException or InvalidOperationException or System.ComponentModel.Win32Exception)
+                catch (Exception error)
+                    when (error is AggregateException or InvalidOperationException or System.ComponentModel.Win32Exception)
                 {
                     // It belongs to somebody else, or has just ended.
                 }
@@ -153,7 +157,8 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new OutcomeUnknownException($"'{program} {string.Join(' ', arguments)}' has not ended within {Patience.TotalSeconds:0} s.");
+            throw new OutcomeUnknownException(
+                $"'{program} {string.Join(' ', arguments)}' has not ended within {Patience.TotalSeconds:0} s.");
         }
         catch (System.ComponentModel.Win32Exception error)
         {

@@ -50,8 +50,8 @@ internal sealed class DrillHands(
     {
         var shift = new TrafficShift
         {
-            Id = $"{drill}-{Guid.NewGuid().ToString("N")[..4]}", To = step.To, Steps = [.. step.Shares], Every = step.Every, MovesGroups = step.WithGroups,
-            Limits = step.Limits, Since = time.GetUtcNow(),
+            Id = $"{drill}-{Guid.NewGuid().ToString("N")[..4]}", To = step.To, Steps = [.. step.Shares], Every = step.Every,
+            MovesGroups = step.WithGroups, Limits = step.Limits, Since = time.GetUtcNow(),
         };
         await ShiftEndpoints.BeginAsync($"drill:{drill}", new ShiftRequest(shift, IsForced: false), policies, clusters, stop);
         while (true)
@@ -74,7 +74,8 @@ internal sealed class DrillHands(
         var moves = await ownership.MoveAsync(groups, to, stop);
         if (moves.Items.FirstOrDefault(m => !m.Moved) is { } stayed)
             throw new ConflictException(
-                $"{moves.Items.Count(m => !m.Moved)} groups were not handed over to site {to}; group {stayed.Group}: {stayed.Detail?.TrimEnd('.')}.");
+                $"{moves.Items.Count(m => !m.Moved)} groups were not handed over to site {to}; "
+                + $"group {stayed.Group}: {stayed.Detail?.TrimEnd('.')}.");
     }
 
     /// <summary>
@@ -134,7 +135,8 @@ internal sealed class DrillHands(
         if (run.Groups is not { } before) return;
         var now = await GroupsAsync(stop);
         foreach (var (site, groups) in before)
-            if (groups.Except(now.GetValueOrDefault(site, [])).ToArray() is { Length: > 0 } gone) await MoveAsync(gone, SiteId.Parse(site), stop);
+            if (groups.Except(now.GetValueOrDefault(site, [])).ToArray() is { Length: > 0 } gone)
+                await MoveAsync(gone, SiteId.Parse(site), stop);
     }
 
     private async Task GiveTrafficBackAsync(DrillRun run, CancellationToken stop)

@@ -81,7 +81,8 @@ internal sealed class DrillJournal : IAsyncDisposable
         {
             if (_events.Count >= MostEvents) return;
             _events.Add(new DrillEvent(
-                Math.Round(_time.GetElapsedTime(_began).TotalSeconds, 1), kind, text.Length > LongestText ? $"{text[..LongestText]}…" : text));
+                Math.Round(_time.GetElapsedTime(_began).TotalSeconds, 1), kind,
+                text.Length > LongestText ? $"{text[..LongestText]}…" : text));
             _run = _run with { Events = [.. _events.TakeLast(ShownEvents)] };
         }
     }

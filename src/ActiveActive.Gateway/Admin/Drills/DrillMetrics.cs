@@ -18,8 +18,10 @@ internal sealed class DrillMetrics
         foreach (var outcome in Enum.GetValues<DrillOutcome>()) _runs.Expect(Tag(outcome));
         _runs.Expect(Practice);
         meter.CreateObservableGauge(
-            "activeactive.drill.running", () => Running(board.Running), "{drill}", "1 for the running drill, once it has injected a fault.");
-        _pause = meter.CreateGauge<double>("activeactive.drill.pause", "s", "Longest time without an acknowledged write in the last drill of each name.");
+            "activeactive.drill.running", () => Running(board.Running), "{drill}",
+            "1 for the running drill, once it has injected a fault.");
+        _pause = meter.CreateGauge<double>(
+            "activeactive.drill.pause", "s", "Longest time without an acknowledged write in the last drill of each name.");
     }
 
     /// <summary>A drill is over.</summary>
@@ -27,7 +29,8 @@ internal sealed class DrillMetrics
     {
         _runs.Add(1, report.IsPractice ? Practice : Tag(report.Outcome));
         if (report.IsPractice) return;
-        var pauses = report.Figures.Where(f => f.Name.StartsWith(DrillJudge.Pause, StringComparison.Ordinal)).Select(f => f.Value).ToArray();
+        var pauses = report.Figures.Where(f => f.Name.StartsWith(DrillJudge.Pause, StringComparison.Ordinal))
+            .Select(f => f.Value).ToArray();
         if (pauses.Length > 0) _pause.Record(pauses.Max(), new KeyValuePair<string, object?>("drill", report.Drill));
     }
 

@@ -59,8 +59,8 @@ internal sealed record DrillSettings(string? FaultCommand, string? Folder, IRead
             var key = $"Drills:Schedule:{name}";
             problems.Require(drill.Drill.Length > 0, $"{key}:Drill", drill.Drill, "name a drill; 'client drill list' shows them.");
             problems.Require(
-                drill.Site.Length == 0 || sites is null || (SiteId.TryParse(drill.Site, out var site) && sites.Contains(site)), $"{key}:Site",
-                drill.Site, $"must be one of {sites}.");
+                drill.Site.Length == 0 || sites is null || (SiteId.TryParse(drill.Site, out var site) && sites.Contains(site)),
+                $"{key}:Site", drill.Site, $"must be one of {sites}.");
             if (problems.Require(
                 CronExpression.TryParse(drill.Cron, out var cron), $"{key}:Cron", drill.Cron,
                 "five fields: minute, hour, day of the month, month, day of the week; '0 3 * * 2' is Tuesday, 3:00 UTC."))

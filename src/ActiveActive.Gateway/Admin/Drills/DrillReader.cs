@@ -34,7 +34,9 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
         {
             Name = NameOf(fields),
             About = fields.Has("about") ? Text(fields, "about") : "",
-            Objectives = fields.Any("objectives") is { } objectives ? Object(objectives, "objectives", ReadObjectives) : new DrillObjectives(),
+            Objectives = fields.Any("objectives") is { } objectives
+                ? Object(objectives, "objectives", ReadObjectives)
+                : new DrillObjectives(),
             Longest = Time(fields, "longest", TimeSpan.FromSeconds(10), LongestStep) ?? usual.Longest,
             MostFailed = fields.OptionalNumber("mostFailedPercent", 0, 100),
             Steps = ReadSteps(fields),
@@ -48,7 +50,8 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
         ? name : throw new InvalidRequestException("name", $"a name has 1 to {LongestName} letters, digits, '-' and '_'.");
 
     private static DrillObjectives ReadObjectives(JsonFields fields) => new(
-        Time(fields, "longestPause", TimeSpan.FromMilliseconds(1), LongestStep), Time(fields, "wholeAgain", TimeSpan.FromSeconds(1), LongestStep),
+        Time(fields, "longestPause", TimeSpan.FromMilliseconds(1), LongestStep),
+        Time(fields, "wholeAgain", TimeSpan.FromSeconds(1), LongestStep),
         fields.OptionalNumber("failedPercent", 0, 100));
 
     private DrillStep[] ReadSteps(JsonFields fields)
@@ -100,7 +103,8 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
             throw new InvalidRequestException("fault", "a fault is a word such as kill, pause or cut.");
         if (!FaultWords.Target.IsMatch(target))
             throw new InvalidRequestException(
-                "target", "a target is the name of a process, or as site:a, silo:a, store:a or link:a-b: letters, digits, and . : / @ = , + - _");
+                "target",
+                "a target is the name of a process, or as site:a, silo:a, store:a or link:a-b: letters, digits, and . : / @ = , + - _");
         if (target.StartsWith("site:", StringComparison.Ordinal)
             && !(SiteId.TryParse(target["site:".Length..], out var lost) && sites.Contains(lost)))
             throw new InvalidRequestException("target", $"there is no such site; the sites are {sites}.");
@@ -113,8 +117,10 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
     private static int[] ReadShares(JsonElement? value)
     {
         if (value is null) return [100];
-        if (value is not { ValueKind: JsonValueKind.Array } shares || shares.GetArrayLength() is 0 or > ActiveActive.Traffic.TrafficShift.MaxSteps
-            || !shares.EnumerateArray().All(s => s.ValueKind == JsonValueKind.Number && s.TryGetInt32(out var share) && share is >= 0 and <= 100))
+        if (value is not { ValueKind: JsonValueKind.Array } shares
+            || shares.GetArrayLength() is 0 or > ActiveActive.Traffic.TrafficShift.MaxSteps
+            || !shares.EnumerateArray().All(s => s.ValueKind == JsonValueKind.Number
+                && s.TryGetInt32(out var share) && share is >= 0 and <= 100))
             throw new InvalidRequestException("share", "share is an array of percentages, one a step: [10, 50, 100].");
         return [.. shares.EnumerateArray().Select(s => s.GetInt32())];
     }
@@ -135,7 +141,8 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
         return fields.Any(name) is { ValueKind: JsonValueKind.String } text && Duration.TryParse(text.GetString(), out var time)
             && time >= least && time <= most
             ? time : throw new InvalidRequestException(
-                name, $"{name} is a time with its unit, such as 30s or 5m, from {DurationText.Write(least)} to {DurationText.Write(most)}.");
+                name,
+                $"{name} is a time with its unit, such as 30s or 5m, from {DurationText.Write(least)} to {DurationText.Write(most)}.");
     }
 
     private string Text(JsonFields fields, string name)

@@ -102,7 +102,8 @@ internal sealed record DrillFault(string Kind, string Target, double Seconds, do
 /// <param name="Problems">Files of the installation's own drills that cannot be read, and why.</param>
 /// <param name="Unknown">Why the drill state is unknown, so that none can start; null if it is known.</param>
 internal sealed record DrillListing(
-    DrillRun? Run, IReadOnlyList<ListedDrill> Drills, IReadOnlyList<DrillReport> Reports, IReadOnlyList<string> Problems, string? Unknown = null);
+    DrillRun? Run, IReadOnlyList<ListedDrill> Drills, IReadOnlyList<DrillReport> Reports, IReadOnlyList<string> Problems,
+    string? Unknown = null);
 
 /// <summary>A drill available by name.</summary>
 /// <param name="Name">Its name.</param>

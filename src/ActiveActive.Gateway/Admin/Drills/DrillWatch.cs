@@ -66,14 +66,17 @@ internal sealed partial class DrillWatch(
                 return;
             }
 
-            journal.Note(DrillEventKind.Trouble, $"{run.Gateway}, which ran the drill, is gone at step {run.Step}; {_name} puts everything back");
+            journal.Note(
+                DrillEventKind.Trouble, $"{run.Gateway}, which ran the drill, is gone at step {run.Step}; {_name} puts everything back");
             // By the check phase it was already restored or given up, and somebody may have moved things since.
             var left = run.Phase == DrillPhase.Checking ? null : await TakeBackAsync(state.Run!, journal, stop);
             await desk.FinishAsync(new DrillReport
             {
                 Id = run.Id, Drill = run.Drill, About = run.About, By = run.By, Gateway = _name, IsPractice = run.IsPractice,
-                BeganAt = run.BeganAt, EndedAt = time.GetUtcNow(), Outcome = DrillOutcome.Aborted, Events = [.. run.Events, .. journal.Events],
-                Why = $"{run.Gateway}, which ran it, was lost; {_name} put {(left is null ? "everything back" : $"back what it could: {left}")}. "
+                BeganAt = run.BeganAt, EndedAt = time.GetUtcNow(), Outcome = DrillOutcome.Aborted,
+                Events = [.. run.Events, .. journal.Events],
+                Why = $"{run.Gateway}, which ran it, was lost; "
+                    + $"{_name} put {(left is null ? "everything back" : $"back what it could: {left}")}. "
                     + "What it had recorded was lost with it.",
             }, journal, stop);
         }
@@ -119,7 +122,8 @@ internal sealed partial class DrillWatch(
             try
             {
                 var asked = new DrillRequest(
-                    library.Find(drill.Drill), drill.Site is { } site ? SiteId.Parse(site) : null, drill.IsPractice, IsForced: false, (drill.Name, at));
+                    library.Find(drill.Drill), drill.Site is { } site ? SiteId.Parse(site) : null, drill.IsPractice, IsForced: false,
+                    (drill.Name, at));
                 var (plan, made) = await desk.CheckAsync(asked, stop);
                 if (desk.Elsewhere(plan, made, drill.IsPractice) is not null) continue; // the next gateway begins it
                 if (state.Run is { Phase: not DrillPhase.Over } other) throw new ConflictException($"the drill {other.Drill} ran");
@@ -132,8 +136,9 @@ internal sealed partial class DrillWatch(
                 await board.ChangeAsync(there => there with { Scheduled = DrillDesk.Dealt(there, (drill.Name, at)) }, stop);
                 await board.AddAsync(new DrillReport
                 {
-                    Id = Guid.NewGuid().ToString("N")[..8], Drill = drill.Drill, By = $"schedule:{drill.Name}", Gateway = _name, BeganAt = now,
-                    EndedAt = now, IsPractice = drill.IsPractice, Outcome = DrillOutcome.Aborted, Why = $"it did not begin: {refused.Message}",
+                    Id = Guid.NewGuid().ToString("N")[..8], Drill = drill.Drill, By = $"schedule:{drill.Name}", Gateway = _name,
+                    BeganAt = now, EndedAt = now, IsPractice = drill.IsPractice, Outcome = DrillOutcome.Aborted,
+                    Why = $"it did not begin: {refused.Message}",
                 }, stop);
                 LogNotBegun(drill.Drill, drill.Name, refused.Message);
             }
