@@ -82,8 +82,10 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
 };
 
 var root = new RootCommand(
-    "Benchmarks: ratios against a baseline measured in the same run.") { pairs, slice, quick, callers, inFlight, overAmqp, rate, siloSettings, seed,
-    folder, minutes };
+    "Benchmarks: ratios against a baseline measured in the same run.")
+{
+    pairs, slice, quick, callers, inFlight, overAmqp, rate, siloSettings, seed, folder, minutes
+};
 foreach (var benchmark in benchmarks)
 {
     var command = new Command(benchmark.Name, benchmark.What);

@@ -1,7 +1,8 @@
 using ActiveActive.Crdts;
 using ActiveActive.Replication;
 using Orleans.Concurrency;
-using Record = ActiveActive.Crdts.LastWriterWinsRecord<long, ActiveActive.Crdts.Int64Codec, System.ReadOnlyMemory<byte>, ActiveActive.Crdts.BytesCodec>;
+using Record = ActiveActive.Crdts.LastWriterWinsRecord<
+    long, ActiveActive.Crdts.Int64Codec, System.ReadOnlyMemory<byte>, ActiveActive.Crdts.BytesCodec>;
 
 namespace ActiveActive.Benchmarks.Replicated;
 

@@ -55,7 +55,9 @@ internal static class ReplicatedWriteBenchmark
                 line => progress($"{inFlight} in flight, {line}"));
             results.AddRange(compared);
             foreach (var comparison in compared)
-                progress($"{comparison.Name}: {string.Join(", ", Names.Zip(comparison.CpuOfProcesses, (process, cpu) => string.Create(CultureInfo.InvariantCulture, $"{process} {cpu.Here:0.0} / {cpu.Baseline:0.0} µs")))}");
+                progress($"{comparison.Name}: "
+                    + $"{string.Join(", ", Names.Zip(comparison.CpuOfProcesses, (process, cpu) =>
+                        string.Create(CultureInfo.InvariantCulture, $"{process} {cpu.Here:0.0} / {cpu.Baseline:0.0} µs")))}");
             if (inFlight != 64) continue;
             results.Add(compared[2].OfCpu(
                 "B2 processor time of a plain / replicated write, all processes, nothing held back", 1 / 3.0, 1 / 2.3));

@@ -59,8 +59,9 @@ internal sealed class StrongSite : IAsyncDisposable
             });
             silo.AddRedisStrongStore(options => (options.ConnectionString, options.Needed) = (place.Redis, StoreDurability.ProcessDeath));
             silo.AddRedisGrainStorage(ReplicatedSilo.PlainStorage);
-            silo.Services.AddOptions<RedisStorageOptions>(ReplicatedSilo.PlainStorage).Configure<OrleansGrainStorageSerializer>((storage, serializer) =>
-                (storage.ConfigurationOptions, storage.GrainStorageSerializer) = (StoreConnectionString.Parse(place.Redis), serializer));
+            silo.Services.AddOptions<RedisStorageOptions>(ReplicatedSilo.PlainStorage).Configure<OrleansGrainStorageSerializer>(
+                (storage, serializer) => (storage.ConfigurationOptions, storage.GrainStorageSerializer) =
+                    (StoreConnectionString.Parse(place.Redis), serializer));
         });
         builder.Services.AddSingleton<OrleansGrainStorageSerializer>();
         var app = builder.Build();

@@ -84,8 +84,8 @@ internal static class TrafficBenchmark
             ["to"] = "a", ["share"] = new JsonArray(10, 50, 100, 50, 0), ["everySeconds"] = 3, ["force"] = true,
             ["maxMilliseconds"] = 60_000, ["maxLagSeconds"] = 600,
         };
-        var id = (await world.Admin.BeginShiftAsync(shift.ToJsonString(), default)).GetProperty("policy").GetProperty("shift").GetProperty("id")
-            .GetString();
+        var id = (await world.Admin.BeginShiftAsync(shift.ToJsonString(), default))
+            .GetProperty("policy").GetProperty("shift").GetProperty("id").GetString();
         if (kill.Length > 0) await KillAsync(world, kill);
         await UntilAsync("the shift to be done", async () =>
             (await world.Admin.GetTrafficAsync(default)).GetProperty("policy").GetProperty("shift") is var now
@@ -152,7 +152,8 @@ internal static class TrafficBenchmark
         if (!File.Exists(settings)) return "not measured, needs pdns-server";
         const string Port = "local-port=";
         var port = int.Parse(
-            File.ReadLines(settings).Single(l => l.StartsWith(Port, StringComparison.Ordinal))[Port.Length..], CultureInfo.InvariantCulture);
+            File.ReadLines(settings).Single(l => l.StartsWith(Port, StringComparison.Ordinal))[Port.Length..],
+            CultureInfo.InvariantCulture);
         byte[] question = [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4, .. "shop"u8, 4, .. "test"u8, 0, 0, 1, 0, 1];
         var (answers, begun, span) = (0, Stopwatch.GetTimestamp(), TimeSpan.FromSeconds(5));
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(async _ =>

@@ -120,15 +120,18 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
 
             var checkpoint = inbox.Advance(hub, next - 1);
             var incarnation = _inboxIncarnation;
-            silo.Store.Run(() => (Known: silo.Store.Update(incarnation, c => Advance(Park(Owe(c, events.Except(parked)), parked), checkpoint, hub, next - 1)), 0), answer => Go(() =>
-            {
-                if (!answer.Known) _inbox = null;
-                else if (_hub == hub) _next = next;
-            }), _ =>
-            {
-                _inbox = null;
-                Back();
-            });
+            silo.Store.Run(
+                () => (Known: silo.Store.Update(
+                    incarnation, c => Advance(Park(Owe(c, events.Except(parked)), parked), checkpoint, hub, next - 1)), 0),
+                answer => Go(() =>
+                {
+                    if (!answer.Known) _inbox = null;
+                    else if (_hub == hub) _next = next;
+                }), _ =>
+                {
+                    _inbox = null;
+                    Back();
+                });
         }
     }
 

@@ -71,21 +71,23 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
 
     /// <summary>Digests ignore tombstones, so fetch them separately: otherwise an older event could bring removed data back.</summary>
     private void ReceiveTombstones(Turn turn, Action done) => turn.Call(
-        () => There.Content.Graves.Keys.Order(StringComparer.Ordinal).Select(key => (key, There.Content.Grains.GetValueOrDefault(key))).ToArray(), graves =>
-    {
-        Merge(0);
-
-        void Merge(int at)
+        () => There.Content.Graves.Keys.Order(StringComparer.Ordinal)
+            .Select(key => (key, There.Content.Grains.GetValueOrDefault(key))).ToArray(),
+        graves =>
         {
-            if (at == graves.Length) done();
-            else if (graves[at].Item2 is not { } state) Merge(at + 1);
-            else Simulation.Merge(silo, graves[at].key, Causal<Basket>.Decode(state.State), (outcome, farFuture) =>
+            Merge(0);
+
+            void Merge(int at)
             {
-                if (farFuture || outcome is ChangeOutcome.Applied or ChangeOutcome.AlreadyApplied) Merge(at + 1);
-                else turn.BreakOff();
-            }, turn.Incarnation);
-        }
-    }, goOn: false);
+                if (at == graves.Length) done();
+                else if (graves[at].Item2 is not { } state) Merge(at + 1);
+                else Simulation.Merge(silo, graves[at].key, Causal<Basket>.Decode(state.State), (outcome, farFuture) =>
+                {
+                    if (farFuture || outcome is ChangeOutcome.Applied or ChangeOutcome.AlreadyApplied) Merge(at + 1);
+                    else turn.BreakOff();
+                }, turn.Incarnation);
+            }
+        }, goOn: false);
 
     private void Go(Turn turn)
     {
@@ -172,28 +174,28 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
         });
     }
 
-    private void Pull(
-        Turn turn, IReadOnlyList<string> grains) => turn.Call(() => grains.Select(g => There.Content.Grains.GetValueOrDefault(g)).ToArray(), states =>
-    {
-        var merged = new PullOutcome[states.Length];
-        var open = states.Length;
-        for (var i = 0; i < states.Length; i++)
+    private void Pull(Turn turn, IReadOnlyList<string> grains) => turn.Call(
+        () => grains.Select(g => There.Content.Grains.GetValueOrDefault(g)).ToArray(), states =>
         {
-            var at = i;
-            if (states[i] is not { } state) Finish(at, true);
-            else if (Simulation.Options.Mutant == ReplicatedMutant.RepairReplaces) Finish(at, silo.Store.Replace(grains[at], state));
-            else Simulation.Merge(
-                silo, grains[at], Causal<Basket>.Decode(state.State), (
-                    outcome, farFuture) => Finish(at, !farFuture && outcome is ChangeOutcome.Applied or ChangeOutcome.AlreadyApplied),
-                    turn.Incarnation);
-        }
+            var merged = new PullOutcome[states.Length];
+            var open = states.Length;
+            for (var i = 0; i < states.Length; i++)
+            {
+                var at = i;
+                if (states[i] is not { } state) Finish(at, true);
+                else if (Simulation.Options.Mutant == ReplicatedMutant.RepairReplaces) Finish(at, silo.Store.Replace(grains[at], state));
+                else Simulation.Merge(
+                    silo, grains[at], Causal<Basket>.Decode(state.State), (
+                        outcome, farFuture) => Finish(at, !farFuture && outcome is ChangeOutcome.Applied or ChangeOutcome.AlreadyApplied),
+                        turn.Incarnation);
+            }
 
-        void Finish(int at, bool isMerged)
-        {
-            merged[at] = isMerged ? PullOutcome.Merged : PullOutcome.NotYet;
-            if (--open == 0) turn.Next(() => turn.Comparison.OnPulled(merged));
-        }
-    }, goOn: false);
+            void Finish(int at, bool isMerged)
+            {
+                merged[at] = isMerged ? PullOutcome.Merged : PullOutcome.NotYet;
+                if (--open == 0) turn.Next(() => turn.Comparison.OnPulled(merged));
+            }
+        }, goOn: false);
 
     /// <summary>One comparison under way.</summary>
     private sealed class Turn(

@@ -15,11 +15,15 @@ internal sealed class SiloLog : ILoggerProvider
     {
         public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= (name.StartsWith("ActiveActive", StringComparison.Ordinal) ? LogLevel.Information : LogLevel.Warning);
+        public bool IsEnabled(LogLevel logLevel) =>
+            logLevel >= (name.StartsWith("ActiveActive", StringComparison.Ordinal) ? LogLevel.Information : LogLevel.Warning);
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (IsEnabled(logLevel)) Console.Out.WriteLine($"{TimeProvider.System.GetUtcNow():mm:ss.fff} {logLevel} {name}: {formatter(state, exception)} {exception?.Message}");
+            if (IsEnabled(logLevel))
+                Console.Out.WriteLine($"{TimeProvider.System.GetUtcNow():mm:ss.fff} {logLevel} {name}: "
+                    + $"{formatter(state, exception)} {exception?.Message}");
         }
     }
 }

@@ -10,9 +10,13 @@ internal static class SitesCommand
     {
         var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: 60);
         var trace = new Option<bool>("--trace") { Description = "Print what breaks, and what the silos log." };
-        var command = new Command("sites", "Whole silos of two sites in memory, with both kinds of state.") { seed, schedules, seconds, trace };
+        var command = new Command("sites", "Whole silos of two sites in memory, with both kinds of state.")
+        {
+            seed, schedules, seconds, trace
+        };
         command.SetAction((result, cancellationToken) => RunAsync(
-            result.GetValue(seed), result.GetValue(schedules), TimeSpan.FromSeconds(result.GetValue(seconds)), result.GetValue(trace), cancellationToken));
+            result.GetValue(seed), result.GetValue(schedules), TimeSpan.FromSeconds(result.GetValue(seconds)), result.GetValue(trace),
+            cancellationToken));
         return command;
     }
 
@@ -23,14 +27,16 @@ internal static class SitesCommand
         while (count < schedules && watch.Elapsed < time)
         {
             var result = await SitesSimulation.RunAsync(
-                seed + count, isTraced ? step => Console.Out.WriteLine($"{watch.Elapsed.TotalSeconds,7:f1} {step}") : null, cancellationToken);
+                seed + count, isTraced ? step => Console.Out.WriteLine($"{watch.Elapsed.TotalSeconds,7:f1} {step}") : null,
+                cancellationToken);
             (count, calls, failed) = (count + 1, calls + result.Calls, failed + result.Failed);
             if (result.Violation is null) continue;
             Console.Out.WriteLine($"seed {result.Seed}: {result.Violation}");
             return 1;
         }
 
-        Console.Out.WriteLine($"{count} schedules in {watch.Elapsed.TotalSeconds:f1} s: {calls} calls answered, {failed} failed; every promise held.");
+        Console.Out.WriteLine(
+            $"{count} schedules in {watch.Elapsed.TotalSeconds:f1} s: {calls} calls answered, {failed} failed; every promise held.");
         return count == 0 ? 1 : 0;
     }
 }

@@ -34,7 +34,8 @@ internal static class SitesSchedule
     {
         var random = new Random(seed);
         return [.. Enumerable.Range(0, 12).Select(_ =>
-            new SitesStep((SitesFault)random.Next((int)SitesFault.LoseStore + 1), random.Next(2) == 0, random.NextDouble(), random.Next(10, 60)))];
+            new SitesStep(
+                (SitesFault)random.Next((int)SitesFault.LoseStore + 1), random.Next(2) == 0, random.NextDouble(), random.Next(10, 60)))];
     }
 
     /// <summary>Injects the fault. One site always runs, and a store with the only copy of something is never lost.</summary>

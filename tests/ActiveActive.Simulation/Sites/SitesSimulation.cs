@@ -40,7 +40,8 @@ public sealed class SitesSimulation : IDisposable
     {
         using var log = trace is null ? null : new SiloLog();
         await using var sites = await TwoSites.StartAsync(
-            options: new TwoSitesOptions { Seed = seed, Settings = { ["Strong:Groups"] = "8" }, Log = log }, cancellationToken: cancellationToken);
+            options: new TwoSitesOptions { Seed = seed, Settings = { ["Strong:Groups"] = "8" }, Log = log },
+            cancellationToken: cancellationToken);
         using var simulation = new SitesSimulation(sites, seed);
         return await simulation.RunAsync(trace, cancellationToken);
     }
@@ -50,7 +51,8 @@ public sealed class SitesSimulation : IDisposable
     private async Task<SitesResult> RunAsync(Action<string>? trace, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] callers = [.. Enumerable.Range(0, 2 * CallersOfASite).Select(caller => Task.Run(() => CallAsync(caller, ending.Token), cancellationToken))];
+        Task[] callers = [.. Enumerable.Range(0, 2 * CallersOfASite)
+            .Select(caller => Task.Run(() => CallAsync(caller, ending.Token), cancellationToken))];
         foreach (var step in SitesSchedule.Of(_seed))
         {
             trace?.Invoke($"{step}");

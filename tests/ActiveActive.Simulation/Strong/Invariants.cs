@@ -6,7 +6,8 @@ namespace ActiveActive.Simulation.Strong;
 /// <summary>
 /// What must hold after every step, seen from above with true time and all stores open. I1: one nonce per epoch. I2: epochs never fall at a
 /// store, and its states are never ahead of its log. I3: an acknowledged write is in every store of the recorded set. I4: holders come from
-/// the set. I5: no acknowledgement without the recorded set (I3 at the instant of acknowledging). I8: one reader per group. I10: take-overs as said.
+/// the set. I5: no acknowledgement without the recorded set (I3 at the instant of acknowledging). I8: one reader per group. I10: take-overs
+/// as said.
 /// </summary>
 internal sealed class Invariants(StrongSimulation simulation)
 {
@@ -64,7 +65,8 @@ internal sealed class Invariants(StrongSimulation simulation)
         var before = simulation.Arbiter.Register.Read(write.Key);
         if (before.Revision != write.Expected || OwnershipRecords.DecodeGroup(write.Value.Span).Holder != silo) return;
         var holder = OwnershipRecords.DecodeGroup(before.Value.Span).Holder;
-        Require(holder is null || holder.Site == silo.Site, $"I10 {group}: {silo} takes it from {holder}, and nobody said that its site is lost");
+        Require(holder is null || holder.Site == silo.Site,
+            $"I10 {group}: {silo} takes it from {holder}, and nobody said that its site is lost");
     }
 
     /// <summary>A store has done something to a group.</summary>

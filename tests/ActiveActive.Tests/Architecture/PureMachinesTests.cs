@@ -31,6 +31,7 @@ public sealed partial class PureMachinesTests
         source.Split('\n').Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal) && Impure().IsMatch(line))
         .Select(l => l.Trim());
 
-    [GeneratedRegex(@"\b(await|async|Task|Thread|Timer|TimeProvider|Stopwatch|ILogger|HttpClient|Socket|FileStream)\b|^using (Orleans|Microsoft|System\.(IO(?!\.Hashing)|Net|Threading))\b")]
+    [GeneratedRegex(@"\b(await|async|Task|Thread|Timer|TimeProvider|Stopwatch|ILogger|HttpClient|Socket|FileStream)\b"
+        + @"|^using (Orleans|Microsoft|System\.(IO(?!\.Hashing)|Net|Threading))\b")]
     private static partial Regex Impure();
 }

@@ -10,7 +10,8 @@ public sealed class DoctorCommandTests : ClientTests
     {
         await using var admin = await StubAdmin.StartAsync();
         Publish(admin);
-        admin.Findings = """[{"what":"store-b is down","since":"2026-12-21T00:00:00Z","remedy":"start it again","follows":["site b does not serve"]}]""";
+        admin.Findings =
+            """[{"what":"store-b is down","since":"2026-12-21T00:00:00Z","remedy":"start it again","follows":["site b does not serve"]}]""";
 
         var (code, text, _) = await RunAsync("doctor", "--world", Folder);
         var (_, json, _) = await RunAsync("doctor", "--world", Folder, "--json");

@@ -4,7 +4,9 @@ using ActiveActive.Tests.Gateway;
 
 namespace ActiveActive.Tests.Client;
 
-/// <summary><c>client drill</c> and <c>client traffic shift</c> where something is not as they would like it, against a real gateway.</summary>
+/// <summary>
+/// <c>client drill</c> and <c>client traffic shift</c> where something is not as they would like it, against a real gateway.
+/// </summary>
 public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
 {
     [Fact]
@@ -28,7 +30,8 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
     [Fact]
     public async Task Check_AFileThatCanWork_SaysItsStepsAndBeginsNothing()
     {
-        var file = Write("""{ "name": "mine", "steps": [ { "wait": "90s" }, { "shift": "{other}", "maxLatency": "2s", "maxLag": "1m" } ] }""");
+        var file = Write(
+            """{ "name": "mine", "steps": [ { "wait": "90s" }, { "shift": "{other}", "maxLatency": "2s", "maxLag": "1m" } ] }""");
 
         var text = await OkAsync(["drill", "check", file, "--site", "b", .. At()]);
 
@@ -41,9 +44,11 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
     [InlineData("check", """{ "name": "x", "steps": [ { "wiat": "1s" } ] }""", "Did you mean wait instead of 'wiat'?")]
     [InlineData("check", """{ "name": "x", "step": [] }""", "Did you mean steps instead of 'step'?")]
     [InlineData("check", """{ "nmae": "x" }""", "name is missing. Did you mean name instead of 'nmae'?")]
-    [InlineData("check", """{ "name": "x", "steps": [ { "until": "whole", "witin": "1m" } ] }""", "steps[0].witin: unknown member. Did you mean within?")]
+    [InlineData("check", """{ "name": "x", "steps": [ { "until": "whole", "witin": "1m" } ] }""",
+        "steps[0].witin: unknown member. Did you mean within?")]
     [InlineData("check", """{ "name": "x", "steps": [ { "wait": 30 } ] }""", "such as 30s or 5m, from 0s to 4h.")]
-    [InlineData("check", """{ "name": "x", "steps": [ { "fault": "kill", "target": "a-1" } ] }""", "steps[0].target: faults cannot be injected here")]
+    [InlineData("check", """{ "name": "x", "steps": [ { "fault": "kill", "target": "a-1" } ] }""",
+        "steps[0].target: faults cannot be injected here")]
     public async Task File_ThatCannotWork_IsRefusedInItsOwnWords(string command, string drill, string expected) => Assert.Contains(
         expected, await FailAsync(ClientProgram.Failed, ["drill", command, Write(drill), .. At()]), StringComparison.Ordinal);
 
@@ -66,7 +71,8 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
 
         Assert.Contains("site-loss", text, StringComparison.Ordinal);
         Assert.Contains("arbiter, which is unreachable", text, StringComparison.Ordinal);
-        Assert.Contains("arbiter, which is unreachable", await FailAsync(ClientProgram.Failed, ["drill", "watch", .. At()]), StringComparison.Ordinal);
+        Assert.Contains(
+            "arbiter, which is unreachable", await FailAsync(ClientProgram.Failed, ["drill", "watch", .. At()]), StringComparison.Ordinal);
     }
 
     /// <summary>A gateway that has just come back knows of no shift, or of one before, and says nothing of how this one goes.</summary>
@@ -74,9 +80,11 @@ public sealed class DrillCommandTests(ShopGateway shop) : ClientTests
     [InlineData(6, false)]
     [InlineData(7, true)]
     [InlineData(8, true)]
-    public void Watch_OfAShift_GoesByGatewaysThatKnowIt(int counter, bool knows) => Assert.Equal(knows, ShiftCommands.Knows(Traffic(counter), Traffic(7)));
+    public void Watch_OfAShift_GoesByGatewaysThatKnowIt(int counter, bool knows) =>
+        Assert.Equal(knows, ShiftCommands.Knows(Traffic(counter), Traffic(7)));
 
-    private static JsonElement Traffic(int counter) => JsonSerializer.SerializeToElement(new { policy = new { version = new { counter } } });
+    private static JsonElement Traffic(int counter) =>
+        JsonSerializer.SerializeToElement(new { policy = new { version = new { counter } } });
 
     private string Write(string drill)
     {

@@ -31,8 +31,10 @@ public sealed class PolicyFileTests(ShopGateway shop) : ClientTests
     }
 
     [Theory]
-    [InlineData("""{"name":"x","match":{"tenant":"FIRST","grain":"shop.cart"},"site":"b"}""", "rules[1]: rule 'x' never matches: rule 'first'")]
-    [InlineData("""{"name":"x","match":{"grain":"shop.crat"},"site":"b"}""", "rules[1].match.grain: rule 'x' never matches: no silo has a grain type 'shop.crat'. Did you mean shop.cart?")]
+    [InlineData("""{"name":"x","match":{"tenant":"FIRST","grain":"shop.cart"},"site":"b"}""",
+        "rules[1]: rule 'x' never matches: rule 'first'")]
+    [InlineData("""{"name":"x","match":{"grain":"shop.crat"},"site":"b"}""",
+        "rules[1].match.grain: rule 'x' never matches: no silo has a grain type 'shop.crat'. Did you mean shop.cart?")]
     [InlineData("""{"name":"x","match":{"percentTo":null},"site":"b"}""", "rules[1].match.percentTo: rule 'x': percentTo is null")]
     public async Task Rule_ThatCannotBeMeant_IsTakenWithAWarning(string rule, string expected)
     {

@@ -48,20 +48,21 @@ public sealed class LifeSetTests
 
     [Fact]
     public void Decoder_ArbitraryOrDamagedBytes_RefusesOrReadsACanonicalEncoding() =>
-        Gen.Select(Lives, Gen.Select(Gen.Int[0, 1_000], Gen.Byte).Array[0, 4], Gen.Byte.Array[0, 40], Gen.Bool).Sample((lives, damage, noise, isNoise) =>
-        {
-            var bytes = isNoise ? noise : LifeSet.Of(lives).Encode();
-            foreach (var (at, value) in damage)
-                if (bytes.Length > 0) bytes[at % bytes.Length] = value;
-            try
+        Gen.Select(Lives, Gen.Select(Gen.Int[0, 1_000], Gen.Byte).Array[0, 4], Gen.Byte.Array[0, 40], Gen.Bool)
+            .Sample((lives, damage, noise, isNoise) =>
             {
-                Assert.Equal(bytes, LifeSet.Decode(bytes).Encode());
-            }
-            catch (CrdtFormatException)
-            {
-                // Refused, as it should be.
-            }
-        });
+                var bytes = isNoise ? noise : LifeSet.Of(lives).Encode();
+                foreach (var (at, value) in damage)
+                    if (bytes.Length > 0) bytes[at % bytes.Length] = value;
+                try
+                {
+                    Assert.Equal(bytes, LifeSet.Decode(bytes).Encode());
+                }
+                catch (CrdtFormatException)
+                {
+                    // Refused, as it should be.
+                }
+            });
 
     /// <summary>
     /// Collection relies on this: once all writes of a life are removed somewhere, forgetting the life gives the same state as merging the

@@ -33,24 +33,25 @@ public sealed class RemovableCounterTests
     }, iter: 300);
 
     [Fact]
-    public void Deltas_AnyOrderGroupingAndDuplicates_ConvergeToTheMergedStates() => Gen.Select(Moves, Gen.Int[1, 40], Gen.Int).Sample((moves, burst, seed) =>
-    {
-        var deltas = new List<Causal<Lines>>();
-        var sites = Run(moves, burst, deltas);
-        var full = sites[0].Merge(sites[1]).Merge(sites[2]);
-        var random = new Random(seed);
-        var arriving = deltas.Concat(deltas.Where(_ => random.Next(4) == 0)).ToArray();
-        random.Shuffle(arriving);
-
-        var (state, batch) = (Causal<Lines>.Empty, Causal<Lines>.Empty);
-        foreach (var delta in arriving)
+    public void Deltas_AnyOrderGroupingAndDuplicates_ConvergeToTheMergedStates() =>
+        Gen.Select(Moves, Gen.Int[1, 40], Gen.Int).Sample((moves, burst, seed) =>
         {
-            batch = batch.Merge(Causal<Lines>.Decode(delta.Encode()));
-            if (random.Next(3) == 0) (state, batch) = (state.Merge(batch), Causal<Lines>.Empty);
-        }
+            var deltas = new List<Causal<Lines>>();
+            var sites = Run(moves, burst, deltas);
+            var full = sites[0].Merge(sites[1]).Merge(sites[2]);
+            var random = new Random(seed);
+            var arriving = deltas.Concat(deltas.Where(_ => random.Next(4) == 0)).ToArray();
+            random.Shuffle(arriving);
 
-        Assert.Equal(Bytes(full), Bytes(state.Merge(batch)));
-    }, iter: 200);
+            var (state, batch) = (Causal<Lines>.Empty, Causal<Lines>.Empty);
+            foreach (var delta in arriving)
+            {
+                batch = batch.Merge(Causal<Lines>.Decode(delta.Encode()));
+                if (random.Next(3) == 0) (state, batch) = (state.Merge(batch), Causal<Lines>.Empty);
+            }
+
+            Assert.Equal(Bytes(full), Bytes(state.Merge(batch)));
+        }, iter: 200);
 
     /// <summary>
     /// Against a model of additions and the removals that saw them: nothing added unseen by a removal is lost, and nothing removed comes

@@ -51,7 +51,8 @@ internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> S
         Assert.True(code == 0, $"{file}: {error}");
         using var document = JsonDocument.Parse(output);
         return new(
-            document.RootElement.GetProperty("services").EnumerateObject().ToDictionary(s => s.Name, s => ComposeService.Read(s.Name, s.Value)),
+            document.RootElement.GetProperty("services").EnumerateObject()
+                .ToDictionary(s => s.Name, s => ComposeService.Read(s.Name, s.Value)),
             document.RootElement.GetProperty("networks").EnumerateObject().ToDictionary(n => n.Name, n => RangeOf(n.Value)));
     }
 
@@ -92,7 +93,8 @@ internal sealed record ComposeService(
             int.Parse(port.GetProperty("published").GetString()!, System.Globalization.CultureInfo.InvariantCulture),
             port.GetProperty("target").GetInt32()))],
         Members(service, "networks").ToDictionary(
-            n => n.Name, n => n.Value.ValueKind == JsonValueKind.Object && n.Value.TryGetProperty("ipv4_address", out var own) ? own.GetString() : null),
+            n => n.Name,
+            n => n.Value.ValueKind == JsonValueKind.Object && n.Value.TryGetProperty("ipv4_address", out var own) ? own.GetString() : null),
         Items(service, "extra_hosts").Select(host => host.GetString()!.Split('=', 2)).ToDictionary(host => host[0], host => host[1]),
         Items(service, "volumes").Where(v => v.GetProperty("type").GetString() == "volume")
             .ToDictionary(v => v.GetProperty("source").GetString()!, v => v.GetProperty("target").GetString()!),

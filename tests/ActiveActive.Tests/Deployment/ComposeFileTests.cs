@@ -127,10 +127,12 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
                 named++;
                 if (name == service.Name) continue;
                 if (compose.Services.TryGetValue(name, out var other))
-                    Assert.True(other.Networks.Keys.Intersect(service.Networks.Keys).Any(), $"{service.Name} shares no network with {name}");
+                    Assert.True(other.Networks.Keys.Intersect(service.Networks.Keys).Any(),
+                        $"{service.Name} shares no network with {name}");
                 else
                     Assert.True(
-                        elsewhere.Any(o => o.Ports.Contains((service.Elsewhere.GetValueOrDefault(name, ""), port, TargetOf(o, port))) && o.Name == name),
+                        elsewhere.Any(o => o.Ports.Contains((service.Elsewhere.GetValueOrDefault(name, ""), port, TargetOf(o, port)))
+                            && o.Name == name),
                         $"{service.Name} does not reach {name}:{port}");
             }
 
@@ -147,7 +149,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
             var arbiter = SiloSettings.Read(Configuration(service)).Arbiter;
             Assert.Equal(ArbiterOptions.Etcd, arbiter.Kind);
             Assert.Equal(["etcd-a", "etcd-b", "etcd-w"], arbiter.Endpoints.Select(e => new Uri(e).Host));
-            Assert.All(arbiter.Endpoints, e => Assert.Equal(e, compose.Services[new Uri(e).Host].Environment["ETCD_ADVERTISE_CLIENT_URLS"]));
+            Assert.All(arbiter.Endpoints,
+                e => Assert.Equal(e, compose.Services[new Uri(e).Host].Environment["ETCD_ADVERTISE_CLIENT_URLS"]));
         }
     }
 
@@ -157,7 +160,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
     [Fact]
     public async Task Etcd_PreVoteIsOnAndOldRevisionsGo()
     {
-        foreach (var member in (await ComposeFile.ReadAsync()).Services.Values.Where(s => s.Name.StartsWith("etcd-", StringComparison.Ordinal)))
+        foreach (var member in (await ComposeFile.ReadAsync()).Services.Values
+            .Where(s => s.Name.StartsWith("etcd-", StringComparison.Ordinal)))
         {
             Assert.Equal("true", member.Environment["ETCD_PRE_VOTE"]);
             Assert.Equal("revision", member.Environment["ETCD_AUTO_COMPACTION_MODE"]);
@@ -232,7 +236,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
         Assert.Equal(published.Length - 2, published.Distinct().Count());
         foreach (var gateway in compose.Gateways)
         {
-            Assert.Equal(new[] { "PublicUrl", "AdminUrl", "DashboardUrl" }.Select(key => new Uri(gateway.Environment[$"Gateway__{key}"]).Port),
+            Assert.Equal(new[] { "PublicUrl", "AdminUrl", "DashboardUrl" }
+                .Select(key => new Uri(gateway.Environment[$"Gateway__{key}"]).Port),
                 gateway.Ports.Select(port => port.Target));
             // The console links to the address that the gateway knows.
             Assert.Equal(gateway.Ports[2].Target, gateway.Ports[2].Published);
@@ -278,7 +283,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
         {
             var store = (await ComposeFile.ReadAsync()).Services[name];
             Assert.Contains(
-                "--appendonly yes --appendfsync always --maxmemory-policy noeviction", string.Join(' ', store.Command), StringComparison.Ordinal);
+                "--appendonly yes --appendfsync always --maxmemory-policy noeviction", string.Join(' ', store.Command),
+                StringComparison.Ordinal);
             Assert.Equal("/data", store.Volumes[name]);
         }
     }
@@ -294,7 +300,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
             name => Assert.Matches($@"names: \[[^\]]*\b{name}\b", text));
     }
 
-    private static int TargetOf(ComposeService service, int published) => service.Ports.FirstOrDefault(p => p.Published == published).Target;
+    private static int TargetOf(ComposeService service, int published) =>
+        service.Ports.FirstOrDefault(p => p.Published == published).Target;
 
     private void AssertLinkIsValid(ComposeService service, SiloSettings settings)
     {

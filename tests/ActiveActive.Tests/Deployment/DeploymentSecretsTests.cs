@@ -90,7 +90,10 @@ public sealed class DeploymentSecretsTests
     private async Task MakeAsync()
     {
         Tool.Require("openssl", "openssl");
-        var (code, _, error) = await Tool.RunAsync(new ProcessStartInfo("/bin/sh", [Path.Combine(Repository.Root, "deploy", "make-secrets"), Path.Combine(_folder, "authority"), $"a={_folder}/a", $"b={_folder}/b"])
+        var (code, _, error) = await Tool.RunAsync(new ProcessStartInfo(
+            "/bin/sh",
+            [Path.Combine(Repository.Root, "deploy", "make-secrets"), Path.Combine(_folder, "authority"),
+                $"a={_folder}/a", $"b={_folder}/b"])
         {
             Environment = { ["ADMIN_KEY"] = AdminKey },
         });

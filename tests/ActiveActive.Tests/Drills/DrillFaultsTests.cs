@@ -51,7 +51,8 @@ public sealed class DrillFaultsTests : IDisposable
     [Fact]
     public async Task NobodyMakesFaults_SaysWhatToSet() => Assert.Contains(
         "Drills:FaultCommand", (await Assert.ThrowsAsync<ConflictException>(
-            () => new DrillFaults(new DrillSettings(null, null, []), null!, TimeProvider.System).BeginAsync(new DrillFault("kill", "b-1", 1, null), default)))
+            () => new DrillFaults(new DrillSettings(null, null, []), null!, TimeProvider.System)
+                .BeginAsync(new DrillFault("kill", "b-1", 1, null), default)))
             .Message, StringComparison.Ordinal);
 
     [Theory]

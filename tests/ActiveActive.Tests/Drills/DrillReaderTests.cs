@@ -70,13 +70,16 @@ public sealed class DrillReaderTests
         try
         {
             var library = new DrillLibrary(new DrillSettings(null, folder, []));
-            File.WriteAllText(Path.Combine(folder, "mine.json"), "\uFEFF{ /* as people write */ \"name\": \"mine\", \"steps\": [ { \"wait\": \"1s\" }, ], }");
+            File.WriteAllText(
+                Path.Combine(folder, "mine.json"),
+                "\uFEFF{ /* as people write */ \"name\": \"mine\", \"steps\": [ { \"wait\": \"1s\" }, ], }");
             Assert.Equal("mine", library.Find("mine").GetProperty("name").GetString());
 
             File.WriteAllText(Path.Combine(folder, "broken.json"), "{");
             Assert.Equal("mine", library.Find("mine").GetProperty("name").GetString());
             Assert.Contains("broken.json", Assert.Single(library.Read().Problems), StringComparison.Ordinal);
-            Assert.Contains("broken.json", Assert.Throws<InvalidRequestException>(() => library.Find("broken")).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "broken.json", Assert.Throws<InvalidRequestException>(() => library.Find("broken")).Message, StringComparison.Ordinal);
 
             File.WriteAllText(
                 Path.Combine(folder, "broken.json"), "{\n\"name\": \"x\", \"about\": \"Übung\" }", System.Text.Encoding.Latin1);

@@ -14,7 +14,8 @@ public sealed class DrillReportTests
         for (var seed = 0; seed < 20; seed++)
         {
             var run = RecordedRuns.Healthy(seed);
-            var (figures, verdicts) = DrillJudge.Judge(run, new DrillObjectives(TimeSpan.FromHours(1), TimeSpan.FromHours(1), 100), null, TimeSpan.Zero);
+            var (figures, verdicts) = DrillJudge.Judge(
+                run, new DrillObjectives(TimeSpan.FromHours(1), TimeSpan.FromHours(1), 100), null, TimeSpan.Zero);
 
             Assert.All(figures, f => Assert.True(f.IsMet, $"seed {seed}: {f}"));
             Assert.All(verdicts, v => Assert.Equal(0, v.Violations));
@@ -30,7 +31,8 @@ public sealed class DrillReportTests
     [InlineData(Anomaly.Resurrected, null)]
     public void Judge_SomethingWentWrong_SaysSo(Anomaly anomaly, string? figure)
     {
-        var planted = Enumerable.Range(0, 40).Select(seed => AnomalyPlanter.Plant(RecordedRuns.Healthy(seed), anomaly)).OfType<ActiveActive.Drills.Runs.RecordedRun>().ToArray();
+        var planted = Enumerable.Range(0, 40).Select(seed => AnomalyPlanter.Plant(RecordedRuns.Healthy(seed), anomaly))
+            .OfType<ActiveActive.Drills.Runs.RecordedRun>().ToArray();
 
         Assert.NotEmpty(planted);
         Assert.All(planted, run =>
@@ -57,18 +59,27 @@ public sealed class DrillReportTests
         Assert.Contains("money", Assert.Single(broken, v => v.Violations > 0).Promise, StringComparison.Ordinal);
     }
 
-    /// <summary>The callers of a site are told from those of another whose name begins like it, and a site without callers has no pause.</summary>
+    /// <summary>
+    /// The callers of a site are told from those of another whose name begins like it, and a site without callers has no pause.
+    /// </summary>
     [Fact]
     public void Judge_Pauses_AreThoseOfASitesOwnCallers()
     {
         var run = RecordedRuns.Healthy(1);
         run = run with
         {
-            Strong = [.. run.Strong.Select(o => o with { Client = o.Client.StartsWith("final", StringComparison.Ordinal) ? o.Client : $"eu/gw/{o.Client}" })],
+            Strong =
+            [
+                .. run.Strong.Select(o => o with
+                {
+                    Client = o.Client.StartsWith("final", StringComparison.Ordinal) ? o.Client : $"eu/gw/{o.Client}"
+                })
+            ],
             Replicated = [.. run.Replicated.Select(o => o with { Client = $"eu-west/gw/{o.Client}" })],
         };
 
-        var pauses = DrillJudge.Judge(run, new DrillObjectives(), null, null).Figures.Where(f => f.Name.StartsWith(DrillJudge.Pause, StringComparison.Ordinal)).ToArray();
+        var pauses = DrillJudge.Judge(run, new DrillObjectives(), null, null).Figures
+            .Where(f => f.Name.StartsWith(DrillJudge.Pause, StringComparison.Ordinal)).ToArray();
 
         Assert.Equal(4, pauses.Length);
         var whole = (run.Header.StoppedAt - run.Header.BeganAt) / (double)run.Header.UnitsPerSecond;
@@ -81,7 +92,8 @@ public sealed class DrillReportTests
     {
         var run = RecordedRuns.Healthy(1);
         var (figures, verdicts) = DrillJudge.Judge(
-            run with { States = [run.States[0], run.States[1] with { Sets = new Dictionary<string, IReadOnlySet<string>>() }] }, new DrillObjectives(), null, null);
+            run with { States = [run.States[0], run.States[1] with { Sets = new Dictionary<string, IReadOnlySet<string>>() }] },
+            new DrillObjectives(), null, null);
 
         Assert.Equal(0, figures.Single(f => f.Name == DrillJudge.Lost).Value);
         Assert.False(figures.Single(f => f.Name == "objects that could not be read").IsMet);
@@ -92,7 +104,10 @@ public sealed class DrillReportTests
     public void CallsOverTime_HaveEveryCallOnce()
     {
         var run = RecordedRuns.Healthy(1);
-        run = run with { Header = run.Header with { StoppedAt = Math.Max(run.Strong.Max(o => o.ReturnedAt), run.Replicated.Max(o => o.ReturnedAt)) } };
+        run = run with
+        {
+            Header = run.Header with { StoppedAt = Math.Max(run.Strong.Max(o => o.ReturnedAt), run.Replicated.Max(o => o.ReturnedAt)) }
+        };
 
         Assert.Equal(run.Strong.Count + run.Replicated.Count, DrillJudge.CallsOverTime(run).Slices.Sum(s => s[0] + s[1]));
     }
@@ -114,7 +129,8 @@ public sealed class DrillReportTests
     [InlineData("Aborted", 2)]
     public void JUnit_HasACaseForEachObjectiveAndCheck(string outcome, int failures)
     {
-        var suite = XElement.Parse(JUnitReport.Write(Report(Enum.Parse<DrillOutcome>(outcome)) with { Why = "a \u0001 control character" }));
+        var suite = XElement.Parse(
+            JUnitReport.Write(Report(Enum.Parse<DrillOutcome>(outcome)) with { Why = "a \u0001 control character" }));
 
         Assert.Equal(($"{failures}", "3"), (suite.Attribute("failures")!.Value, suite.Attribute("tests")!.Value));
         Assert.Equal(failures, suite.Descendants("failure").Count());

@@ -30,8 +30,10 @@ public sealed class AmqpReaderTests
         relay.Switch(broker.AmqpPort);
 
         // Its per-attempt timeout was fixed when it was created.
-        var answer = await Strong.Retry.WhileAsync(() => reader.IdentityAsync(cancelled), error => error is TimeoutException or OperationCanceledException
-            or Azure.Messaging.EventHubs.EventHubsException { IsTransient: true });
+        var answer = await Strong.Retry.WhileAsync(
+            () => reader.IdentityAsync(cancelled),
+            error => error is TimeoutException or OperationCanceledException
+                or Azure.Messaging.EventHubs.EventHubsException { IsTransient: true });
         Assert.StartsWith("127.0.0.1/orders/", answer.Value, StringComparison.Ordinal);
     }
 }

@@ -69,7 +69,8 @@ public sealed class CrdtFormatTests
 
     private static MergedValue Part(string name, MergedValue delta) => ActiveActive.Crdts.MergedValue.OfParts([new(name, delta)]);
 
-    private static MergedValue PartOf(MergedValue of, string name) => of.Parts.TryGet(name, out var part) ? part : ActiveActive.Crdts.MergedValue.Empty;
+    private static MergedValue PartOf(MergedValue of, string name) =>
+        of.Parts.TryGet(name, out var part) ? part : ActiveActive.Crdts.MergedValue.Empty;
 
     private static string Text(MergedValue value) =>
         $"{value.Assigned}{value.Added}{{{string.Join(' ', value.Parts.Keys.Select(name => $"{name}={Text(PartOf(value, name))}"))}}}";

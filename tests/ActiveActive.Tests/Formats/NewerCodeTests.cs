@@ -4,7 +4,8 @@ using ActiveActive.Arbitration;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Protocol.Replication;
-using Newer = ActiveActive.Crdts.Fields<ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>, ActiveActive.Crdts.GrowOnlyCounter>;
+using Newer = ActiveActive.Crdts.Fields<
+    ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>, ActiveActive.Crdts.GrowOnlyCounter>;
 using Older = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>;
 
 namespace ActiveActive.Tests.Formats;

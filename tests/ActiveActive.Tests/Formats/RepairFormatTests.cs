@@ -16,32 +16,39 @@ public sealed class RepairFormatTests
     private static readonly GrainRecord Record = new() { Version = 3, Schema = 2, State = "state"u8.ToArray() };
 
     [Fact]
-    public void BucketsAsked() => Capture.Holds("repair-compare-request", 1, CompareHandler.WriteRequest(Partition, "a0", 7, [1, 0x01020304]), bytes =>
-    {
-        var (partition, incarnation, salt, marks) = CompareHandler.ReadRequest(bytes);
-        return $"{partition} {incarnation} {salt} {string.Join(' ', marks)}";
-    }, $"{Partition} a0 7 1 16909060");
+    public void BucketsAsked() => Capture.Holds(
+        "repair-compare-request", 1, CompareHandler.WriteRequest(Partition, "a0", 7, [1, 0x01020304]), bytes =>
+        {
+            var (partition, incarnation, salt, marks) = CompareHandler.ReadRequest(bytes);
+            return $"{partition} {incarnation} {salt} {string.Join(' ', marks)}";
+        }, $"{Partition} a0 7 1 16909060");
 
     [Fact]
-    public void BucketsAnswered() => Capture.Holds("repair-compare-answer", 1, CompareHandler.WriteAnswer([true, false, false, false, false, false, false, false, true], 300), bytes =>
-    {
-        var (differing, grains) = CompareHandler.ReadAnswer(bytes, 9);
-        return $"{string.Join(' ', differing.Index().Where(d => d.Item).Select(d => d.Index))} of {grains}";
-    }, "0 8 of 300");
+    public void BucketsAnswered() => Capture.Holds(
+        "repair-compare-answer", 1,
+        CompareHandler.WriteAnswer([true, false, false, false, false, false, false, false, true], 300), bytes =>
+        {
+            var (differing, grains) = CompareHandler.ReadAnswer(bytes, 9);
+            return $"{string.Join(' ', differing.Index().Where(d => d.Item).Select(d => d.Index))} of {grains}";
+        }, "0 8 of 300");
 
     [Fact]
-    public void GrainsAsked() => Capture.Holds("repair-grains-request", 1, GrainsHandler.WriteRequest(Partition, 7, [new AskedBucket(5, [1, 2]), new AskedBucket(6, [])]), bytes =>
-    {
-        var (partition, salt, buckets) = GrainsHandler.ReadRequest(bytes);
-        return $"{partition} {salt} {string.Join(", ", buckets.Select(b => $"{b.Bucket}: {string.Join(' ', b.Marks)}"))}";
-    }, $"{Partition} 7 5: 1 2, 6: ");
+    public void GrainsAsked() => Capture.Holds(
+        "repair-grains-request", 1,
+        GrainsHandler.WriteRequest(Partition, 7, [new AskedBucket(5, [1, 2]), new AskedBucket(6, [])]), bytes =>
+        {
+            var (partition, salt, buckets) = GrainsHandler.ReadRequest(bytes);
+            return $"{partition} {salt} {string.Join(", ", buckets.Select(b => $"{b.Bucket}: {string.Join(' ', b.Marks)}"))}";
+        }, $"{Partition} 7 5: 1 2, 6: ");
 
     [Fact]
-    public void GrainsAnswered() => Capture.Holds("repair-grains-answer", 1, GrainsHandler.WriteAnswer([new AnsweredBucket(5, [1, 300], [new MarkedGrain(Cart, 9)])]), bytes =>
-    {
-        var answer = GrainsHandler.ReadAnswer(bytes, Keys, Partition).Single();
-        return $"{answer.Bucket}: {string.Join(' ', answer.Unknown)}; {answer.Others.Single()}";
-    }, $"5: 1 300; {new MarkedGrain(Cart, 9)}");
+    public void GrainsAnswered() => Capture.Holds(
+        "repair-grains-answer", 1,
+        GrainsHandler.WriteAnswer([new AnsweredBucket(5, [1, 300], [new MarkedGrain(Cart, 9)])]), bytes =>
+        {
+            var answer = GrainsHandler.ReadAnswer(bytes, Keys, Partition).Single();
+            return $"{answer.Bucket}: {string.Join(' ', answer.Unknown)}; {answer.Others.Single()}";
+        }, $"5: 1 300; {new MarkedGrain(Cart, 9)}");
 
     [Fact]
     public void StatesAsked() => Capture.Holds("repair-pull-request", 1, PullHandler.WriteRequest(Partition, [Cart]), bytes =>
@@ -56,11 +63,12 @@ public sealed class RepairFormatTests
         bytes => string.Join(", ", PullHandler.ReadAnswer(bytes).Select(Show)), "2 state, 0 ");
 
     [Fact]
-    public void StatesSent() => Capture.Holds("repair-push-request", 1, PushHandler.WriteRequest(Partition, "a0", [(Cart, Record)]), bytes =>
-    {
-        var (partition, incarnation, states) = PushHandler.ReadRequest(bytes);
-        return $"{partition} {incarnation} {Keys.FromShortName(partition, states.Single().Name)} {Show(states.Single().State)}";
-    }, $"{Partition} a0 {Cart} 2 state");
+    public void StatesSent() => Capture.Holds(
+        "repair-push-request", 1, PushHandler.WriteRequest(Partition, "a0", [(Cart, Record)]), bytes =>
+        {
+            var (partition, incarnation, states) = PushHandler.ReadRequest(bytes);
+            return $"{partition} {incarnation} {Keys.FromShortName(partition, states.Single().Name)} {Show(states.Single().State)}";
+        }, $"{Partition} a0 {Cart} 2 state");
 
     [Fact]
     public void StatesTaken() => Capture.Holds(

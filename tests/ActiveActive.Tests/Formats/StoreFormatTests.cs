@@ -109,7 +109,8 @@ public sealed class StoreFormatTests(PrivateRedis redis) : IClassFixture<Private
             return $"{cell.Place} {Text(cell.State)} "
                 + $"{string.Join(' ', cell.Results.Select(r => $"{r.Key}={Printable.Write(r.Value.Span)}"))}; "
                 + $"{reply.Status} {reply.Committed} {reply.Log!.Base} "
-                + $"{string.Join(' ', reply.Log.Entries.Select(e => $"{e.Epoch} {e.Sequence} {e.Operation} {Text(CommitBody.Decode(e.Body).State)}"))}";
+                + $"{string.Join(' ', reply.Log.Entries.Select(e =>
+                    $"{e.Epoch} {e.Sequence} {e.Operation} {Text(CommitBody.Decode(e.Body).State)}"))}";
         }
     }
 

@@ -56,7 +56,9 @@ public sealed class StrongFormatTests
         bytes =>
         {
             var (group, holder, attempt, cells) = StoreCodec.DecodeReceive(bytes);
-            return $"{group} {holder} {attempt} {string.Join(' ', cells.Select(c => $"{c.Name} {c.Place} {Text(c.State)} {string.Join(' ', c.Results.Select(r => $"{r.Key}={Text(r.Value)}"))}"))}";
+            return $"{group} {holder} {attempt} "
+                + $"{string.Join(' ', cells.Select(c =>
+                    $"{c.Name} {c.Place} {Text(c.State)} {string.Join(' ', c.Results.Select(r => $"{r.Key}={Text(r.Value)}"))}"))}";
         });
 
     [Fact]
@@ -152,18 +154,20 @@ public sealed class StrongFormatTests
             bytes => $"{OwnershipRecords.DecodeSession(bytes)}");
 
     [Fact]
-    public void StoreRecord() => Holds("arbiter-store", OwnershipRecords.Encode(new StoreIdentityRecord("a0", "run", true, ReplicationId: "history")), bytes =>
-    {
-        var store = OwnershipRecords.DecodeStore(bytes);
-        return $"{store.Incarnation} {store.RunId} {store.IsSettled} {store.FlushesFirst}";
-    }, version: 3); // the first two had no ReplicationId
+    public void StoreRecord() => Holds(
+        "arbiter-store", OwnershipRecords.Encode(new StoreIdentityRecord("a0", "run", true, ReplicationId: "history")), bytes =>
+        {
+            var store = OwnershipRecords.DecodeStore(bytes);
+            return $"{store.Incarnation} {store.RunId} {store.IsSettled} {store.FlushesFirst}";
+        }, version: 3); // the first two had no ReplicationId
 
     [Fact]
-    public void ForcedTakeOverNote() => Holds("arbiter-note", OwnershipRecords.Encode(new ForcedTakeOverNote("ann", "site b burnt", Group, DateTimeOffset.UnixEpoch)), bytes =>
-    {
-        var note = OwnershipRecords.DecodeNote(bytes)!;
-        return $"{note.Operator} {note.Reason} {note.Before}";
-    }, version: 2); // the first had no At
+    public void ForcedTakeOverNote() => Holds(
+        "arbiter-note", OwnershipRecords.Encode(new ForcedTakeOverNote("ann", "site b burnt", Group, DateTimeOffset.UnixEpoch)), bytes =>
+        {
+            var note = OwnershipRecords.DecodeNote(bytes)!;
+            return $"{note.Operator} {note.Reason} {note.Before}";
+        }, version: 2); // the first had no At
 
     [Fact]
     public void ArbiterKeys()
@@ -188,7 +192,10 @@ public sealed class StrongFormatTests
 
     [Fact]
     public void EmbeddedArbiterSnapshot() => Holds(
-        "embedded-arbiter-snapshot", JsonSerializer.SerializeToUtf8Bytes(new EmbeddedArbiterSnapshot(9, [new("a", 3, "value"u8.ToArray())]), EmbeddedArbiterJson.Default.EmbeddedArbiterSnapshot), bytes =>
+        "embedded-arbiter-snapshot",
+        JsonSerializer.SerializeToUtf8Bytes(
+            new EmbeddedArbiterSnapshot(9, [new("a", 3, "value"u8.ToArray())]), EmbeddedArbiterJson.Default.EmbeddedArbiterSnapshot),
+        bytes =>
         {
             var snapshot = JsonSerializer.Deserialize(bytes, EmbeddedArbiterJson.Default.EmbeddedArbiterSnapshot)!;
             return $"{snapshot.Revision} {string.Join(' ', snapshot.Entries.Select(e => $"{e.Key} {e.Revision} {Text(e.Value)}"))}";

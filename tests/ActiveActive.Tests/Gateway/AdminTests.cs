@@ -141,7 +141,8 @@ public sealed class AdminTests(ShopGateway shop)
         Assert.Equal(["site.undrain a", "site.drain a"], audit.Select(e => $"{e.GetProperty("action")} {e.GetProperty("target")}"));
         Assert.Equal("bearer@127.0.0.1", audit[1].GetProperty("actor").GetString());
         Assert.Equal("""[[],["a"]]""",
-            $"[{audit[1].GetProperty("old").GetProperty("drained").GetRawText()},{audit[1].GetProperty("new").GetProperty("drained").GetRawText()}]");
+            $"[{audit[1].GetProperty("old").GetProperty("drained").GetRawText()},"
+            + $"{audit[1].GetProperty("new").GetProperty("drained").GetRawText()}]");
     }
 
     [Fact]

@@ -50,7 +50,8 @@ public sealed class ApplicationClientTests
         await using var a = new TestCluster("a", "shop");
         await a.StartAsync();
         await using var app = await StartAsync(
-            (_, client) => a.ConfigureClient(client), ("Gateway:Site", "a"), ("Gateway:CallTimeout", $"{LastResort.Limit}"), ("Clusters:a", ""));
+            (_, client) => a.ConfigureClient(client),
+            ("Gateway:Site", "a"), ("Gateway:CallTimeout", $"{LastResort.Limit}"), ("Clusters:a", ""));
 
         Assert.Equal("a", await app.Services.GetRequiredService<IGrainFactory>().GetGrain<IEchoGrain>("x").Where());
     }
@@ -63,7 +64,8 @@ public sealed class ApplicationClientTests
         var folder = TestFolder.Create();
         var builder = WebApplication.CreateBuilder(
         [
-            "--Gateway:Site=a", "--Gateway:Name=gateway-a", "--Clusters:a=", "--Gateway:PublicUrl=http://127.0.0.1:0", "--Gateway:AdminUrl=http://127.0.0.1:0",
+            "--Gateway:Site=a", "--Gateway:Name=gateway-a", "--Clusters:a=",
+            "--Gateway:PublicUrl=http://127.0.0.1:0", "--Gateway:AdminUrl=http://127.0.0.1:0",
             $"--Gateway:AdminKeyFile={folder}/key", $"--Gateway:DataFolder={folder}",
         ]);
         builder.Logging.ClearProviders();
@@ -72,7 +74,8 @@ public sealed class ApplicationClientTests
         {
             app.MapActiveActiveGateway();
             await app.StartAsync(TestContext.Current.CancellationToken);
-            await app.Services.GetRequiredService<IMultiClusterClient>().WaitForSiteAsync(A, LastResort.Limit, TestContext.Current.CancellationToken);
+            await app.Services.GetRequiredService<IMultiClusterClient>()
+                .WaitForSiteAsync(A, LastResort.Limit, TestContext.Current.CancellationToken);
 
             Assert.Equal("a", await app.Services.GetRequiredService<IGrainFactory>().GetGrain<IEchoGrain>("x").Where());
         }

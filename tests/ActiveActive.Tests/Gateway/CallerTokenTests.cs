@@ -16,7 +16,8 @@ public sealed class CallerTokenTests(ShopGateway shop) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var shown = JsonWebKeyConverter.ConvertFromRSASecurityKey(new RsaSecurityKey(_key.Rsa.ExportParameters(false)) { KeyId = _key.KeyId });
+        var shown = JsonWebKeyConverter.ConvertFromRSASecurityKey(
+            new RsaSecurityKey(_key.Rsa.ExportParameters(false)) { KeyId = _key.KeyId });
         await File.WriteAllTextAsync(_file, $$"""{"keys":[{"kty":"RSA","use":"sig","kid":"one","n":"{{shown.N}}","e":"{{shown.E}}"}]}""");
         _gateway = await RunningGateway.StartAsync(shop.Sites, null, $"Gateway:TokenKeysFile={_file}", "Gateway:TokenAudience=shop");
         await _gateway.WaitForSitesAsync();

@@ -49,7 +49,8 @@ public sealed partial class ConsoleBehindProxyTests(ShopGateway gateway)
     [Theory, InlineData("X-Forwarded-Proto: https", true), InlineData("Accept: */*", false)]
     public async Task Cookie_BehindAProxyThatEndsTls_IsSecure(string header, bool isSecure)
     {
-        var answer = await Answer.SendAsync(gateway.Running.Admin, "GET", $"/?key={gateway.Running.Key.Text}", null, header, "Authorization: ");
+        var answer = await Answer.SendAsync(
+            gateway.Running.Admin, "GET", $"/?key={gateway.Running.Key.Text}", null, header, "Authorization: ");
 
         Assert.Equal(isSecure, answer.Header("Set-Cookie")?.Contains("; secure", StringComparison.OrdinalIgnoreCase));
     }

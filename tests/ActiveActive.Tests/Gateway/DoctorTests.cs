@@ -42,7 +42,13 @@ public sealed class DoctorTests
     {
         var found = World() with
         {
-            Faults = [new FaultStatus { Id = "f1", Kind = "pause", Target = "hub-a", Processes = ["hub-a"], State = "active", Since = Now.AddMinutes(-3) }],
+            Faults =
+            [
+                new FaultStatus
+                {
+                    Id = "f1", Kind = "pause", Target = "hub-a", Processes = ["hub-a"], State = "active", Since = Now.AddMinutes(-3)
+                }
+            ],
             World = new WorldDocument { Hubs = [Process("hub-a", "a", "paused")] },
             Replication = new(Now, [Site("a", lost: 7, waits: 170_000), Site("b")]),
         };
@@ -281,7 +287,8 @@ public sealed class DoctorTests
     private static readonly PolicyDocument Policy = PolicyDocument.From(new TrafficPolicy());
 
     private static TrafficDocument Seen(string? arbiterTrouble, params (string Site, string Health)[] sites) => new(
-        "gateway-a", Policy, [.. sites.Select(s => new SiteReport(s.Site, s.Health, false, null, new SiteCalls(0, 0, 0, [], [])))], [], arbiterTrouble);
+        "gateway-a", Policy, [.. sites.Select(s => new SiteReport(s.Site, s.Health, false, null, new SiteCalls(0, 0, 0, [], [])))],
+        [], arbiterTrouble);
 
     private static OwnershipDocument Owned(params (string Owner, bool IsLive, string[] InSync)[] groups) => new(
         Now, [.. groups.Select((g, i) => new OwnershipEntry(i, g.Owner, $"{g.Owner}-1", 1, g.InSync, "a", g.IsLive, 4000))], []);
@@ -292,7 +299,8 @@ public sealed class DoctorTests
         SiteId.Parse(site),
         new ReplicationReport
         {
-            Site = SiteId.Parse(site), Silo = $"{site}-1", At = Now, Store = new("1", "power-loss", true, 10), Outbox = new(lost, waits, lost, 100),
+            Site = SiteId.Parse(site), Silo = $"{site}-1", At = Now, Store = new("1", "power-loss", true, 10),
+            Outbox = new(lost, waits, lost, 100),
             Parked = new(parked, parked, 100, []),
             LostIfDied = new LossFigures
             {

@@ -39,7 +39,8 @@ public sealed class FailoverTests(ShopGateway shop)
         await gateway.WaitForSitesAsync();
 
         Assert.Equal((2, "usage: specify what to set, for example --mode assisted."), await RunAsync("set"));
-        Assert.Equal((1, "conflict: fail-over is off: turn it on first, with client failover set --mode manual."), await RunAsync("to", "b"));
+        Assert.Equal(
+            (1, "conflict: fail-over is off: turn it on first, with client failover set --mode manual."), await RunAsync("to", "b"));
         Assert.Equal(0, (await RunAsync("set", "--mode", "manual", "--back-after", "5s", "--share", "50,100")).Code);
         Assert.Equal(0, (await RunAsync()).Code);
         Assert.Equal(0, (await RunAsync("to", "b")).Code);
@@ -104,7 +105,8 @@ public sealed class FailoverTests(ShopGateway shop)
             await DecideAsync(a, GiveBack(a));
         }
 
-        await b.WaitForTrafficAsync("waiting for the callers to be back", s => s.Policy.Failover.Of(B) is { Losses: 1, Phase: FailoverPhase.Serving });
+        await b.WaitForTrafficAsync(
+            "waiting for the callers to be back", s => s.Policy.Failover.Of(B) is { Losses: 1, Phase: FailoverPhase.Serving });
 
         static bool IsLost(TrafficSnapshot traffic) => traffic.Policy.Failover.Of(B).Phase == FailoverPhase.Lost;
 
@@ -156,8 +158,9 @@ public sealed class FailoverTests(ShopGateway shop)
     {
         var lasting = new Lasting(TimeSpan.FromSeconds(15));
 
-        Assert.Equal([0, 10, 0, 0, 0, 5], new (bool Holds, int At)[] { (true, 5), (true, 15), (false, 16), (true, 20), (true, 40), (true, 45) }
-            .Select(l => (int)lasting.Look(l.Holds, TimeSpan.FromSeconds(l.At)).TotalSeconds));
+        Assert.Equal([0, 10, 0, 0, 0, 5],
+            new (bool Holds, int At)[] { (true, 5), (true, 15), (false, 16), (true, 20), (true, 40), (true, 45) }
+                .Select(l => (int)lasting.Look(l.Holds, TimeSpan.FromSeconds(l.At)).TotalSeconds));
     }
 
     [Fact]

@@ -76,7 +76,8 @@ public sealed class FailureTests(ShopGateway gateway)
         foreach (var reason in new[] { "unavailable", "unanswered", "unknown", "overloaded" })
             foreach (var site in gateway.Sites)
                 Assert.Matches(
-                    $"activeactive_traffic_failovers_total{{(?=[^}}]*activeactive_site=\"{site.Site}\")(?=[^}}]*activeactive_reason=\"{reason}\")", metrics);
+                    $"activeactive_traffic_failovers_total{{(?=[^}}]*activeactive_site=\"{site.Site}\")"
+                    + $"(?=[^}}]*activeactive_reason=\"{reason}\")", metrics);
     }
 
     [Fact]
@@ -128,7 +129,10 @@ public sealed class FailureTests(ShopGateway gateway)
         await small.WaitForSitesAsync();
         // The body is sent when the server asks for it.
         using var body = new HeldContent();
-        using var slow = new HttpRequestMessage(HttpMethod.Put, $"/shop/stock/{gateway.NewKey("slow")}") { Content = body, Headers = { ExpectContinue = true } };
+        using var slow = new HttpRequestMessage(HttpMethod.Put, $"/shop/stock/{gateway.NewKey("slow")}")
+        {
+            Content = body, Headers = { ExpectContinue = true }
+        };
         var late = Answer.SendAsync(small.Public, slow);
         await body.Begun.WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken);
 

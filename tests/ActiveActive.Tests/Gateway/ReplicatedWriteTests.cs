@@ -41,7 +41,8 @@ public sealed class ReplicatedWriteTests(ShopGateway gateway)
 
         Assert.Equal((504, "outcome-unknown", "unknown"), (away.Status, away.Text("type"), away.Text("outcome")));
         Assert.Contains("pinned to site 'a'", away.Text("detail"), StringComparison.Ordinal);
-        Assert.StartsWith($"Session: {away.Header("Session")}", session, StringComparison.Ordinal); // what was seen is signed with another key
+        Assert.StartsWith(
+            $"Session: {away.Header("Session")}", session, StringComparison.Ordinal); // what was seen is signed with another key
         Assert.Equal((200, "b"), (other.Status, other.Header("Site")));
         Assert.Equal((200, "b"), (stranger.Status, stranger.Header("Site")));
         Assert.Equal((200, "a", "pinned"), (back.Status, back.Header("Site"), back.Header("Site-Reason")));

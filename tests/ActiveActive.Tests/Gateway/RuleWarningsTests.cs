@@ -32,7 +32,9 @@ public sealed class RuleWarningsTests
     [Theory]
     [InlineData("""{"name":"x","forbid":"writes"},{"name":"y","site":"b"}""", null)]
     [InlineData("""{"name":"x","site":"b"},{"name":"y","forbid":"writes"}""", "rules[1]")]
-    [InlineData("""{"name":"x","match":{"percentTo":9},"site":"a"},{"name":"y","match":{"percentFrom":9},"site":"b"},{"name":"z","site":"b"}""", "rules[2]")]
+    [InlineData(
+        """{"name":"x","match":{"percentTo":9},"site":"a"},{"name":"y","match":{"percentFrom":9},"site":"b"},{"name":"z","site":"b"}""",
+        "rules[2]")]
     [InlineData("""{"name":"x","match":{"route":"/shop/cart*"},"site":"b"}""", "rules[0].match.route")]
     [InlineData("""{"name":"x","match":{"grain":"while.no.silo.is.known"},"site":"b"}""", null)]
     public void Rules_AsAWhole_AreWarnedOf(string rules, string? field) => Assert.Equal(field, Warnings(rules).SingleOrDefault());

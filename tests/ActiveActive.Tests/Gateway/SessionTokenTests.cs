@@ -32,18 +32,19 @@ public sealed class SessionTokenTests
     });
 
     [Fact]
-    public void Token_DamagedInAnyWay_IsReplacedOrReadWhole() => Gen.Select(Gen.Int[0, 400], Gen.Char[" -~"], Gen.Int[0, 30]).Sample((at, c, cut) =>
-    {
-        var sent = SessionToken.Issue().With(new WritePin(1, A)).With(new WritePin(2, Long)).ToString();
-        var damaged = sent.ToCharArray();
-        damaged[at % damaged.Length] = c;
-        var presented = new string(damaged)[..Math.Max(0, damaged.Length - (cut / 3))];
+    public void Token_DamagedInAnyWay_IsReplacedOrReadWhole() =>
+        Gen.Select(Gen.Int[0, 400], Gen.Char[" -~"], Gen.Int[0, 30]).Sample((at, c, cut) =>
+        {
+            var sent = SessionToken.Issue().With(new WritePin(1, A)).With(new WritePin(2, Long)).ToString();
+            var damaged = sent.ToCharArray();
+            damaged[at % damaged.Length] = c;
+            var presented = new string(damaged)[..Math.Max(0, damaged.Length - (cut / 3))];
 
-        var read = SessionToken.ReadOrIssue(presented).ToString();
+            var read = SessionToken.ReadOrIssue(presented).ToString();
 
-        // It is either accepted as it is, or starts an empty session.
-        Assert.True(read == presented || read.Length == 24, $"{presented} was read as {read}");
-    });
+            // It is either accepted as it is, or starts an empty session.
+            Assert.True(read == presented || read.Length == 24, $"{presented} was read as {read}");
+        });
 
     /// <summary>A token's holder could brute-force a human-chosen key. A generated key cannot be guessed.</summary>
     [Theory, InlineData("summer-of-2026-00", false), InlineData("0123456789012345678901234567890123456789012", true)]

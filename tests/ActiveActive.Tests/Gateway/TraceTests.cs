@@ -3,7 +3,9 @@ using System.Diagnostics;
 
 namespace ActiveActive.Tests.Gateway;
 
-/// <summary>With a collector named, the request and the grain calls that it makes are parts of one trace; without one there is none.</summary>
+/// <summary>
+/// With a collector named, the request and the grain calls that it makes are parts of one trace; without one there is none.
+/// </summary>
 public sealed class TraceTests(ShopGateway shop)
 {
     [Fact]

@@ -25,7 +25,8 @@ public sealed class AzureClientTests
         if (!Directory.Exists(Path.Combine(folder, "node_modules"))) Assert.Skip($"the client is not installed: npm ci --prefix {folder}");
         await using var broker = RunningBroker.WithTopic(Hub, 2);
         using var relay = new Relay { Target = broker.AmqpPort };
-        using var client = Process.Start(new ProcessStartInfo("node", ["client.mjs", RunningBroker.ConnectionStringOf(relay.Port), Hub, "300"])
+        using var client = Process.Start(new ProcessStartInfo(
+            "node", ["client.mjs", RunningBroker.ConnectionStringOf(relay.Port), Hub, "300"])
         {
             WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true,
         })!;

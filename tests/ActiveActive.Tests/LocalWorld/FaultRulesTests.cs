@@ -11,7 +11,8 @@ public sealed class FaultRulesTests
         name => name is "b-1" or "store-b" ? "b" : "a");
 
     [Theory]
-    [InlineData("explode", "a-1", null, null, "kind", "kill, pause, stall, refuse, cut, delay, disorder, erase, stop, demote, fill, abort, hold")]
+    [InlineData("explode", "a-1", null, null, "kind",
+        "kill, pause, stall, refuse, cut, delay, disorder, erase, stop, demote, fill, abort, hold")]
     [InlineData("KILL", "a-1", null, null, "kind", "kill, pause")]
     [InlineData("kill", "a-9", null, null, "target", "a-1, a-2, b-1, hub-a, store-a, store-b, gateway-a, site:a, site:b")]
     [InlineData("pause", "site:c", null, null, "target", "site:a, site:b")]

@@ -52,7 +52,8 @@ public sealed class FaultTableTests
         var minute = TimeSpan.FromMinutes(1);
         var running = new Dictionary<string, int> { ["a-2"] = 1 };
         _table.Add(new FaultOrder(FaultKinds.Fill, "store-a", Process("store-a"), minute, default), new Dictionary<string, int>(), T0);
-        _table.Add(new FaultOrder(DrillFaultKinds.Demote, "store-a", Process("store-a"), minute, default), new Dictionary<string, int>(), T0);
+        _table.Add(
+            new FaultOrder(DrillFaultKinds.Demote, "store-a", Process("store-a"), minute, default), new Dictionary<string, int>(), T0);
         _table.Add(new FaultOrder(FaultKinds.Hold, "site:a", Process("a-2"), minute, default), running, T0);
 
         var desired = _table.Desired();

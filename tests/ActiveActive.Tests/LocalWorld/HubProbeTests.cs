@@ -28,7 +28,8 @@ public sealed class HubProbeTests
         }, TestContext.Current.CancellationToken);
 
         Assert.Equal("does not answer as a broker",
-            await SocketProbe.Kafka(((IPEndPoint)listener.LocalEndpoint).Port, LastResort.Limit).CheckAsync(TestContext.Current.CancellationToken));
+            await SocketProbe.Kafka(((IPEndPoint)listener.LocalEndpoint).Port, LastResort.Limit)
+                .CheckAsync(TestContext.Current.CancellationToken));
         await answering;
     }
 }

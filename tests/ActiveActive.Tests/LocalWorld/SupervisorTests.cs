@@ -11,14 +11,16 @@ public sealed class SupervisorTests : IDisposable
     private readonly string _folder = TestFolder.Create();
     private readonly Supervisor _supervisor;
 
-    public SupervisorTests() => _supervisor = new Supervisor([.. new[] { ("a", ProcessRole.Store), ("a", ProcessRole.Silo), ("b", ProcessRole.Store) }.Select(p =>
-    {
-        var name = $"{p.Item2}-{p.Item1}";
-        return new SupervisedProcess(
-            new ProcessSpec { Name = name, Site = p.Item1, Kind = "test", Role = p.Item2, FileName = "/bin/false", Arguments = [],
-                Probe = new Never() },
-            new RotatingLog(Path.Combine(_folder, name), TimeProvider.System), new NoChildren(), TimeProvider.System, NullLogger.Instance);
-    })]);
+    public SupervisorTests() => _supervisor = new Supervisor(
+        [.. new[] { ("a", ProcessRole.Store), ("a", ProcessRole.Silo), ("b", ProcessRole.Store) }.Select(p =>
+        {
+            var name = $"{p.Item2}-{p.Item1}";
+            return new SupervisedProcess(
+                new ProcessSpec { Name = name, Site = p.Item1, Kind = "test", Role = p.Item2, FileName = "/bin/false", Arguments = [],
+                    Probe = new Never() },
+                new RotatingLog(Path.Combine(_folder, name), TimeProvider.System), new NoChildren(), TimeProvider.System,
+                NullLogger.Instance);
+        })]);
 
     [Fact]
     public async Task Release_SiteIsHeldAgain_EndsIt()

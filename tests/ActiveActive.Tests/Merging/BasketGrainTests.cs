@@ -65,5 +65,6 @@ internal sealed class BasketGrain([ReplicatedState("basket")] IReplicatedState<B
     public Task Clear() => basket.ChangeAsync(_ => new Basket());
 
     public Task<string> Read() =>
-        Task.FromResult(string.Join(", ", basket.Value.Lines.OrderBy(line => line.Key, StringComparer.Ordinal).Select(line => $"{line.Key} {line.Value.Quantity}")));
+        Task.FromResult(string.Join(", ", basket.Value.Lines.OrderBy(line => line.Key, StringComparer.Ordinal)
+            .Select(line => $"{line.Key} {line.Value.Quantity}")));
 }

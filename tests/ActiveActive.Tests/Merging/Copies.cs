@@ -46,7 +46,8 @@ internal sealed class Copies<T> where T : class
     public void Clear(int site) => Write(site, MergedClass.Clear);
 
     /// <summary>Writes the difference between an object read earlier and its changed version.</summary>
-    public void Write(int site, T read, T written) => Write(site, (now, m) => _classes.Change<T>(now, _classes.Encode(read), _classes.Encode(written), m));
+    public void Write(int site, T read, T written) =>
+        Write(site, (now, m) => _classes.Change<T>(now, _classes.Encode(read), _classes.Encode(written), m));
 
     /// <summary>Brings to a site what the other one has.</summary>
     public void Deliver(int to, Causal<MergedValue>? what = null)

@@ -50,7 +50,9 @@ public sealed class EarlierReadTests
         _baskets.Change(1, basket => (basket.Points[account], basket.Lines["tea"], basket.Route) = (3, Tea, [new("Rome", 1)]));
         _baskets.Deliver(0);
 
-        _baskets.Write(0, new Basket(), new Basket { Points = { [account] = 5 }, Lines = { ["tea"] = Tea }, Route = [new("Rome", 2), new("Bern", 1)] });
+        _baskets.Write(
+            0, new Basket(),
+            new Basket { Points = { [account] = 5 }, Lines = { ["tea"] = Tea }, Route = [new("Rome", 2), new("Bern", 1)] });
         var basket = _baskets.Meet();
 
         Assert.Equal((8, 4), (basket.Points[account], basket.Lines["tea"].Quantity));

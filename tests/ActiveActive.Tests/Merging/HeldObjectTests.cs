@@ -105,7 +105,8 @@ public sealed class HeldObjectTests
 
         public ulong Version => _now.Context.Count;
 
-        public Task<bool> ApplyAsync(Func<MergedValue, MutationContext, MergedValue> mutation, ReplicatedWrite write, CancellationToken cancellationToken) =>
+        public Task<bool> ApplyAsync(
+            Func<MergedValue, MutationContext, MergedValue> mutation, ReplicatedWrite write, CancellationToken cancellationToken) =>
             Trouble is null ? Apply("a", mutation) : Task.FromException<bool>(Trouble);
 
         public void Change(Action<Basket> change) => Apply("b", (now, m) => Classes.Change<Basket>(

@@ -66,7 +66,8 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     public async Task Key_ThatTheStorageDoesNotKeepExactly_IsLeftOutUntilTheUserNamesIt(string kind, string key)
     {
         var storage = await StorageAsync(kind);
-        await FillAsync(storage, (former, grains) => WriteAsync(former, "Cart", grains.GetGrain<IMovedGrain>(key), new Basket { Visits = 3 }));
+        await FillAsync(
+            storage, (former, grains) => WriteAsync(former, "Cart", grains.GetGrain<IMovedGrain>(key), new Basket { Visits = 3 }));
         await using var app = await StartAsync(storage);
         var rest = Path.Combine(_folder, "rest");
 
@@ -151,17 +152,21 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         {
             case "redis":
                 var server = $"{redis.ConnectionString()},defaultDatabase={name[4..]}";
-                return silo => silo.AddRedisGrainStorage("former", options => options.ConfigurationOptions = ConfigurationOptions.Parse(server));
+                return silo => silo.AddRedisGrainStorage(
+                    "former", options => options.ConfigurationOptions = ConfigurationOptions.Parse(server));
             case "postgres":
                 var database = await postgres.NewDatabaseAsync();
                 await OrleansTables.MakeAsync(database, Cancelled);
-                return silo => silo.AddAdoNetGrainStorage("former", options => (options.Invariant, options.ConnectionString) = ("Npgsql", database));
+                return silo => silo.AddAdoNetGrainStorage(
+                    "former", options => (options.Invariant, options.ConnectionString) = ("Npgsql", database));
             case "blob":
                 var blobs = new BlobServiceClient(azure.ConnectionString());
-                return silo => silo.AddAzureBlobGrainStorage("former", options => (options.BlobServiceClient, options.ContainerName) = (blobs, name));
+                return silo => silo.AddAzureBlobGrainStorage(
+                    "former", options => (options.BlobServiceClient, options.ContainerName) = (blobs, name));
             default:
                 var tables = new TableServiceClient(azure.ConnectionString());
-                return silo => silo.AddAzureTableGrainStorage("former", options => (options.TableServiceClient, options.TableName) = (tables, name));
+                return silo => silo.AddAzureTableGrainStorage(
+                    "former", options => (options.TableServiceClient, options.TableName) = (tables, name));
         }
     }
 
@@ -210,7 +215,8 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         using var output = new StringWriter();
         using var error = new StringWriter();
         var code = await OperatorProgram.RunAsync(
-            ["import", .. arguments, "--silo", app.Configuration["Silo:OperationsUrl"]!, "--key-file", Path.Combine(_folder, "key")], output, error, _ => null, Cancelled);
+            ["import", .. arguments, "--silo", app.Configuration["Silo:OperationsUrl"]!, "--key-file", Path.Combine(_folder, "key")],
+            output, error, _ => null, Cancelled);
         TestContext.Current.TestOutputHelper?.WriteLine($"{output}{error}");
         return (code, output.ToString(), error.ToString());
     }
@@ -234,7 +240,8 @@ public interface IMovedBadgeGrain : IGrainWithGuidCompoundKey
 }
 
 [GrainType("moved-tally")]
-internal sealed class MovedTallyGrain([StrongState("tally", ImportFrom = "former", ImportState = "Tally")] IStrongState<Seats> seats) : Grain, IMovedTallyGrain
+internal sealed class MovedTallyGrain([StrongState("tally", ImportFrom = "former", ImportState = "Tally")] IStrongState<Seats> seats)
+    : Grain, IMovedTallyGrain
 {
     private readonly string _activation = Guid.NewGuid().ToString("N");
 
@@ -244,7 +251,8 @@ internal sealed class MovedTallyGrain([StrongState("tally", ImportFrom = "former
 }
 
 [GrainType("moved-badge")]
-internal sealed class MovedBadgeGrain([StrongState("badge", ImportFrom = "former", ImportState = "Badge")] IStrongState<Seats> seats) : Grain, IMovedBadgeGrain
+internal sealed class MovedBadgeGrain([StrongState("badge", ImportFrom = "former", ImportState = "Badge")] IStrongState<Seats> seats)
+    : Grain, IMovedBadgeGrain
 {
     public Task<int> Take() => seats.UpdateAsync(now => --now.Free);
 }

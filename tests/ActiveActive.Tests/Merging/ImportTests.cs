@@ -43,7 +43,10 @@ public sealed class ImportTests
         await using var sites = await StartAsync();
         var id = sites.A.Grains.GetGrain<IMovedGrain>("bob").GetGrainId();
         A["Cart", id] = new Basket { Visits = 3, Lines = { ["tea"] = new Line("Green tea", 4.50m) { Quantity = 2 } } };
-        B["Cart", id] = new Basket { Visits = 3, Lines = { ["milk"] = new Line("Milk", 1) { Quantity = 1 }, ["tea"] = new Line("Green tea", 4.50m) { Quantity = 2 } } };
+        B["Cart", id] = new Basket
+        {
+            Visits = 3, Lines = { ["milk"] = new Line("Milk", 1) { Quantity = 1 }, ["tea"] = new Line("Green tea", 4.50m) { Quantity = 2 } }
+        };
 
         var told = await Task.WhenAll(
             sites.A.Grains.GetGrain<IMovedGrain>("bob").Visit(1), sites.B.Grains.GetGrain<IMovedGrain>("bob").Visit(1));
@@ -63,7 +66,8 @@ public sealed class ImportTests
         string[] keys = [.. Enumerable.Range(0, 40).Select(n => $"seat {n}")];
         foreach (var key in keys) other["Seats", site.Grains.GetGrain<IMovedSeatsGrain>(key).GetGrainId()] = new Seats { Free = 7 };
 
-        var result = await site.Services.GetRequiredService<ImportDesk>().ImportAsync("moved-seats", keys, TestContext.Current.CancellationToken);
+        var result = await site.Services.GetRequiredService<ImportDesk>()
+            .ImportAsync("moved-seats", keys, TestContext.Current.CancellationToken);
 
         Assert.Equal((40, 0, 0), (result.Taken, result.Empty, result.Failed.Count));
         Assert.Equal(6, await site.Grains.GetGrain<IMovedSeatsGrain>(keys[0]).Take());
@@ -73,7 +77,8 @@ public sealed class ImportTests
     public async Task State_RemovedSince_DoesNotComeAgain()
     {
         await using var sites = await StartAsync();
-        A["Cart", sites.A.Grains.GetGrain<IMovedGrain>("eve").GetGrainId()] = new Basket { Lines = { ["tea"] = new Line("Green tea", 4.50m) } };
+        A["Cart", sites.A.Grains.GetGrain<IMovedGrain>("eve").GetGrainId()] =
+            new Basket { Lines = { ["tea"] = new Line("Green tea", 4.50m) } };
         await sites.A.Grains.GetGrain<IMovedGrain>("eve").Clear();
         await sites.SettledAsync(TestContext.Current.CancellationToken);
         var reads = A.Reads + B.Reads;
@@ -121,7 +126,8 @@ public sealed class ImportTests
     }
 
     private Task<TwoSites> StartAsync() => TwoSites.StartAsync(
-        silo => silo.Services.AddKeyedSingleton<IGrainStorage>("former", (provider, _) => _former[provider.GetRequiredService<ISiteIdentity>().Site]),
+        silo => silo.Services.AddKeyedSingleton<IGrainStorage>(
+            "former", (provider, _) => _former[provider.GetRequiredService<ISiteIdentity>().Site]),
         cancellationToken: TestContext.Current.CancellationToken);
 }
 
@@ -150,19 +156,23 @@ public interface IMovedSeatsGrain : IGrainWithStringKey
 }
 
 [GrainType("moved")]
-internal sealed class MovedGrain([ReplicatedState("cart", ImportFrom = "former", ImportState = "Cart")] IReplicatedState<Basket> cart) : Grain, IMovedGrain
+internal sealed class MovedGrain([ReplicatedState("cart", ImportFrom = "former", ImportState = "Cart")] IReplicatedState<Basket> cart)
+    : Grain, IMovedGrain
 {
     public async Task<string> Visit(int times)
     {
         await cart.ChangeAsync(now => now.Visits += times);
-        return $"{cart.Value.Visits}: {string.Join(", ", cart.Value.Lines.OrderBy(line => line.Key, StringComparer.Ordinal).Select(line => $"{line.Key} {line.Value.Quantity}"))}";
+        return $"{cart.Value.Visits}: "
+            + $"{string.Join(", ", cart.Value.Lines.OrderBy(line => line.Key, StringComparer.Ordinal)
+                .Select(line => $"{line.Key} {line.Value.Quantity}"))}";
     }
 
     public Task Clear() => cart.ChangeAsync(_ => new Basket());
 }
 
 [GrainType("moved-seats")]
-internal sealed class MovedSeatsGrain([StrongState("seats", ImportFrom = "former", ImportState = "Seats")] IStrongState<Seats> seats) : Grain, IMovedSeatsGrain
+internal sealed class MovedSeatsGrain([StrongState("seats", ImportFrom = "former", ImportState = "Seats")] IStrongState<Seats> seats)
+    : Grain, IMovedSeatsGrain
 {
     public Task<int> Take() => seats.UpdateAsync(now => --now.Free);
 }

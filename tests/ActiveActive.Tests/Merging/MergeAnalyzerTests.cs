@@ -14,9 +14,11 @@ public sealed class MergeAnalyzerTests
     [Theory]
     [InlineData("public int Count { get; set; } public string? Name { get; set; } public Guid Id { get; set; }", null)]
     [InlineData("public HashSet<string> Names { get; } = []; public Dictionary<string, int> Counts { get; set; } = [];", null)]
-    [InlineData("public ImmutableHashSet<int> Names { get; set; } = []; public IReadOnlyDictionary<int, State> More { get; set; } = null!;", null)]
+    [InlineData(
+        "public ImmutableHashSet<int> Names { get; set; } = []; public IReadOnlyDictionary<int, State> More { get; set; } = null!;", null)]
     [InlineData("[AddsUp] public long Sum { get; set; } [AddsUp] public Dictionary<string, decimal> Sums { get; set; } = [];", null)]
-    [InlineData("[OneValue] public List<string> Log { get; set; } = []; public byte[] Bytes { get; set; } = []; public (int, List<int>) Pair { get; set; }", null)]
+    [InlineData("[OneValue] public List<string> Log { get; set; } = []; public byte[] Bytes { get; set; } = []; "
+        + "public (int, List<int>) Pair { get; set; }", null)]
     [InlineData("[Key] public int Id { get; set; } public List<State> Parts { get; set; } = [];", null)]
     [InlineData("private List<string> _log = []; public IReadOnlyList<string> Log => _log;", "State._log")]
     [InlineData("public List<string> Log { get; set; } = [];", "State.Log")]
@@ -35,17 +37,20 @@ public sealed class MergeAnalyzerTests
                 public sealed class State { {{members}} }
                 public sealed class StateGrain([ReplicatedState("state")] IReplicatedState<State> state) { public object Used => state; }
                 """, cancellationToken: TestContext.Current.CancellationToken)],
-            AppDomain.CurrentDomain.GetAssemblies().Where(a => !a.IsDynamic && a.Location.Length > 0).Select(a => MetadataReference.CreateFromFile(a.Location)),
+            AppDomain.CurrentDomain.GetAssemblies().Where(a => !a.IsDynamic && a.Location.Length > 0)
+                .Select(a => MetadataReference.CreateFromFile(a.Location)),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
         using var bytes = new MemoryStream();
         var emitted = compilation.Emit(bytes, cancellationToken: TestContext.Current.CancellationToken);
         Assert.True(emitted.Success, string.Join('\n', emitted.Diagnostics));
 
-        var typed = await compilation.WithAnalyzers([new MergeAnalyzer()]).GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
+        var typed = await compilation.WithAnalyzers([new MergeAnalyzer()])
+            .GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
         var started = new MergedClass(new StateCodec()).Problems(Assembly.Load(bytes.ToArray()).GetType("State")!);
 
         Assert.Equal(started.Count, typed.Length);
         if (named is null) Assert.Empty(typed);
-        else Assert.Contains(named, Assert.Single(typed).GetMessage(System.Globalization.CultureInfo.InvariantCulture), StringComparison.Ordinal);
+        else Assert.Contains(
+            named, Assert.Single(typed).GetMessage(System.Globalization.CultureInfo.InvariantCulture), StringComparison.Ordinal);
     }
 }

@@ -88,7 +88,8 @@ public sealed class MergedClassTests
         var conflict = _baskets.Conflicts[0];
 
         var restored = _baskets[0].Mutate(
-            new GrainLife(SiteId.Parse("a"), "i1", 1), (now, m) => ConflictReplay.Restore(now, m, conflict.Replay), new HlcTimestamp(100, 0));
+            new GrainLife(SiteId.Parse("a"), "i1", 1), (now, m) => ConflictReplay.Restore(now, m, conflict.Replay),
+            new HlcTimestamp(100, 0));
         _baskets.Deliver(1, restored.Delta);
 
         Assert.Equal(["lines", "tea", "wish"], conflict.Keys);
@@ -296,7 +297,8 @@ public sealed class MergedClassTests
     [Fact]
     public void Entries_WithoutAKeyOfTheirOwn_AreRefusedByName()
     {
-        var twice = Assert.Throws<StateNotKeptException>(() => _baskets.Change(0, basket => basket.Route = [new("Rome", 1), new("Rome", 2)]));
+        var twice = Assert.Throws<StateNotKeptException>(
+            () => _baskets.Change(0, basket => basket.Route = [new("Rome", 1), new("Rome", 2)]));
         var without = Assert.Throws<StateNotKeptException>(() => _baskets.Change(0, basket => basket.Route = [new(null!, 1)]));
 
         Assert.Contains("'Rome'", twice.Message, StringComparison.Ordinal);

@@ -9,7 +9,8 @@ public sealed class MergedLawTests
     private static readonly string[] Names = ["k0", "k1", "k2"];
 
     private static readonly Gen<Step[]> Steps = Gen.Select(
-        Gen.Int[0, 1], Gen.Int[0, 12], Gen.Int[0, 2], Gen.Int[1, 9], Gen.Int[0, 3], (site, kind, name, number, sent) => new Step(site, kind, name, number, sent == 0))
+        Gen.Int[0, 1], Gen.Int[0, 12], Gen.Int[0, 2], Gen.Int[1, 9], Gen.Int[0, 3],
+        (site, kind, name, number, sent) => new Step(site, kind, name, number, sent == 0))
         .Array[1, 30];
 
     [Fact]
@@ -58,8 +59,10 @@ public sealed class MergedLawTests
     });
 
     private static string Text(Basket basket) => string.Join(
-        '|', basket.Note, basket.Visits, basket.Paid, string.Join(',', basket.Tags.Order()), string.Join(',', basket.Lines.OrderBy(line => line.Key)),
-        string.Join(',', basket.Points.OrderBy(points => points.Key)), string.Join(',', basket.Route), basket.Home?.Street, basket.Home?.City,
+        '|', basket.Note, basket.Visits, basket.Paid,
+        string.Join(',', basket.Tags.Order()), string.Join(',', basket.Lines.OrderBy(line => line.Key)),
+        string.Join(',', basket.Points.OrderBy(points => points.Key)), string.Join(',', basket.Route),
+        basket.Home?.Street, basket.Home?.City,
         string.Join(',', basket.Home?.Names.Order() ?? Enumerable.Empty<string>()), basket.Place, string.Join(',', basket.Log));
 
     private sealed record Step(int Site, int Kind, int Name, int Number, bool IsDelivered)
@@ -77,7 +80,9 @@ public sealed class MergedLawTests
                 case 3: basket.Tags.Add(name); break;
                 case 4: basket.Tags.Remove(name); break;
                 case 5: basket.Lines[name] = new Line(name, Number) { Quantity = Number }; break;
-                case 6 when basket.Lines.TryGetValue(name, out var line): basket.Lines[name] = line with { Quantity = line.Quantity + Number }; break;
+                case 6 when basket.Lines.TryGetValue(name, out var line):
+                    basket.Lines[name] = line with { Quantity = line.Quantity + Number };
+                    break;
                 case 7: basket.Lines.Remove(name); break;
                 case 8: basket.Points[Account] = basket.Points.GetValueOrDefault(Account) + Number; break;
                 case 9: basket.Route.RemoveAll(stop => stop.City == name); break;
@@ -85,7 +90,9 @@ public sealed class MergedLawTests
                     basket.Route.RemoveAll(stop => stop.City == name);
                     basket.Route.Insert(Number % (basket.Route.Count + 1), new Stop(name, Number));
                     break;
-                case 11: basket.Home = Number < 3 ? null : new Address(name, $"{Number}") { Names = [.. basket.Home?.Names ?? [], name] }; break;
+                case 11:
+                    basket.Home = Number < 3 ? null : new Address(name, $"{Number}") { Names = [.. basket.Home?.Names ?? [], name] };
+                    break;
                 case 12: basket.Log = [.. basket.Log, name]; break;
             }
         }

@@ -2,7 +2,9 @@ using Npgsql;
 
 namespace ActiveActive.Tests.Merging;
 
-/// <summary>The tables in which Orleans keeps the states of grains in PostgreSQL, with the queries that its provider looks up there.</summary>
+/// <summary>
+/// The tables in which Orleans keeps the states of grains in PostgreSQL, with the queries that its provider looks up there.
+/// </summary>
 internal static class OrleansTables
 {
     private const string Script = """

@@ -74,7 +74,10 @@ public sealed class PersistentStateTests
     [Fact]
     public void Parameter_OfATypeThatCannotBe_IsNamed()
     {
-        Assert.Contains("'positional'", Assert.Throws<StrongStateSetupException>(() => StrongGrainClass.Read(typeof(Positional))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'positional'",
+            Assert.Throws<StrongStateSetupException>(() => StrongGrainClass.Read(typeof(Positional))).Message,
+            StringComparison.Ordinal);
         Assert.Contains("[OneValue]", Assert.Single(ReplicatedParameters.Problems(typeof(Listed))), StringComparison.Ordinal);
     }
 

@@ -22,7 +22,8 @@ public sealed partial class PrivateAzureStorage : IAsyncLifetime
         var program = Path.Combine(Folder, "node_modules", "azurite", "dist", "src", "azurite.js");
         if (!File.Exists(program)) return;
         _emulator = Process.Start(new ProcessStartInfo("node",
-            [program, "--disableTelemetry", "--inMemoryPersistence", "--skipApiVersionCheck", "--blobPort", "0", "--tablePort", "0", "--queuePort", "0"])
+            [program, "--disableTelemetry", "--inMemoryPersistence", "--skipApiVersionCheck",
+                "--blobPort", "0", "--tablePort", "0", "--queuePort", "0"])
         { RedirectStandardOutput = true })!;
         using var deadline = new CancellationTokenSource(LastResort.Limit);
         while (_services.Count < 3 && await _emulator.StandardOutput.ReadLineAsync(deadline.Token) is { } line)

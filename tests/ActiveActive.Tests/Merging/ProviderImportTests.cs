@@ -24,12 +24,14 @@ public sealed class ProviderImportTests(PrivateRedis redis) : IClassFixture<Priv
             await grains.GetGrain<IFormerSeatsGrain>(key).Write(7);
             var storage = old.Services.GetRequiredKeyedService<IGrainStorage>("former");
             await storage.WriteStateAsync(
-                "Cart", grains.GetGrain<IMovedGrain>(key).GetGrainId(), new GrainState<Parcel>(new Parcel { Weight = 1.50m, Names = { ["a"] = "x" } }));
+                "Cart", grains.GetGrain<IMovedGrain>(key).GetGrainId(),
+                new GrainState<Parcel>(new Parcel { Weight = 1.50m, Names = { ["a"] = "x" } }));
             await old.StopAsync(TestContext.Current.CancellationToken);
         }
 
         await using var sites = await TwoSites.StartAsync(
-            silo => silo.AddRedisGrainStorage("former", options => options.ConfigurationOptions = Server()), cancellationToken: TestContext.Current.CancellationToken);
+            silo => silo.AddRedisGrainStorage("former", options => options.ConfigurationOptions = Server()),
+            cancellationToken: TestContext.Current.CancellationToken);
         var former = sites.B.Services.GetRequiredKeyedService<IGrainStorage>("former");
         var (parcel, seats) = (new GrainState<Parcel>(), new GrainState<Seats>());
         await former.ReadStateAsync("Cart", sites.B.Grains.GetGrain<IMovedGrain>(key).GetGrainId(), parcel);

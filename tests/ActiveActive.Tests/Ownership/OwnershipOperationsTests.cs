@@ -102,7 +102,8 @@ public sealed class OwnershipOperationsTests
     {
         // The format at the arbiter outlives a release. Recapture only together with code that still reads the old one.
         const string Captured =
-            """{"epoch":3,"holder":{"site":"a","silo":"a-1","nonce":"n1"},"inSync":[{"site":"a","storeIncarnation":"a0"}],"inSyncVersion":2,"preferredSite":"b"}""";
+            """{"epoch":3,"holder":{"site":"a","silo":"a-1","nonce":"n1"},"inSync":["""
+            + """{"site":"a","storeIncarnation":"a0"}],"inSyncVersion":2,"preferredSite":"b"}""";
         var record = new GroupRecord(new Epoch(3), Holder, [new(A, "a0")], 2, B);
 
         Assert.Equal(Captured, System.Text.Encoding.UTF8.GetString(OwnershipRecords.Encode(record)));

@@ -83,7 +83,8 @@ public sealed class GroupRemindersTests
         var engine = world["a-1"].Engine;
         var table = await engine.Cells.AttachAsync<ReminderTable>(Group, ReminderTable.CellOf(0), Codec);
         await table.RunAsync(
-            new StrongOperation<ReminderTable, bool>(default, t => (t.With("g/1\u001fa", new StrongReminder(Later + 5, 2_000)), true), false),
+            new StrongOperation<ReminderTable, bool>(
+                default, t => (t.With("g/1\u001fa", new StrongReminder(Later + 5, 2_000)), true), false),
             CancellationToken.None);
 
         await HandOverAsync(world, StrongWorld.B);

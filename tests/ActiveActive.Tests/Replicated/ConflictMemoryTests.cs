@@ -1,7 +1,8 @@
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using Name = ActiveActive.Crdts.LastWriterWinsRegister<string, ActiveActive.Crdts.TextCodec>;
-using Names = ActiveActive.Crdts.ObservedRemoveMap<string, ActiveActive.Crdts.LastWriterWinsRegister<string, ActiveActive.Crdts.TextCodec>, ActiveActive.Crdts.TextCodec>;
+using Names = ActiveActive.Crdts.ObservedRemoveMap<
+    string, ActiveActive.Crdts.LastWriterWinsRegister<string, ActiveActive.Crdts.TextCodec>, ActiveActive.Crdts.TextCodec>;
 
 namespace ActiveActive.Tests.Replicated;
 

@@ -253,7 +253,8 @@ public sealed class ReplicatedStateCheckerTests
         Note(site, Counter, ReplicatedAction.AddNumber, outcome, name, delta: delta);
 
     private void Note(
-        string site, string key, ReplicatedAction action, RecordedOutcome outcome, string? name, string? item = null, long delta = 0, string[]? items = null) =>
+        string site, string key, ReplicatedAction action, RecordedOutcome outcome, string? name,
+        string? item = null, long delta = 0, string[]? items = null) =>
         _history.Add(new ReplicatedOperation
         {
             Client = "c", Site = site, Key = key, Action = action, Item = item, Delta = delta, Operation = name, Items = items,

@@ -30,7 +30,8 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
         // The intact copy comes from the other site, which may be slow: the call then fails and is retried.
         var id = OperationId.Parse($"another/{field}/{damage is null}");
         Assert.True(await ReplicatedSites.AnswerAsync(() => Words(Sites.A, key).Add("another", id, Ack.Local)));
-        Assert.Equal(["another", "word"], (await ReplicatedSites.AnswerAsync(() => Words(Sites.A, key).Read())).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["another", "word"], (await ReplicatedSites.AnswerAsync(() => Words(Sites.A, key).Read())).Order(StringComparer.Ordinal));
         await UntilSameAsync(key);
         Assert.Equal(["another", "word"], (await Words(Sites.B, key).Read()).Order(StringComparer.Ordinal));
     }

@@ -4,7 +4,8 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Runtime;
-using Stamped = ActiveActive.Crdts.Fields<ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>, ActiveActive.Crdts.GrowOnlyCounter>;
+using Stamped = ActiveActive.Crdts.Fields<
+    ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>, ActiveActive.Crdts.GrowOnlyCounter>;
 using Words = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>;
 
 namespace ActiveActive.Tests.Replication;

@@ -50,7 +50,8 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
     /// <param name="hubPartitions">Partitions of each hub.</param>
     /// <param name="hasGateways">Whether somebody outside the silos finds them.</param>
     public static async Task<ReplicatedSites> StartAsync(
-        int silos = 1, Dictionary<string, string>? settings = null, int hubPartitions = ReplicationOptions.DefaultHubPartitions, bool hasGateways = false)
+        int silos = 1, Dictionary<string, string>? settings = null, int hubPartitions = ReplicationOptions.DefaultHubPartitions,
+        bool hasGateways = false)
     {
         var options = new TwoSitesOptions { Silos = silos };
         foreach (var (key, value) in settings ?? []) options.Settings[key] = value;
@@ -140,7 +141,10 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         public void HealLink() => site.Memory.World.Links.Network.Heal();
 
         public override async Task<ReplicatedStore> ReaderAsync() => _reader ??= await ReplicatedStore.ConnectAsync(
-            new ReplicatedStoreOptions { ServiceId = "shop", Connection = { ConnectionString = Store.ConnectionString, CallTimeout = TestStore.Patience } },
+            new ReplicatedStoreOptions
+            {
+                ServiceId = "shop", Connection = { ConnectionString = Store.ConnectionString, CallTimeout = TestStore.Patience }
+            },
             () => Guid.NewGuid().ToString("n"), TimeProvider.System, NullLogger.Instance);
 
         public async Task EndAsync()

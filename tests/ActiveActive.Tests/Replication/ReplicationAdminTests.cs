@@ -89,7 +89,8 @@ public sealed class ReplicationAdminTests
     [Fact]
     public async Task Repair_ByCommand_MendsWhatDiffersAndIsOnRecord()
     {
-        await using var sites = await ReplicatedSites.StartAsync(hasGateways: true, settings: new() { ["Replication:ComparePeriod"] = "1.00:00:00" });
+        await using var sites = await ReplicatedSites.StartAsync(
+            hasGateways: true, settings: new() { ["Replication:ComparePeriod"] = "1.00:00:00" });
         await using var gateway = await AdminGateway.StartAsync(sites);
         await Words(sites.A, "shipped").Add("word", default, Ack.Local);
         await sites.UntilIdenticalAsync();

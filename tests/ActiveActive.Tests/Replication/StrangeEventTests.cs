@@ -22,7 +22,9 @@ public sealed class StrangeEventTests
         envelope[0] = EnvelopeCodec.Format;
         BinaryPrimitives.WriteUInt64LittleEndian(envelope.AsSpan(1), 1);
         for (var partition = 0; partition < hub.Partitions; partition++)
-            hub.Append(partition, [new HubMessage(StreamId.Create(ReplicationStreams.NamespaceOf(sites.A.Id), $"{partition}"), EventEncoding.Raw, envelope)]);
+            hub.Append(
+                partition,
+                [new HubMessage(StreamId.Create(ReplicationStreams.NamespaceOf(sites.A.Id), $"{partition}"), EventEncoding.Raw, envelope)]);
         await sites.A.Grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("ann"));
         var heldUp = 0;
 

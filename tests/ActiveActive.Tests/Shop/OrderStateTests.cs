@@ -24,7 +24,9 @@ public sealed class OrderStateTests
     public void State_CapturedBytes_AreReadAndWrittenTheSame()
     {
         const string Captured = "\u0001\u0000\u0001"
-            + """{"cart":"c1","status":"rejected","cartVersion":7,"observation":"seen","lines":[{"sku":"milk","quantity":1,"unitPriceCents":0},{"sku":"tea","quantity":2,"unitPriceCents":250}],"reason":"tea: none left."}""";
+            + """{"cart":"c1","status":"rejected","cartVersion":7,"observation":"seen","lines":["""
+            + """{"sku":"milk","quantity":1,"unitPriceCents":0},"""
+            + """{"sku":"tea","quantity":2,"unitPriceCents":250}],"reason":"tea: none left."}""";
         var written = new JsonStrongStateCodec().Encode(Placed.Decide(["tea: none left."]).Reject());
         Assert.True(Captured == Encoding.UTF8.GetString(written), $"written today as {Encoding.UTF8.GetString(written)}");
 

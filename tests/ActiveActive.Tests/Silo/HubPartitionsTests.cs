@@ -21,7 +21,8 @@ public sealed class HubPartitionsTests
         var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(
             () => Partitions(_ => Task.FromResult(8)).CountAsync(Cancelled));
 
-        Assert.StartsWith("Streams:Partitions = '4': the hub 'events' of site b has 8 partitions", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Streams:Partitions = '4': the hub 'events' of site b has 8 partitions", refused.Message, StringComparison.Ordinal);
     }
 
     /// <summary>A silo starts without the hub, and checks it later.</summary>

@@ -10,7 +10,8 @@ public sealed class NoSettingsTests
     public async Task Application_SaysNothingOfItsSite_IsOneInMemoryWithBothKindsOfState()
     {
         var ports = FreePorts.Take(2);
-        var builder = WebApplication.CreateBuilder([$"--urls=http://127.0.0.1:{ports[0]}", $"--Silo:OperationsUrl=http://127.0.0.1:{ports[1]}"]);
+        var builder = WebApplication.CreateBuilder(
+            [$"--urls=http://127.0.0.1:{ports[0]}", $"--Silo:OperationsUrl=http://127.0.0.1:{ports[1]}"]);
         // What an application does at its start may need its grains.
         builder.AddActiveActiveSilo(silo => silo.AddStartupTask((services, _) =>
             services.GetRequiredService<IGrainFactory>().GetGrain<ISeats>("hall").Take(1, OperationId.Parse("the house"))));

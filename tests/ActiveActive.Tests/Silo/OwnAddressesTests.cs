@@ -3,7 +3,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>An application with <c>UseHttpsRedirection</c> sends its callers to its own listener, and never to that of the site link.</summary>
+/// <summary>
+/// An application with <c>UseHttpsRedirection</c> sends its callers to its own listener, and never to that of the site link.
+/// </summary>
 public sealed class OwnAddressesTests
 {
     [Theory]

@@ -68,7 +68,8 @@ public sealed class OwnApplicationTests : IAsyncLifetime
     [Fact]
     public void Settings_ThatAreMissing_AreAllToldAtOnce()
     {
-        var refused = Assert.Throws<ConfigurationException>(() => WebApplication.CreateBuilder(["--Silo:SiloPort=11111", "--Store:CommandTimeout=00:00:01"]).AddActiveActiveSilo());
+        var refused = Assert.Throws<ConfigurationException>(
+            () => WebApplication.CreateBuilder(["--Silo:SiloPort=11111", "--Store:CommandTimeout=00:00:01"]).AddActiveActiveSilo());
 
         Assert.Superset(
             new HashSet<string> { "Silo:Site", "Membership:ConnectionString", "Store:ConnectionString" },

@@ -41,7 +41,8 @@ public sealed class PostgreSqlMembershipTests(
     public async Task Schema_DatabaseHasTheTablesOfOrleansOwnScripts_KeepsThem()
     {
         await ApplyAsync(_connectionString);
-        await ScalarAsync("DROP TABLE ActiveActiveSchema; UPDATE OrleansQuery SET QueryText = 'SELECT 0' WHERE QueryKey = 'GatewaysQueryKey'");
+        await ScalarAsync(
+            "DROP TABLE ActiveActiveSchema; UPDATE OrleansQuery SET QueryText = 'SELECT 0' WHERE QueryKey = 'GatewaysQueryKey'");
 
         await ApplyAsync(_connectionString);
         await ApplyAsync(_connectionString);

@@ -46,7 +46,8 @@ public sealed class PrivatePostgreSql : IAsyncLifetime
 
     private string Data => Path.Combine(_folder, "data");
 
-    private string ConnectionString(string database) => $"Host=127.0.0.1;Port={_port};Database={database};Username=orleans;Timeout=180;Command Timeout=180";
+    private string ConnectionString(string database) =>
+        $"Host=127.0.0.1;Port={_port};Database={database};Username=orleans;Timeout=180;Command Timeout=180";
 
     private static string? FindBinaries()
     {

@@ -258,7 +258,8 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
 
     private static Task LoopOfTheDirectory(IServiceProvider services)
     {
-        var directory = services.GetServices<ILifecycleParticipant<ISiloLifecycle>>().Single(p => p.GetType().Name == "LocalGrainDirectory");
+        var directory = services.GetServices<ILifecycleParticipant<ISiloLifecycle>>()
+            .Single(p => p.GetType().Name == "LocalGrainDirectory");
         var loop = directory.GetType().GetField("membershipUpdatesTask", BindingFlags.Instance | BindingFlags.NonPublic)!;
         return (Task)loop.GetValue(directory)!;
     }
@@ -273,7 +274,8 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
         {
             using var client = Client(silo);
             using (var deadline = new CancellationTokenSource(Deadline))
-                while ((await client.GetAsync("/readyz", deadline.Token)).StatusCode != HttpStatusCode.OK) await Task.Delay(50, deadline.Token);
+                while ((await client.GetAsync("/readyz", deadline.Token)).StatusCode != HttpStatusCode.OK)
+                    await Task.Delay(50, deadline.Token);
             Assert.Equal("""{"status":"ready","reasons":[]}""", await client.GetStringAsync("/readyz"));
             await Grains(host).GetGrain<INoteGrain>(note).Write(10);
             await host.App.StopAsync().WaitAsync(Deadline);

@@ -66,6 +66,7 @@ internal sealed class LinkPair : IAsyncDisposable
     private static void Rarely(SiteLinkOptions options) => options.ReconnectMinDelay = options.ReconnectMaxDelay = TimeSpan.FromMinutes(1);
 
     private static Task<LinkHost> StartAsync(
-        SiteId site, string name, SiteLinkCertificateFiles files, TimeProvider clock, (SiteId, string[])[] peers, Action<SiteLinkOptions>? options, Action<IServiceCollection>? services = null) =>
+        SiteId site, string name, SiteLinkCertificateFiles files, TimeProvider clock, (SiteId, string[])[] peers,
+        Action<SiteLinkOptions>? options, Action<IServiceCollection>? services = null) =>
         LinkHost.StartAsync(site, name, files, clock, peers, options, services);
 }

@@ -196,7 +196,8 @@ public sealed class SiteLinkSecurityTests
         foreach (var (name, text) in new[] { ("site.pem", certificate), ("site.key", key) })
         {
             File.WriteAllText(Path.Combine(folder, name), text);
-            if (!File.Exists(Path.Combine(volume, name))) File.CreateSymbolicLink(Path.Combine(volume, name), Path.Combine("current", name));
+            if (!File.Exists(Path.Combine(volume, name)))
+                File.CreateSymbolicLink(Path.Combine(volume, name), Path.Combine("current", name));
         }
 
         if (Directory.Exists(current)) Directory.Delete(current);

@@ -83,11 +83,14 @@ public sealed class StateClassTests
     [Fact]
     public void ClassThatWasKeptBefore_IsWrittenAsBefore()
     {
-        Assert.Equal("""{"name":"tea","lines":[{"sku":"a","quantity":4}],"byKey":{"A b":1},"status":"veryNew","total":8,"at":"2026-01-02T00:00:00Z"}""", Json(new Before
-        {
-            Name = "tea", Lines = [new("a", 4)], ByKey = { ["A b"] = 1 }, Status = Status.VeryNew,
-            At = new(2026, 1, 2, 0, 0, 0, DateTimeKind.Utc),
-        }));
+        Assert.Equal(
+            """{"name":"tea","lines":[{"sku":"a","quantity":4}],"byKey":"""
+            + """{"A b":1},"status":"veryNew","total":8,"at":"2026-01-02T00:00:00Z"}""",
+            Json(new Before
+            {
+                Name = "tea", Lines = [new("a", 4)], ByKey = { ["A b"] = 1 }, Status = Status.VeryNew,
+                At = new(2026, 1, 2, 0, 0, 0, DateTimeKind.Utc),
+            }));
         Assert.Equal("""{"value":"x"}""", Json(new Manual { Value = "x" }));
     }
 

@@ -40,11 +40,12 @@ public sealed class SiteStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public Task SeveralAddresses_MasterDiesAndAReplicaIsPromoted_WritesGoOnThere() => WriteAcrossAsync($"{_first.ConnectionString()},{_second.ConnectionString()}", async () =>
-    {
-        await _first.DisposeAsync();
-        await ExecuteAsync(_second, "REPLICAOF", "NO", "ONE");
-    });
+    public Task SeveralAddresses_MasterDiesAndAReplicaIsPromoted_WritesGoOnThere() =>
+        WriteAcrossAsync($"{_first.ConnectionString()},{_second.ConnectionString()}", async () =>
+        {
+            await _first.DisposeAsync();
+            await ExecuteAsync(_second, "REPLICAOF", "NO", "ONE");
+        });
 
     /// <summary>S5: the other site may take the call at once.</summary>
     [Theory]

@@ -26,7 +26,8 @@ public sealed class StoreFailuresTests
     [InlineData("NOPERM this user has no permissions to access one of the keys used as arguments", CallOutcome.NotApplied)]
     [InlineData("ERR Script killed by user with SCRIPT KILL... script: 1f, on @user_script:1.", CallOutcome.NotApplied)]
     // Errors in mid-script, which may have written already, as Redis and Garnet word them.
-    [InlineData("ERR The user executing the script can't run this command or subcommand script: 1f, on @user_script:1.", CallOutcome.Unknown)]
+    [InlineData("ERR The user executing the script can't run this command or subcommand script: 1f, on @user_script:1.",
+        CallOutcome.Unknown)]
     [InlineData("NOPERM this user has no permissions to run the command", CallOutcome.Unknown)]
     [InlineData("WRONGTYPE Operation against a key holding the wrong kind of value script: 1f, on @user_script:1.", CallOutcome.Unknown)]
     [InlineData("ERR user_script:3: LOADING is only a word here", CallOutcome.Unknown)]
@@ -50,7 +51,8 @@ public sealed class StoreFailuresTests
     [Fact]
     public void Connection_EndsInTheMiddle_IsUnknownWhateverTheLibraryThrew()
     {
-        Exception[] thrown = [new TaskCanceledException(), new InvalidOperationException("Reading is not allowed after reader was completed.")];
+        Exception[] thrown =
+            [new TaskCanceledException(), new InvalidOperationException("Reading is not allowed after reader was completed.")];
         foreach (var failure in thrown.Select(StoreFailures.OfConnection))
         {
             Assert.True(StoreFailures.IsOfTheStore(failure));
@@ -71,7 +73,8 @@ public sealed class StoreFailuresTests
         Assert.Equal(CallOutcome.Unknown,
             StoreFailures.OutcomeOf(new RedisConnectionException(ConnectionFailureType.SocketClosed, "gone", null, CommandStatus.Sent)));
         Assert.Equal(CallOutcome.NotApplied,
-            StoreFailures.OutcomeOf(new RedisConnectionException(ConnectionFailureType.UnableToConnect, "a server named by another is away")));
+            StoreFailures.OutcomeOf(
+                new RedisConnectionException(ConnectionFailureType.UnableToConnect, "a server named by another is away")));
         Assert.Equal(CallOutcome.NotApplied, StoreFailures.OutcomeOf(new RedisTimeoutException("late", CommandStatus.WaitingToBeSent)));
         Assert.Equal(CallOutcome.Unknown, StoreFailures.OutcomeOf(new RedisTimeoutException("late", CommandStatus.WaitingInBacklog)));
         Assert.Equal(CallOutcome.Unknown, StoreFailures.OutcomeOf(new TimeoutException()));

@@ -227,7 +227,8 @@ public sealed class StrongHistoryTests
             world.StoreB.LoseData();
             return async () =>
             {
-                await world.UntilAsync("nobody counts on the lost store", () => world.Groups.All(g => !world.Record(g).InSync.Contains(lost)));
+                await world.UntilAsync(
+                    "nobody counts on the lost store", () => world.Groups.All(g => !world.Record(g).InSync.Contains(lost)));
                 _keepsA = false;
             };
         }

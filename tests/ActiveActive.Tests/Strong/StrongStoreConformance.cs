@@ -193,7 +193,8 @@ public abstract class StrongStoreConformance : IAsyncLifetime
     private static string Show(StoredCell? cell) => cell is null
         ? "nothing"
         : $"{cell.Name} {cell.Place} {Encoding.UTF8.GetString(cell.State.Span)} "
-        + $"[{string.Join(' ', cell.Results.Select(r => $"{r.Key}={Encoding.UTF8.GetString(r.Value.Span)}").Order(StringComparer.Ordinal))}]";
+        + $"[{string.Join(' ', cell.Results.Select(r => $"{r.Key}={Encoding.UTF8.GetString(r.Value.Span)}")
+            .Order(StringComparer.Ordinal))}]";
 
     private async Task<StoreHolder> HoldAsync(long epoch)
     {

@@ -238,7 +238,8 @@ internal sealed class StrongWorld : IAsyncDisposable
                 Assert.Fail(!recorded
                     ? $"never came to be: {what}"
                     : $"never came to be: {what}; groups: "
-                    + $"{string.Join(", ", Groups.Select(g => $"{g} {Record(g)} served by {ServerOf(g)?.Name ?? "nobody"}"))}{Environment.NewLine}{Log}");
+                    + $"{string.Join(", ", Groups.Select(g => $"{g} {Record(g)} served by {ServerOf(g)?.Name ?? "nobody"}"))}"
+                    + $"{Environment.NewLine}{Log}");
             }
         }
     }

@@ -29,7 +29,8 @@ public sealed class TestClockTests
         for (var tick = 0; tick < 3; tick++)
         {
             _clock.Advance(TimeSpan.FromHours(5));
-            Assert.True(await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken));
+            Assert.True(await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken).AsTask()
+                .WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken));
         }
     }
 

@@ -92,7 +92,8 @@ public sealed class TwoSitesTests
             silo => silo.AddStartupTask(async (services, _) =>
             {
                 for (var hall = 0; hall < 20; hall++)
-                    await services.GetRequiredService<IGrainFactory>().GetGrain<ISeats>($"{hall}").Take(1, Id($"{services.GetRequiredService<ISiteIdentity>().Site}"));
+                    await services.GetRequiredService<IGrainFactory>().GetGrain<ISeats>($"{hall}")
+                        .Take(1, Id($"{services.GetRequiredService<ISiteIdentity>().Site}"));
             }), cancellationToken: Cancellation);
 
         Assert.Equal(97, await sites.A.Grains.GetGrain<ISeats>("7").Take(1, Id("1")));
@@ -102,7 +103,8 @@ public sealed class TwoSitesTests
     public async Task Application_AddsToItsSilos_HasItInEach()
     {
         await using var sites = await TwoSites.StartAsync(
-            silo => silo.Services.AddSingleton<Greeting>(), new TwoSitesOptions { Silos = 2, Settings = { ["Strong:Groups"] = "8" } }, Cancellation);
+            silo => silo.Services.AddSingleton<Greeting>(), new TwoSitesOptions { Silos = 2, Settings = { ["Strong:Groups"] = "8" } },
+            Cancellation);
 
         Assert.NotNull(sites.A.Services.GetService<Greeting>());
         Assert.NotNull(sites.B.Services.GetService<Greeting>());

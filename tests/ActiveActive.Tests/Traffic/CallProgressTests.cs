@@ -17,9 +17,13 @@ public sealed class CallProgressTests
         const string Words = "Response did not arrive on time for message: Request [S10.0.0.7:11111:1 Shop.Grains.IStockGrain.Reserve]";
         var call = New();
         call.Sent();
-        call.Failed(isUnanswered ? CallFailure.Unknown : CallFailure.NotApplied, isUnanswered ? new TimeoutException(Words) : new InvalidOperationException(Words));
+        call.Failed(
+            isUnanswered ? CallFailure.Unknown : CallFailure.NotApplied,
+            isUnanswered ? new TimeoutException(Words) : new InvalidOperationException(Words));
 
-        var verdict = CallVerdict.Of(call, GivenUp.NotRepeatable, Orleans.Runtime.GrainId.Create("shop.stock", "tea"), readOnly: false, new MultiClusterClientOptions());
+        var verdict = CallVerdict.Of(
+            call, GivenUp.NotRepeatable, Orleans.Runtime.GrainId.Create("shop.stock", "tea"), readOnly: false,
+            new MultiClusterClientOptions());
 
         Assert.DoesNotContain("10.0.0.7", verdict.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("IStockGrain", verdict.Message, StringComparison.Ordinal);

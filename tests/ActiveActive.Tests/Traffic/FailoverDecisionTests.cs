@@ -18,7 +18,8 @@ public sealed class FailoverDecisionTests
 
     private static readonly FailoverSight Well = new()
     {
-        IsReached = true, IsHeard = true, CanOthersServe = true, Calls = new ShiftSight(true, 100, 0, TimeSpan.FromMilliseconds(5), TimeSpan.Zero, true),
+        IsReached = true, IsHeard = true, CanOthersServe = true,
+        Calls = new ShiftSight(true, 100, 0, TimeSpan.FromMilliseconds(5), TimeSpan.Zero, true),
     };
 
     private static readonly FailoverSight Gone = Well with { IsReached = false, IsHeard = false, GoneFor = TimeSpan.FromSeconds(10) };
@@ -34,7 +35,9 @@ public sealed class FailoverDecisionTests
         Assert.Equal("for 10 s no gateway has reached it, and the arbiter has heard none of its silos", lost.Why);
     }
 
-    /// <summary>A cut between the sites, a site without its store or its arbiter, an arbiter that is away, a gateway that has just started.</summary>
+    /// <summary>
+    /// A cut between the sites, a site without its store or its arbiter, an arbiter that is away, a gateway that has just started.
+    /// </summary>
     [Theory]
     [InlineData(false, true)]
     [InlineData(true, false)]
@@ -181,7 +184,8 @@ public sealed class FailoverDecisionTests
         };
 
         var read = JsonSerializer.Deserialize(
-            JsonSerializer.Serialize(PolicyDocument.From(policy), PolicyJson.Default.PolicyDocument), PolicyJson.Default.PolicyDocument)!.ToPolicy()!;
+            JsonSerializer.Serialize(PolicyDocument.From(policy), PolicyJson.Default.PolicyDocument),
+            PolicyJson.Default.PolicyDocument)!.ToPolicy()!;
 
         Assert.True(PolicyDocument.AreAlike(policy, read));
         Assert.Equal((TimeSpan.FromSeconds(7), FailoverPhase.Returning, "whole"),
@@ -196,7 +200,8 @@ public sealed class FailoverDecisionTests
         Assert.Equal("failover.backAfterAtMostSeconds", FieldOf(Automatic with { BackAfterAtMost = TimeSpan.FromSeconds(1) }));
         Assert.Equal("failover.sites", FieldOf(Automatic.With(Lost).With(Lost with { Site = A })));
         Assert.Null(FieldOf(Automatic.With(Lost)));
-        Assert.Equal("failover.sites", (TrafficPolicy.Initial with { Failover = Automatic.With(Lost), Drained = [A] }).FindProblem([A, B])?.Field);
+        Assert.Equal(
+            "failover.sites", (TrafficPolicy.Initial with { Failover = Automatic.With(Lost), Drained = [A] }).FindProblem([A, B])?.Field);
     }
 
     /// <summary>Silos take over automatically, except in manual mode, where they take over only from a site declared lost.</summary>

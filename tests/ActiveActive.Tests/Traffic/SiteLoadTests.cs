@@ -67,7 +67,8 @@ public sealed class SiteLoadTests
             1, TrafficPolicy.Initial, [a, SiteId.Parse("b")], 0, [SiteHealth.Up, SiteHealth.Up], null, loads);
 
         var told = Enumerable.Range(0, 2000)
-            .Select(i => RouteExplanation.Of(snapshot, GrainId.Create("shop.cart", $"{i}"), isWrite: false, default, isStrong: false, owner: -1))
+            .Select(i => RouteExplanation.Of(
+                snapshot, GrainId.Create("shop.cart", $"{i}"), isWrite: false, default, isStrong: false, owner: -1))
             .First(e => e.Reason == RouteReason.Load);
 
         Assert.Equal("the site that would serve it is too busy, and site b has room", told.Because);

@@ -49,7 +49,8 @@ public sealed class StoreHearingTests
         Assert.Equal((SiteHealth.Up, 0), (traffic.Snapshot.Sites[0].Health, SiteReadiness.ShareOf(traffic.Snapshot, a)));
         Assert.Equal([b], traffic.Snapshot.OrderFor(grain, isWrite: true));
         var trouble = traffic.TroubleOf(a, DateTimeOffset.UnixEpoch.AddHours(1))!;
-        Assert.Equal(("its store is full", "raise its maxmemory", DateTimeOffset.UnixEpoch), (trouble.Detail, trouble.Remedy, trouble.Since));
+        Assert.Equal(
+            ("its store is full", "raise its maxmemory", DateTimeOffset.UnixEpoch), (trouble.Detail, trouble.Remedy, trouble.Since));
         for (var told = 0; told < 2; told++) traffic.StoreTold(1, Full);
         Assert.Equal([a, b], traffic.Snapshot.OrderFor(grain, isWrite: true));
         // One that has just come back is better than one that fails.

@@ -121,7 +121,8 @@ public sealed class TrafficRuleTests
         { new() { Name = "x", Site = SiteId.Parse("c") }, "rules[0].site", "the sites are a, b" },
         { new() { Name = "x", ForbidsWrites = true, Only = true }, "rules[0].only", "without a site" },
         { new() { Name = "x", Site = B, Match = new() { KeyFrom = "b", KeyTo = "a" } }, "rules[0].match.keyTo", "is empty" },
-        { new() { Name = "x", Site = B, Match = new() { PercentFrom = 5, PercentTo = 5 } }, "rules[0].match.percentTo", "not a valid range" },
+        { new() { Name = "x", Site = B, Match = new() { PercentFrom = 5, PercentTo = 5 } },
+          "rules[0].match.percentTo", "not a valid range" },
         { new() { Name = "x", Site = B, Match = new() { Route = "shop" } }, "rules[0].match.route", "begins with '/'" },
     };
 

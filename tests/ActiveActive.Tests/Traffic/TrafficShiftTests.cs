@@ -74,8 +74,10 @@ public sealed class TrafficShiftTests
     {
         var away = Begun with { Steps = [10, 0], Step = step, Before = 50 };
 
-        Assert.Equal((ShiftPhase.Running, step + 1), ShiftDecision.Next(away, Good with { FailuresPerSecond = 50 }, Begin.AddSeconds(30)) is var next
-            ? (next.Phase, next.Step) : default);
+        Assert.Equal(
+            (ShiftPhase.Running, step + 1),
+            ShiftDecision.Next(away, Good with { FailuresPerSecond = 50 }, Begin.AddSeconds(30)) is var next
+                ? (next.Phase, next.Step) : default);
     }
 
     [Fact]

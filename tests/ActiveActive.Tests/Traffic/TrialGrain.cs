@@ -120,7 +120,9 @@ public sealed class TrialGrain(SiteName site) : Grain, ITrialGrain
         Affect();
         var type = Type.GetType($"Orleans.Runtime.{exception}, Orleans.Core.Abstractions") ?? Type.GetType($"System.{exception}")!;
         throw (Exception)Activator.CreateInstance(
-            type, System.Reflection.BindingFlags.Instance | System.Reflection.BindingFlags.Public | System.Reflection.BindingFlags.NonPublic, null, ["of the grain's own."], null)!;
+            type,
+            System.Reflection.BindingFlags.Instance | System.Reflection.BindingFlags.Public | System.Reflection.BindingFlags.NonPublic,
+            null, ["of the grain's own."], null)!;
     }
 
     public Task AddAndRefuseRepeats(bool asOverload) => _effects == 0 ? AddAndThrow(nameof(TimeoutException))

@@ -27,7 +27,8 @@ public sealed class AlertTests
         new("the hub is silent for long", KeepWritingAsync, "HubNotWritten"),
         new("the hub is back", HealHubAsync, "ReplicationLagHigh"),
         new("the hub has lost its events", EraseHubAsync, "ReplicationEventsMissing", "ReplicationStateNotReceived"),
-        new("a store is silent", LoseStoreAsync, "StoreTakesNoWrites", "TrafficSiteNotServing", "TrafficOutcomesUnknown", "OwnershipGroupsInOneStore"),
+        new("a store is silent", LoseStoreAsync,
+            "StoreTakesNoWrites", "TrafficSiteNotServing", "TrafficOutcomesUnknown", "OwnershipGroupsInOneStore"),
         new("a store damages what it holds", DamageAsync, "ReplicationDifferedSilently", "HubEventsRefusedForLong"),
         new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake"),
     ];
@@ -153,11 +154,14 @@ public sealed class AlertTests
         foreach (var member in world.Access.World.Arbiters.Take(2)) await world.Access.HealAsync(member.Name);
     }
 
-    /// <summary>The store gives back other bytes than it was given. Each write finds that out, and has the state from the other site.</summary>
+    /// <summary>
+    /// The store gives back other bytes than it was given. Each write finds that out, and has the state from the other site.
+    /// </summary>
     private static async Task DamageAsync(WatchedWorld world, CancellationToken stop)
     {
         var hash = new ReplicatedKeys("shop").Grain("test.replicated-counter/damaged", "counter");
-        await using var store = await ConnectionMultiplexer.ConnectAsync(world.Access.World.Stores.Single(s => s.Name == "store-b").Endpoint!);
+        await using var store = await ConnectionMultiplexer.ConnectAsync(
+            world.Access.World.Stores.Single(s => s.Name == "store-b").Endpoint!);
         while (!stop.IsCancellationRequested)
         {
             await world.WriteAsync("b", HttpMethod.Post, "/test/replicated/counter/damaged", new() { ["delta"] = 1 });

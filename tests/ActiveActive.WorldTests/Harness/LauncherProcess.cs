@@ -83,7 +83,9 @@ internal sealed class LauncherProcess : IAsyncDisposable
 
             if (await Task.WhenAny(changed, patience, _exited.Task) == changed) continue;
             Assert.Fail(
-                $"waiting for {what}: {(_exited.Task.IsCompleted ? $"the launcher has ended with exit code {await ExitAsync(within)}" : $"nothing within {within.TotalSeconds:0} s")}; " +
+                $"waiting for {what}: {(_exited.Task.IsCompleted
+                    ? $"the launcher has ended with exit code {await ExitAsync(within)}"
+                    : $"nothing within {within.TotalSeconds:0} s")}; " +
                 $"last events: {LastEvents()}; stderr: {Errors}");
         }
     }

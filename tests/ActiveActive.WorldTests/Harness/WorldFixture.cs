@@ -12,8 +12,8 @@ public abstract class WorldFixture(string profile) : IAsyncLifetime
     internal static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Tests break silos and ask whether others were lost, and make calls that may not fail: a busy machine is not to take any of them. What
-    /// falls silent is noticed later than by default, which no test minds.
+    /// Tests break silos and ask whether others were lost, and make calls that may not fail: a busy machine is not to take any of them.
+    /// What falls silent is noticed later than by default, which no test minds.
     /// </summary>
     internal static readonly string[] Patience =
     [

@@ -15,7 +15,8 @@ public sealed class LocalStoreScriptTests(SharedGarnet garnet) : IClassFixture<S
     {
         const int Changes = 5_000;
         await garnet.Server.RenewAsync();
-        await using var connection = await ConnectionMultiplexer.ConnectAsync($"{garnet.Server.ConnectionString},syncTimeout=180000,asyncTimeout=180000");
+        await using var connection = await ConnectionMultiplexer.ConnectAsync(
+            $"{garnet.Server.ConnectionString},syncTimeout=180000,asyncTimeout=180000");
         var before = await WritesAsync();
 
         await connection.GetDatabase().ScriptEvaluateAsync(

@@ -65,7 +65,8 @@ public sealed class StoreAccessTests() : StoreServerTests(new RedisProcess())
         await using (var redis = await ConnectionMultiplexer.ConnectAsync(
             $"{Server.ConnectionString},allowAdmin=true")) await redis.GetServers()[0].ConfigSetAsync("requirepass", "another");
         var refused = await Record.ExceptionAsync(
-            () => SiteStoreUser.ConnectAsync(isStrong, $"127.0.0.1:{((StoreProcess)Server).Port},user=few", _arbiter, _log, Secret + "!", Short));
+            () => SiteStoreUser.ConnectAsync(
+                isStrong, $"127.0.0.1:{((StoreProcess)Server).Port},user=few", _arbiter, _log, Secret + "!", Short));
         await Server.KillAsync();
         var away = await Record.ExceptionAsync(() => ConnectAsync(isStrong, Short));
         await right.DisposeAsync();

@@ -68,7 +68,8 @@ public sealed class StoreAdmissionTests() : StoreServerTests(new RedisProcess())
             await connection.GetServers()[0].ConfigSetAsync("no-appendfsync-on-rewrite", "yes");
 
         var refusal = await Assert.ThrowsAsync<StoreException>(() => ScriptedStore.ConnectAsync(
-            new ScriptedStoreOptions { ConnectionString = Server.ConnectionString, CallTimeout = StoreProcess.Patience }, [Add], this, NullLogger.Instance,
+            new ScriptedStoreOptions { ConnectionString = Server.ConnectionString, CallTimeout = StoreProcess.Patience },
+            [Add], this, NullLogger.Instance,
             TestContext.Current.CancellationToken));
 
         Assert.Contains("'no-appendfsync-on-rewrite no'", refusal.Message, StringComparison.Ordinal);

@@ -4,7 +4,8 @@ namespace ActiveActive.WorldTests.Stores;
 
 public sealed class RedisReplicatedStoreTests() : ReplicatedStoreConformance(new RedisProcess());
 
-public sealed class GarnetReplicatedStoreTests(SharedGarnet garnet) : ReplicatedStoreConformance(garnet.Server), IClassFixture<SharedGarnet>;
+public sealed class GarnetReplicatedStoreTests(SharedGarnet garnet)
+    : ReplicatedStoreConformance(garnet.Server), IClassFixture<SharedGarnet>;
 
 /// <summary>All keys of a call in one slot, as a clustered store demands.</summary>
 public sealed class RedisClusterReplicatedStoreTests(SharedRedisCluster cluster)
@@ -12,7 +13,8 @@ public sealed class RedisClusterReplicatedStoreTests(SharedRedisCluster cluster)
 
 public sealed class RedisTombstoneStoreTests() : KilledTombstoneStoreConformance(new RedisProcess());
 
-public sealed class GarnetTombstoneStoreTests(SharedGarnet garnet) : KilledTombstoneStoreConformance(garnet.Server), IClassFixture<SharedGarnet>;
+public sealed class GarnetTombstoneStoreTests(SharedGarnet garnet)
+    : KilledTombstoneStoreConformance(garnet.Server), IClassFixture<SharedGarnet>;
 
 public sealed class RedisClusterTombstoneStoreTests(SharedRedisCluster cluster)
     : KilledTombstoneStoreConformance(cluster.Server), IClassFixture<SharedRedisCluster>;

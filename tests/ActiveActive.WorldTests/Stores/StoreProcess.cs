@@ -161,7 +161,8 @@ internal sealed class RedisClusterProcess(bool isEmpty = false) : RedisProcess
         var id = (string)(await that.ExecuteAsync("CLUSTER", "MYID"))!;
         foreach (var node in (IServer[])[own, that])
             await Until.HoldsAsync("the nodes to know each other", async () =>
-                ((string)(await node.ExecuteAsync("CLUSTER", "NODES"))!).Split('\n').Count(l => l.Contains(" connected", StringComparison.Ordinal)) == 2
+                ((string)(await node.ExecuteAsync("CLUSTER", "NODES"))!).Split('\n')
+                    .Count(l => l.Contains(" connected", StringComparison.Ordinal)) == 2
                     ? null : "they do not");
         foreach (var node in (IServer[])[own, that]) await node.ExecuteAsync("CLUSTER", "SETSLOT", 0, "NODE", id);
     }

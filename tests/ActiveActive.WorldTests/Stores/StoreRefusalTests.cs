@@ -52,7 +52,8 @@ public sealed class StoreRefusalTests() : StoreServerTests(new RedisProcess())
         await server.ConfigSetAsync("save", "3600 1000000");
         await server.ExecuteAsync("BGSAVE");
         await Until.HoldsAsync("a save to fail", async () =>
-            (await server.InfoRawAsync("persistence"))!.Contains("rdb_last_bgsave_status:err", StringComparison.Ordinal) ? null : "it goes on");
+            (await server.InfoRawAsync("persistence"))!.Contains("rdb_last_bgsave_status:err", StringComparison.Ordinal)
+                ? null : "it goes on");
     }
 
     private static async Task TakeWritesAsync(IServer server)

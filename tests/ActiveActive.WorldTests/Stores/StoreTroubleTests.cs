@@ -63,7 +63,8 @@ public sealed class StoreTroubleTests(ServicesWorld world) : Worlds.WorldTests(w
         if (what == "hangs" && isOn)
         {
             await World.Access.Clients.InjectAsync(
-                new FaultRequest { Kind = FaultKinds.Pause, Target = "store-a", DurationSeconds = 600 }, TestContext.Current.CancellationToken);
+                new FaultRequest { Kind = FaultKinds.Pause, Target = "store-a", DurationSeconds = 600 },
+                TestContext.Current.CancellationToken);
         }
         else if (what == "hangs")
         {
@@ -77,11 +78,12 @@ public sealed class StoreTroubleTests(ServicesWorld world) : Worlds.WorldTests(w
         }
     }
 
-    private Task ReadyAsync(HttpStatusCode status) => EventuallyAsync($"site a to answer {status} to whether callers should come", async () =>
-    {
-        using var answer = await World.Access.Http.GetAsync($"{World.Access.Addresses.Gateways["a"]}/readyz/site");
-        return answer.StatusCode == status ? null : await answer.Content.ReadAsStringAsync();
-    });
+    private Task ReadyAsync(HttpStatusCode status) =>
+        EventuallyAsync($"site a to answer {status} to whether callers should come", async () =>
+        {
+            using var answer = await World.Access.Http.GetAsync($"{World.Access.Addresses.Gateways["a"]}/readyz/site");
+            return answer.StatusCode == status ? null : await answer.Content.ReadAsStringAsync();
+        });
 
     private async Task WriteAsync(CancellationToken enough)
     {

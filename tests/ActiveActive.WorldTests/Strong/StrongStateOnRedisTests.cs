@@ -87,16 +87,17 @@ public sealed class StrongStateOnRedisTests : IAsyncLifetime
         Assert.Contains(nameof(StrongStoreRefusedException), refusal.ToString(), StringComparison.Ordinal);
     }
 
-    private Task<StrongWorld> StartWorldAsync() => StrongWorld.StartAsync(timings: BriskTakeOver, stores: (site, arbiter) => new RedisStrongStore(
-        new RedisStrongStoreOptions
-        {
-            ConnectionString = (site == A ? _storeA : _storeB).ConnectionString,
-            CallTimeout = StoreProcess.Patience
-        },
-        "test",
-        site,
-        groups: 4,
-        arbiter,
-        () => $"{site}-{Interlocked.Increment(ref _lives)}",
-        NullLogger<RedisStrongStore>.Instance));
+    private Task<StrongWorld> StartWorldAsync() =>
+        StrongWorld.StartAsync(timings: BriskTakeOver, stores: (site, arbiter) => new RedisStrongStore(
+            new RedisStrongStoreOptions
+            {
+                ConnectionString = (site == A ? _storeA : _storeB).ConnectionString,
+                CallTimeout = StoreProcess.Patience
+            },
+            "test",
+            site,
+            groups: 4,
+            arbiter,
+            () => $"{site}-{Interlocked.Increment(ref _lives)}",
+            NullLogger<RedisStrongStore>.Instance));
 }

@@ -42,7 +42,8 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         _programs.Choose(Version.Released);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options, "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
+            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options,
+                "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         using var enough = new CancellationTokenSource();
         await using var a = Shoppers(access, "a", "b");
@@ -92,7 +93,8 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     private static LoadRun Shoppers(WorldAccess access, string site, string other) => new(
         new LoadOptions
         {
-            Rate = 25, Shoppers = 16, Duration = TimeSpan.FromHours(1), Seed = 1, RunId = $"update-{site}", Sites = [.. access.Addresses.Sites],
+            Rate = 25, Shoppers = 16, Duration = TimeSpan.FromHours(1), Seed = 1, RunId = $"update-{site}",
+            Sites = [.. access.Addresses.Sites],
         },
         ClientOf(access, site, other));
 
@@ -126,7 +128,8 @@ public sealed class RollingUpdateTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
         WorldProcess? now = null;
         await Until.HoldsAsync($"{name} to be replaced", async () =>
-            (now = await FindAsync(access, name)) is { Status: WorldStatus.Up, Pid: { } pid } && pid != before ? null : $"it is {now.Status}");
+            (now = await FindAsync(access, name)) is { Status: WorldStatus.Up, Pid: { } pid } && pid != before
+                ? null : $"it is {now.Status}");
         Assert.True(_programs.AreRunBy(now!.Pid!.Value, version), $"{name} is not of version {version}");
     }
 

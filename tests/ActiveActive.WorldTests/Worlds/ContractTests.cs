@@ -132,7 +132,8 @@ public sealed class ContractTests(EmbeddedWorld world) : WorldTests(world)
         await Until.HoldsAsync("the link to be cut", async () =>
         {
             fault = await World.Access.Clients.InjectAsync(
-                new FaultRequest { Kind = FaultKinds.Cut, Target = "link:a>b", DurationSeconds = 600 }, TestContext.Current.CancellationToken);
+                new FaultRequest { Kind = FaultKinds.Cut, Target = "link:a>b", DurationSeconds = 600 },
+                TestContext.Current.CancellationToken);
             return null;
         });
         Assert.Equal(["a-1", "a-2", "a-3"], fault.Processes);

@@ -38,7 +38,8 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         var (output, error) = (new StringWriter(), new StringWriter());
 
         var code = await ClientProgram.RunAsync(
-            ["drill", "run", file, "--site", "b", "--force", "--world", World.Launcher.Data], output, error, _ => null, TestContext.Current.CancellationToken);
+            ["drill", "run", file, "--site", "b", "--force", "--world", World.Launcher.Data], output, error, _ => null,
+            TestContext.Current.CancellationToken);
 
         TestContext.Current.TestOutputHelper?.WriteLine($"{output}{error}");
         Assert.Equal(0, code);
@@ -51,13 +52,16 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         await DashboardsShowWhatThereIsAsync();
     }
 
-    /// <summary>A panel of a figure that nobody exports stays empty without a word. Some have to have happened once, as a drill has now.</summary>
+    /// <summary>
+    /// A panel of a figure that nobody exports stays empty without a word. Some have to have happened once, as a drill has now.
+    /// </summary>
     private async Task DashboardsShowWhatThereIsAsync()
     {
         var world = await World.Access.Admin.GetWorldAsync(TestContext.Current.CancellationToken);
         var exported = new HashSet<string>(StringComparer.Ordinal);
         foreach (var process in world.Silos.Concat(world.Gateways))
-            foreach (var line in (await World.Access.Http.GetStringAsync($"{process.OperationsUrl}/metrics", TestContext.Current.CancellationToken)).Split('\n'))
+            foreach (var line in (await World.Access.Http.GetStringAsync(
+                $"{process.OperationsUrl}/metrics", TestContext.Current.CancellationToken)).Split('\n'))
                 if (Metric().Match(line) is { Success: true } metric) exported.Add(metric.Value);
 
         var files = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "dashboards"), "*.json");
@@ -66,7 +70,8 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         Assert.All(files, file => Assert.Empty(
             JsonDocument.Parse(File.ReadAllText(file)).RootElement.GetProperty("panels").EnumerateArray()
                 .SelectMany(p => p.GetProperty("targets").EnumerateArray())
-                .SelectMany(t => Metric().Matches(Labels().Replace(t.GetProperty("expr").GetString()!, ""))).Select(m => m.Value).Except(exported)));
+                .SelectMany(t => Metric().Matches(Labels().Replace(t.GetProperty("expr").GetString()!, "")))
+                .Select(m => m.Value).Except(exported)));
     }
 
     [GeneratedRegex("(activeactive|dotnet)_[a-z_]+")]
@@ -131,7 +136,8 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         {
             begun ??= await BeginOnceAsync(admin);
             // While the arbiter elects a new leader nobody knows.
-            if (!(await admin.GetDrillsAsync(TestContext.Current.CancellationToken)).TryGetProperty("run", out var run)) return "nobody knows";
+            if (!(await admin.GetDrillsAsync(TestContext.Current.CancellationToken)).TryGetProperty("run", out var run))
+                return "nobody knows";
             if (run.GetProperty("id").GetString() == begun.Value.Id && run.GetProperty("phase").GetString() == "Running")
                 return run.GetProperty("step").GetInt32() >= step ? null : $"{run}";
             begun = null;

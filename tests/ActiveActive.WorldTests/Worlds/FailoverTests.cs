@@ -33,7 +33,8 @@ public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
             await SetAsync(admin, "assisted");
             await MoveOnAsync();
             await World.Access.Clients.InjectAsync(
-                new FaultRequest { Kind = FaultKinds.Kill, Target = "site:b", DurationSeconds = 600 }, TestContext.Current.CancellationToken);
+                new FaultRequest { Kind = FaultKinds.Kill, Target = "site:b", DurationSeconds = 600 },
+                TestContext.Current.CancellationToken);
 
             await PhaseAsync(admin, "loss-proposed");
             var groups = (await World.Access.Admin.GetOwnershipAsync(TestContext.Current.CancellationToken)).Groups;
@@ -99,7 +100,8 @@ public sealed class FailoverTests(EmbeddedWorld world) : WorldTests(world)
     private Task ServedAsync(string gateway, (string Site, string Reason) by) =>
         EventuallyAsync($"callers of gateway-{gateway} to be served by {by}", async () =>
         {
-            using var answer = await World.Access.SendAsync(HttpMethod.Get, $"{World.Access.Addresses.Gateways[gateway]}/shop/carts/{_run}");
+            using var answer = await World.Access.SendAsync(
+                HttpMethod.Get, $"{World.Access.Addresses.Gateways[gateway]}/shop/carts/{_run}");
             if (!answer.IsSuccessStatusCode) return $"{answer.StatusCode}";
             var now = (answer.Headers.GetValues("Site").Single(), answer.Headers.GetValues("Site-Reason").Single());
             return now == by ? null : $"{now}";

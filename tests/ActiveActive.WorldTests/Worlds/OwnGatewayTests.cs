@@ -9,7 +9,10 @@ public sealed class OwnGatewayTests(OwnGatewayTests.World world) : IClassFixture
     public async Task Call_ThroughIt_IsServedByTheSiteItPrefers()
     {
         using var http = new HttpClient { Timeout = LastResort.Limit };
-        using var call = new HttpRequestMessage(HttpMethod.Post, $"{world.Access.Addresses.Gateways["a"]}/votes/coffee/ann") { Headers = { { "Prefer-Site", "b" } } };
+        using var call = new HttpRequestMessage(HttpMethod.Post, $"{world.Access.Addresses.Gateways["a"]}/votes/coffee/ann")
+        {
+            Headers = { { "Prefer-Site", "b" } }
+        };
 
         using var answer = await http.SendAsync(call, TestContext.Current.CancellationToken);
 

@@ -99,7 +99,9 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
         {
             using var first = await SendAsync("b", HttpMethod.Post, counter, new() { ["delta"] = 5 }, "b", _key, staysThere: true);
             session = Header(first, "Session");
-            return (first.StatusCode, Header(first, "Site")) == (HttpStatusCode.OK, "b") ? null : $"{first.StatusCode} from {Header(first, "Site")}";
+            return (first.StatusCode, Header(first, "Site")) == (HttpStatusCode.OK, "b")
+                ? null
+                : $"{first.StatusCode} from {Header(first, "Site")}";
         });
         await World.Access.Clients.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = "site:b", DurationSeconds = 120 }, TestContext.Current.CancellationToken);

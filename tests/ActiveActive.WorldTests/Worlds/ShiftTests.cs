@@ -81,7 +81,8 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
     {
         var policy = (await admin.GetTrafficAsync(TestContext.Current.CancellationToken)).GetProperty("policy");
         // Whoever answers now may not have heard of it yet: another gateway, or one that has just come back.
-        if (!policy.TryGetProperty("shift", out var shift) || shift.GetProperty("id").GetString() != id) return "the gateway does not know it";
+        if (!policy.TryGetProperty("shift", out var shift) || shift.GetProperty("id").GetString() != id)
+            return "the gateway does not know it";
         Assert.NotEqual("went-back", shift.GetProperty("phase").GetString());
         return shift.GetProperty("phase").GetString() == "done" ? null : shift.ToString();
     });
@@ -123,7 +124,8 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
             await _callers;
             Assert.True(_failed.IsEmpty, $"{_failed.Count} of {_served.Count + _failed.Count} calls failed: {_failed.FirstOrDefault()}");
             double[] times = [.. _served.Select(s => s.Milliseconds).Order()];
-            return $"{times.Length} calls, 0 failed, {_repeated} repeated, p50 {times[times.Length / 2]:0.0} ms, p99 {times[times.Length * 99 / 100]:0.0} ms; by "
+            return $"{times.Length} calls, 0 failed, {_repeated} repeated, "
+                + $"p50 {times[times.Length / 2]:0.0} ms, p99 {times[times.Length * 99 / 100]:0.0} ms; by "
                 + string.Join(", ", _served.GroupBy(s => s.Site).Select(s => $"{s.Key} {s.Count()}"));
         }
 
@@ -155,7 +157,8 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
                     {
                         Interlocked.Increment(ref _repeated);
                         answer = await SendAsync(
-                            access, method, gateway + path, body, $"{_run}-{caller}-{number}", answer.Headers.GetValues("Session").Single());
+                            access, method, gateway + path, body, $"{_run}-{caller}-{number}",
+                            answer.Headers.GetValues("Session").Single());
                     }
 
                     if (!answer.IsSuccessStatusCode)

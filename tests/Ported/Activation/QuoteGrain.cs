@@ -18,7 +18,9 @@ public interface IQuoteGrain : IGrainWithStringKey
     Task<long> Get();
 }
 
-/// <summary>Needs another service while it is activated, which may fail, hang or be missing in one site (<see cref="PriceService"/>).</summary>
+/// <summary>
+/// Needs another service while it is activated, which may fail, hang or be missing in one site (<see cref="PriceService"/>).
+/// </summary>
 [GrainType("ported.quote")]
 public sealed class QuoteGrain : Grain, IQuoteGrain
 {

@@ -31,7 +31,8 @@ internal static class JudgedRoutes
 
         var sets = routes.MapGroup("/test/replicated/set/{key}");
         sets.MapGet("", (string key, IGrainFactory grains) => grains.GetGrain<IWishListGrain>(key).Get());
-        sets.MapPost("", (string key, JudgedChange change, [FromHeader(Name = Id)] string id, IGrainFactory grains) => change.Add is { } wish
+        sets.MapPost("", (string key, JudgedChange change, [FromHeader(Name = Id)] string id, IGrainFactory grains) =>
+            change.Add is { } wish
             ? grains.GetGrain<IWishListGrain>(key).Add(wish, OperationId.Parse(id))
             : grains.GetGrain<IWishListGrain>(key).Remove(change.Remove!, OperationId.Parse(id)));
     }

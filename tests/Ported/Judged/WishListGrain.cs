@@ -30,7 +30,8 @@ public sealed record WishList([property: Id(0)] IReadOnlyList<string> Items, [pr
 
 /// <inheritdoc cref="IWishListGrain"/>
 [GrainType("ported.wish-list")]
-public sealed class WishListGrain([ReplicatedState("wishes")] IReplicatedState<AddWinsSet<string, TextCodec>> wishes) : Grain, IWishListGrain
+public sealed class WishListGrain([ReplicatedState("wishes")] IReplicatedState<AddWinsSet<string, TextCodec>> wishes)
+    : Grain, IWishListGrain
 {
     /// <inheritdoc/>
     public Task<WishList> Get() => Task.FromResult(new WishList([.. wishes.Value.Items], (long)wishes.Version));

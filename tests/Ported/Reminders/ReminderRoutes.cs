@@ -19,7 +19,8 @@ internal static class ReminderRoutes
             var keys = Enumerable.Range(0, int.MaxValue).Select(n => $"{n}")
                 .Where(key => StrongGroups.Of(GrainId.Create("ported.alarm", key), Groups).Value == group).Take(count);
             await Parallel.ForEachAsync(keys, async (key, _) =>
-                await grains.GetGrain<IAlarmGrain>(key, typeof(AlarmGrain).FullName).Set("daily", TimeSpan.FromDays(1), TimeSpan.FromDays(1)));
+                await grains.GetGrain<IAlarmGrain>(key, typeof(AlarmGrain).FullName)
+                    .Set("daily", TimeSpan.FromDays(1), TimeSpan.FromDays(1)));
         });
     }
 

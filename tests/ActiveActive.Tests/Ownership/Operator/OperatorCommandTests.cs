@@ -55,7 +55,8 @@ public sealed class OperatorCommandTests
         using var output = new StringWriter();
         using var error = new StringWriter();
         var code = await OperatorProgram.RunAsync(
-            line.Split(' ', StringSplitOptions.RemoveEmptyEntries), output, error, name => name == "STORE" ? "127.0.0.1:1" : null, TestContext.Current.CancellationToken);
+            line.Split(' ', StringSplitOptions.RemoveEmptyEntries), output, error, name => name == "STORE" ? "127.0.0.1:1" : null,
+            TestContext.Current.CancellationToken);
         return (code, output.ToString(), error.ToString());
     }
 }

@@ -47,7 +47,9 @@ internal static class VolatileReplicatedHosting
             {
                 var state = Activator.CreateInstance(type, context, store, directory, metadata.Name, metadata.Schema)!;
                 ((ILifecycleParticipant<IGrainLifecycle>)state).Participate(context.ObservableLifecycle);
-                return merges ? state : Activator.CreateInstance(typeof(ReplicatedClassState<>).MakeGenericType(asked), context, state, Classes)!;
+                return merges
+                    ? state
+                    : Activator.CreateInstance(typeof(ReplicatedClassState<>).MakeGenericType(asked), context, state, Classes)!;
             };
         }
     }
