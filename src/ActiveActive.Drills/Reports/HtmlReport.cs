@@ -87,10 +87,8 @@ internal static class HtmlReport
                 + $"<title>{Text(fault.Text)}</title></line>");
         return svg.Append(CultureInfo.InvariantCulture, $"""
             <text x="0" y="{Height + Labels - 3}">0 s</text>
-            """ + $"""
             <text x="{Width}" y="{Height + Labels - 3}" text-anchor="end">{length:0} s</text>
             <text x="{Width / 2}" y="{Height + Labels - 3}" text-anchor="middle">
-            """ + $"""
             at most {peak / report.SliceSeconds:0} calls a second; red: failed; lines: faults</text></svg>
             """).ToString();
     }
@@ -102,16 +100,13 @@ internal static class HtmlReport
         h1 span{font-size:.6em;vertical-align:middle;padding:.15em .6em;border-radius:1em}.good{color:#13703c}.bad{color:#b3261e}
         h1 .good{background:#e2f4e9}h1 .bad{background:#fce5e3}.muted{opacity:.7}.why{border-left:4px solid #b3261e;padding-left:.8rem}
         table{border-collapse:collapse;width:100%}
-        """ + """
         td,th{text-align:left;padding:.3rem .8rem .3rem 0;border-bottom:1px solid #8884;vertical-align:top}
         .num{text-align:right;font-variant-numeric:tabular-nums}svg{width:100%}.ok{fill:#0b6e8f}.no{fill:#b3261e}
         line{stroke:#8a5200;stroke-width:2;stroke-dasharray:4 3}text{font-size:12px;fill:currentColor}
         .events{list-style:none;padding:0}.events li{padding-left:5rem;text-indent:-5rem}
-        """ + """
         .events time{display:inline-block;width:5rem;text-indent:0;opacity:.7;font-variant-numeric:tabular-nums}
         .fault{color:#8a5200}.trouble{color:#b3261e}.step{font-weight:600}
         @media(prefers-color-scheme:dark){.good{color:#62d391}.bad,.trouble{color:#ff8a80}.fault{color:#f0b45b}
-        """ + """
         h1 .good{background:#12301f}h1 .bad{background:#3b1815}.ok{fill:#4fb8dc}}
         """;
 }
