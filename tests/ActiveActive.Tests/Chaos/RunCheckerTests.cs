@@ -106,7 +106,7 @@ public sealed class RunCheckerTests
 
         Assert.Contains("b k0: no transaction could write it.", violations);
         Assert.Contains("b credit: not every account could be read.", violations);
-        Assert.Contains($"credit: nobody says what became of {open}.", violations);
+        Assert.Contains($"credit: the outcome of {open} is still unknown.", violations);
     }
 
     [Fact]

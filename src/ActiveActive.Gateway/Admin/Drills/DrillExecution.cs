@@ -263,8 +263,10 @@ internal sealed class DrillExecution(
             Fail($"the data could not be checked: {error.Message}");
             return report with
             {
-                Outcome = report.Outcome == DrillOutcome.Aborted ? DrillOutcome.Aborted : DrillOutcome.Failed, Why = _failure,
-                Events = journal.Events, EndedAt = time.GetUtcNow()
+                Outcome = report.Outcome == DrillOutcome.Aborted ? DrillOutcome.Aborted : DrillOutcome.Failed,
+                Why = _failure,
+                Events = journal.Events,
+                EndedAt = time.GetUtcNow()
             };
         }
     }
