@@ -44,7 +44,8 @@ public sealed class RememberedStateTests(PrivateRedis redis) : IClassFixture<Pri
         await other.ApplyAsync((words, m) => words.Add(m, "new"));
         silo.Time.Advance(silo.MaxMemoryAge * 0.9);
 
-        Assert.Empty(await behind.ReadAsync());
+        // A running store may answer before the call has returned, and the call would rightly show the new word.
+        Assert.Empty(await redis.WhileFrozenAsync(() => behind.ReadAsync()));
         await behind.ComparedAsync();
 
         Assert.Equal(["new"], await behind.ReadAsync());

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActiveActive.LocalWorld.Processes;
 
 namespace ActiveActive.Tests.Silo;
 
@@ -33,6 +34,22 @@ public sealed class PrivateRedis : IAsyncLifetime
         await server.WaitForExitAsync();
         server.Dispose();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Does something while the server is frozen: what is sent to it meanwhile is answered afterwards.</summary>
+    public async Task<T> WhileFrozenAsync<T>(Func<Task<T>> act)
+    {
+        var pid = _server!.Id;
+        Posix.Signal(pid, PosixSignal.Stop);
+        try
+        {
+            await Until.TrueAsync("the store to be frozen", () => Until.IsStopped(pid));
+            return await act();
+        }
+        finally
+        {
+            Posix.Signal(pid, PosixSignal.Continue);
+        }
     }
 
     /// <summary>Where it listens.</summary>
