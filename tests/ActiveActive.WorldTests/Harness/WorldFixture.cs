@@ -70,8 +70,8 @@ public abstract class WorldFixture(string profile) : IAsyncLifetime
     }
 
     /// <summary>
-    /// Makes the world what it was at its start, whatever an earlier test left: no fault is active, every gateway writes in every site, and
-    /// nothing is missing.
+    /// Makes the world what it was at its start, whatever an earlier test left: no fault is active, every gateway writes in every site,
+    /// nothing is missing, and each site owns its groups.
     /// </summary>
     /// <remarks>With the first call of a kind each process compiles what it needs, which on a busy machine takes longer than a call may:
     /// that has happened here.</remarks>
@@ -81,7 +81,18 @@ public abstract class WorldFixture(string profile) : IAsyncLifetime
         await Access.HealAsync();
         foreach (var gateway in Access.Addresses.Gateways.Values)
             foreach (var site in Access.Addresses.Sites) await RestoredAsync(gateway, site);
-        await Until.HoldsAsync("the world to be whole", Access.MissingAsync, Troubles);
+        await Until.HoldsAsync("the world to be whole", async () => await Access.MissingAsync() ?? await MoveGroupsBackAsync(), Troubles);
+    }
+
+    /// <summary>With failover off, groups stay where a fault has driven them.</summary>
+    /// <returns>Null if none was away.</returns>
+    private async Task<string?> MoveGroupsBackAsync()
+    {
+        var stop = TestContext.Current.CancellationToken;
+        var away = (await Access.Admin.GetOwnershipAsync(stop)).Groups.Count(g => g.Owner != g.PreferredSite);
+        if (away == 0) return null;
+        await Access.Admin.MoveBackAsync(null, stop);
+        return $"{away} groups were not with their preferred site";
     }
 
     private Task RestoredAsync(string gateway, string site) => Until.HoldsAsync($"{gateway} to write in site {site}", async () =>
