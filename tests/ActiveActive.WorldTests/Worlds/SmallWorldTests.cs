@@ -107,7 +107,8 @@ public sealed class SmallWorldTests(EmbeddedWorld neighbour, SmallWorld world) :
     private async Task SendAsync(string site, HttpMethod method, string path, JsonObject body)
     {
         // Retries with the same key, as a caller would: a silo's first call of a kind may time out.
-        var answer = await world.Access.CallAtAsync(site, GatewayCall.Write(method, path, body, $"{Guid.NewGuid():N}"));
+        var answer = await world.Access.CallAsync(
+            site, GatewayCall.Write(method, path, body, $"{Guid.NewGuid():N}"), TestContext.Current.CancellationToken);
         Assert.True(answer.IsSuccess, $"{method} {path}: {answer.Status} {answer.Body}");
     }
 
