@@ -77,10 +77,11 @@ internal sealed class StepContext : IDisposable
         UntilAsync(what, async () => missing(await World.Admin.GetWorldAsync(cancellationToken)), cancellationToken, Tour.ReplaceWithin);
 
     /// <summary>Waits until a gateway's calls are served by a site for a reason.</summary>
-    public Task UntilServedAsync(string gateway, string? preferSite, string site, string reason, CancellationToken cancellationToken) =>
+    public Task UntilServedAsync(
+        string gateway, string? preferSite, string site, string reason, CancellationToken cancellationToken, TimeSpan? within = null) =>
         UntilAsync(
             $"gateway-{gateway}{(preferSite is null ? "" : $" with Prefer-Site: {preferSite}")} to answer from site {site} ({reason})",
-            () => NotServedAsync(gateway, preferSite, site, reason, cancellationToken), cancellationToken, Tour.ReplaceWithin);
+            () => NotServedAsync(gateway, preferSite, site, reason, cancellationToken), cancellationToken, within);
 
     /// <summary>Calls one gateway once.</summary>
     /// <returns>Null if that site served the call for that reason; otherwise what happened.</returns>

@@ -22,9 +22,9 @@ internal sealed class SiteReturnStep(string site, string survivor) : IDemoStep
     {
         var began = step.Now;
         await step.World.HealAsync(step.Tour.SiteFault!, cancellationToken);
-        await step.UntilServedAsync(survivor, site, site, "preferred", cancellationToken);
+        await step.UntilServedAsync(survivor, site, site, "preferred", cancellationToken, Tour.ReplaceWithin);
         step.MeasureSince("otherGatewayServesItAfterSeconds", began);
-        await step.UntilServedAsync(site, null, site, "home", cancellationToken);
+        await step.UntilServedAsync(site, null, site, "home", cancellationToken, Tour.ReplaceWithin);
         step.MeasureSince("ownGatewayServesItAfterSeconds", began);
         await step.UntilWorldAsync(
             $"site {site} to be complete",
