@@ -1,4 +1,5 @@
 using System.Globalization;
+using Orleans.Concurrency;
 using Orleans.Transactions;
 using Orleans.Transactions.Abstractions;
 
@@ -10,16 +11,16 @@ internal interface ITransactionParticipant : IGrainExtension
 {
     /// <summary>Drops a lock and its changes, unless they are prepared. Safe at any time.</summary>
     /// <returns>Whether the lock was held continuously, so reads under it are still valid.</returns>
-    [Alias("Release")]
+    [AlwaysInterleave, Alias("Release")]
     Task<bool> ReleaseAsync(Guid attempt, Enlistment enlistment);
 
     /// <summary>Stores the changes next to the state. From then on, only the coordinator decides which version is valid.</summary>
     /// <returns>False when the lock was lost.</returns>
-    [Alias("Prepare")]
+    [AlwaysInterleave, Alias("Prepare")]
     Task<bool> PrepareAsync(Guid attempt, Enlistment enlistment, int coordinator);
 
     /// <summary>Applies the decision and unlocks at once. Completes when the stored state no longer depends on the coordinator.</summary>
-    [Alias("Finish")]
+    [AlwaysInterleave, Alias("Finish")]
     Task FinishAsync(Guid attempt, string state, bool isCommitted);
 }
 

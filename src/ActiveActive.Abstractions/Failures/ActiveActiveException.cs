@@ -24,7 +24,15 @@ public class ActiveActiveException : Exception
 
     /// <summary>What is known about the effect of the failed call.</summary>
     [Id(1)]
-    public CallOutcome Outcome { get; }
+    public CallOutcome Outcome { get; private set; }
+
+    /// <summary>The same failure with another outcome. A copy, because several callers may have been given this one.</summary>
+    internal ActiveActiveException WithOutcome(CallOutcome outcome)
+    {
+        var copy = (ActiveActiveException)MemberwiseClone();
+        copy.Outcome = outcome;
+        return copy;
+    }
 }
 
 /// <summary>What a caller may conclude about the effect of a call that did not return a result.</summary>

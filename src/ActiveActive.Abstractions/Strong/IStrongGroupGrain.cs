@@ -12,14 +12,14 @@ public interface IStrongGroupGrain : IGrainWithIntegerKey
     Task<GroupOwnership> GetAsync();
 
     /// <summary>
-    /// Planned handover to a live silo of another site: the holder stops accepting writes, finishes those in flight, and records the new
-    /// holder.
+    /// Planned handover to a live silo of another site: the group's grains end their calls and deactivate, and the holder records the new
+    /// one. Calls that come meanwhile wait for it.
     /// </summary>
     /// <param name="to">A site whose store is in the in-sync set.</param>
     /// <returns>The group once another silo holds it.</returns>
     /// <exception cref="ConflictException">The site is not in the in-sync set or has no live silo, or the holder kept the group; nothing
     /// changed.</exception>
-    [Alias("HandOver")]
+    [Alias("HandOver"), ResponseTimeout("00:02:00")]
     Task<GroupOwnership> HandOverAsync(SiteId to);
 }
 
@@ -47,7 +47,14 @@ public sealed record GroupOwnership(
     [property: Id(7)] bool IsOwnerLive,
     [property: Id(8)] bool IsServedHere,
     [property: Id(9)] TimeSpan LeaseRemaining,
-    [property: Id(10)] TakeOverReport? TakeOver = null);
+    [property: Id(10)] TakeOverReport? TakeOver = null)
+{
+    /// <summary>
+    /// A state that has refused operations in the last minute because it remembers too many results. Only the holder knows; else null.
+    /// </summary>
+    [Id(11)]
+    public string? FullState { get; init; }
+}
 
 /// <summary>A store that has every acknowledged write of a group, as recorded at the arbiter.</summary>
 /// <param name="Site">Whose store.</param>

@@ -53,6 +53,6 @@ public interface IStrongRemindable : IGrain
     /// <param name="cancellationToken">Cancelled when the silo stops.</param>
     /// <remarks>Exceptions are logged, and the reminder fires again when next due. If it failed because a grain or the arbiter was
     /// unreachable (<see cref="OwnerUnreachableException"/> and similar), it is retried within a minute.</remarks>
-    [Alias("ReceiveStrongReminder")]
+    [Alias("ReceiveStrongReminder"), ResponseTimeout("00:02:00")] // outlasts the calls that the tick makes, to hear how they end
     Task ReceiveStrongReminderAsync(string reminder, CancellationToken cancellationToken);
 }

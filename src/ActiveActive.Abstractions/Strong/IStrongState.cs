@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Runtime.CompilerServices;
+
 namespace ActiveActive;
 
 /// <summary>State of a grain that has one owner at a time: the silo that holds the grain's group.</summary>
@@ -59,8 +62,8 @@ public interface IStrongState<T> where T : class, new()
     Task<TResult> UpdateAsync<TResult>(Func<T, TResult> operation, OperationId id = default, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Like <see cref="UpdateAsync{TResult}"/>, but the operation returns a new state instead of mutating it. Cheaper under many concurrent
-    /// writes: a failed operation needs no rollback.
+    /// Like <see cref="UpdateAsync{TResult}"/>, but the operation returns the next state: its own copy, changed, or another object. A class
+    /// marked with Orleans' <c>[Immutable]</c> is not copied, which is cheaper under many concurrent writes.
     /// </summary>
     /// <inheritdoc cref="UpdateAsync{TResult}"/>
     Task<TResult> ReplaceAsync<TResult>(
@@ -72,9 +75,9 @@ public static class StrongStateChanges
 {
     /// <summary>Changes the state, and completes once that is committed at every store of the in-sync set (S2).</summary>
     /// <param name="state">The state.</param>
-    /// <param name="change">Returns the next state and the result, without mutating its input. Runs inside the write, so concurrent changes
-    /// can share one write. Must be pure: it may run again. If it throws, the exception propagates and nothing is written.
-    /// </param>
+    /// <param name="change">Gets its own copy of the state, and returns the next state and the result. Runs inside the write, in its
+    /// caller's context, so concurrent changes can share one write. It may run again. If it throws, the exception propagates and nothing is
+    /// written.</param>
     /// <param name="operation">Repeating it has no effect and returns the first result, on any owner (S5).</param>
     /// <param name="cancellationToken">Stops waiting; the change may still be applied.</param>
     /// <exception cref="ConflictException">The operation's id was used for another change; not applied.</exception>
@@ -100,6 +103,30 @@ public static class StrongStateChanges
         ArgumentNullException.ThrowIfNull(change);
         return state.ChangeAsync(value => (change(value), true), operation, cancellationToken);
     }
+
+    /// <summary>Changes the state in place.</summary>
+    /// <inheritdoc cref="ChangeAsync{T, TResult}"/>
+    [OverloadResolutionPriority(-2)]
+    public static Task ChangeAsync<T>(
+        this IStrongState<T> state, Action<T> change, Operation operation = default, CancellationToken cancellationToken = default)
+        where T : class, new()
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        return state.ChangeAsync(
+            value =>
+            {
+                change(value);
+                return (value, true);
+            },
+            operation, cancellationToken);
+    }
+
+    /// <summary>Do not use: an async change would be written before it has finished.</summary>
+    [Obsolete("A change cannot be asynchronous: await first, then change the state with the result.", error: true)]
+    [EditorBrowsable(EditorBrowsableState.Never), OverloadResolutionPriority(-1)]
+    public static Task ChangeAsync<T>(
+        this IStrongState<T> state, Func<T, Task> change, Operation operation = default, CancellationToken cancellationToken = default)
+        where T : class, new() => throw new NotSupportedException("a change cannot be asynchronous.");
 
     private static async Task<TResult> ChangeOnceAsync<T, TResult>(
         IStrongState<T> state, Func<T, (T State, TResult Result)> change, Operation operation, CancellationToken cancellationToken)

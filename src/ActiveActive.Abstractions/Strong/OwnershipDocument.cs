@@ -22,7 +22,12 @@ public sealed record OwnershipDocument(DateTimeOffset At, IReadOnlyList<Ownershi
 /// <param name="TakeOver">The last forced take-over; null when there was none.</param>
 public sealed record OwnershipEntry(
     int Group, string? Owner, string? Holder, long Epoch, IReadOnlyList<string> InSync, string PreferredSite, bool IsLive,
-    long? LeaseRemainingMs, TakeOverReport? TakeOver = null);
+    long? LeaseRemainingMs, TakeOverReport? TakeOver = null)
+{
+    /// <inheritdoc cref="GroupOwnership.FullState"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FullState { get; init; }
+}
 
 /// <summary>Serializer contract of the gateways' ownership responses: camel case.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

@@ -72,6 +72,13 @@ public sealed class NotOwnerException(GroupId group, SiteId ownerSite, string ow
     /// <summary>The owner's epoch.</summary>
     [Id(3)]
     public long Epoch { get; } = epoch;
+
+    /// <summary>Whether none of the grain's code has run, so that the call can be sent again for as long as its group is moving.</summary>
+    [Id(4)]
+    internal bool IsBeforeCall { get; private set; }
+
+    /// <summary>The same redirect, with <see cref="IsBeforeCall"/>.</summary>
+    internal NotOwnerException BeforeCall() => new(Group, OwnerSite, OwnerSilo, Epoch) { IsBeforeCall = true };
 }
 
 /// <summary>

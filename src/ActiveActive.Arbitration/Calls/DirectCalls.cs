@@ -25,8 +25,7 @@ internal sealed class DirectCalls(
     /// <summary>Whether a request may go this way. Orleans cancels a <see cref="GrainCancellationToken"/> only where it sent it.</summary>
     public static bool MayTake(IInvokable request)
     {
-        if (request is not TransactionRequestBase)
-            return request.GetInterfaceType() is var of && (of == typeof(ITransactionParticipant) || of == typeof(ITransactionCoordinator));
+        if (request is not TransactionRequestBase) return TransactionCalls.IsOfProtocol(request);
         for (var i = 0; i < request.GetArgumentCount(); i++)
             if (request.GetArgument(i) is GrainCancellationToken) return false;
         return true;
@@ -43,7 +42,6 @@ internal sealed class DirectCalls(
             || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
             || owner.Site == runtime.Engine.Site) return null;
 
-        NotedCalls.Note(options);
         var call = new Call(
             grain, request, caller.GrainContext, request is IOutgoingGrainCallFilter own ? [.. _filters, own] : _filters, SendAsync);
         try

@@ -1,16 +1,20 @@
+using System.Runtime.CompilerServices;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.CodeGeneration;
 using Orleans.GrainReferences;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
+using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Makes the silo's grain calls as Orleans does, and records when a call to a grain with strong state calls another grain.
+/// Makes the silo's grain calls, and notes of each whose work it is: a step of the running call (<see cref="CallEffects"/>), a link of a
+/// possible cycle (<see cref="CallCycles"/>), or work that a handover lets finish (<see cref="WorkAge"/>).
 /// </summary>
-/// <remarks>Costs one ambient value lookup on every call; an outgoing call filter would allocate.</remarks>
-internal sealed class NotedCalls(IGrainReferenceRuntime orleans) : IGrainReferenceRuntime
+/// <remarks>A call that is none of these costs three lookups; an outgoing call filter would allocate.</remarks>
+internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations activations) : IGrainReferenceRuntime
 {
     /// <summary>
     /// Makes references use it. The silo's <see cref="IGrainReferenceRuntime"/> stays Orleans' own, because Orleans' <c>IGrainFactory</c>
@@ -27,34 +31,74 @@ internal sealed class NotedCalls(IGrainReferenceRuntime orleans) : IGrainReferen
     }
 
     /// <inheritdoc/>
-    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
-    {
-        Note(options);
-        return orleans.InvokeMethodAsync<T>(reference, request, options);
-    }
+    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        SenderOf(reference, request) is { } sender
+            ? SendAsync<T>(sender, reference, request, options) : calls.InvokeMethodAsync<T>(reference, request, options);
 
     /// <inheritdoc/>
-    public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options)
-    {
-        Note(options);
-        return orleans.InvokeMethodAsync(reference, request, options);
-    }
+    public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        SenderOf(reference, request) is { } sender
+            ? new(SendAsync<object>(sender, reference, request, options).AsTask()) : calls.InvokeMethodAsync(reference, request, options);
 
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        Note(options);
-        orleans.InvokeMethod(reference, request, options);
+        CallEffects.Current?.BeginStep();
+        // Nobody waits for it, so it is work of its own.
+        using var own = CapturedContext.Capture();
+        CallCycles.Forget();
+        WorkAge.Forget();
+        OwnLocks.Forget();
+        calls.InvokeMethod(reference, request, options);
     }
 
     /// <inheritdoc/>
-    public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
+    public object Cast(IAddressable grain, Type interfaceType) => calls.Cast(grain, interfaceType);
 
-    /// <summary>Notes a call.</summary>
-    public static void Note(InvokeMethodOptions options)
+    /// <returns>Null if there is nothing to note.</returns>
+    private Sender? SenderOf(GrainReference reference, IInvokable request)
     {
-        if ((options & InvokeMethodOptions.ReadOnly) == 0) StrongCallScope.Current?.MarkApplied();
+        if (reference.GrainId.IsSystemTarget() || TransactionCalls.IsOfProtocol(request)) return null;
+        var turn = CallCycles.Turn.Current;
+        var sender = new Sender(
+            CallEffects.Current, turn, turn?.Activation ?? activations.Running, TransactionContext.GetTransactionInfo());
+        return sender == default && request is not TransactionRequestBase ? null : sender;
     }
+
+    /// <remarks>What it puts into the request context ends with it.</remarks>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<T?> SendAsync<T>(Sender sender, GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        var joined = TransactionCalls.Joins(request) ? sender.Attempt : null;
+        if (sender.Activation is { } activation) WorkAge.Note(activation.Group.WorkBegan);
+        if (sender.Attempt is { } attempt && joined is null) OwnLocks.Note(attempt);
+        // An abort undoes a call that is part of the transaction.
+        var effects = joined is null ? sender.Effects : null;
+        var isRead = (options & InvokeMethodOptions.ReadOnly) != 0;
+        if (!isRead) effects?.BeginStep();
+        using var link = sender.Turn?.Link(request);
+        try
+        {
+            return await calls.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
+        }
+        catch (Exception thrown)
+        {
+            var error = TransactionCalls.AsOrleans(request, thrown);
+            if (effects is not null && TransactionFailures.Translate(error) is ActiveActiveException { Outcome: CallOutcome.NotApplied })
+            {
+                if (isRead) effects.BeginStep();
+                // The method may have changed its fields, and a gateway would run it again. No gateway repeats Orleans' exceptions.
+                effects.OnRefused(error, isWhole: error is not ActiveActiveException);
+            }
+
+            if (error != thrown) throw error;
+            throw;
+        }
+    }
+
+    /// <summary>Whose work a call is.</summary>
+    private readonly record struct Sender(
+        CallEffects? Effects, CallCycles.Turn? Turn, StrongActivation? Activation, TransactionInfo? Attempt);
 
     private sealed class Services(IServiceProvider services) : IServiceProvider
     {
@@ -63,4 +107,24 @@ internal sealed class NotedCalls(IGrainReferenceRuntime orleans) : IGrainReferen
             : serviceType == typeof(IServiceProvider) ? this
             : services.GetService(serviceType);
     }
+}
+
+/// <summary>
+/// Names the transaction that waits for a call which is not part of it. An ordinary write in that call to a state which the transaction has
+/// locked could only wait until the lock is taken away, and the transaction would then run again.
+/// </summary>
+internal static class OwnLocks
+{
+    private const string Key = "aa.strong.waiting-transaction";
+
+    /// <summary>The attempt that waits for the running call; null if none does.</summary>
+    public static Guid? Waiting => RequestContext.Get(Key) as Guid?;
+
+    public static void Note(TransactionInfo attempt)
+    {
+        RequestContext.Set(Key, attempt.TransactionId);
+        WorkAge.Note(attempt.Priority.Ticks);
+    }
+
+    public static void Forget() => RequestContext.Remove(Key);
 }

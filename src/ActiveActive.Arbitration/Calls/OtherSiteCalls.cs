@@ -36,23 +36,22 @@ internal sealed class OtherSiteCalls(SiteLinkCalls calls, IServiceProvider servi
 
     /// <inheritdoc/>
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        (T?)(await SendAsync(reference, request, options)).Result;
+        (T?)(await SendAsync(reference, request)).Result;
 
     /// <inheritdoc/>
     public async ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        _ = (await SendAsync(reference, request, options)).Result; // which throws what the call ended with
+        _ = (await SendAsync(reference, request)).Result; // which throws what the call ended with
 
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        SendAsync(reference, request, options).AsTask().Ignore();
+        SendAsync(reference, request).AsTask().Ignore();
 
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) =>
         services.GetRequiredService<IGrainReferenceRuntime>().Cast(grain, interfaceType);
 
-    private async ValueTask<Response> SendAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    private async ValueTask<Response> SendAsync(GrainReference reference, IInvokable request)
     {
-        NotedCalls.Note(options);
         var (site, observer) = Read(reference.GrainId);
         return await calls.SendAsync(site, observer, reference.InterfaceType, request);
     }

@@ -1,12 +1,18 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.CodeGeneration;
+using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Follows one redirect within the cluster: by then the misplaced activation is gone, and placement knows the owner.</summary>
+/// <summary>
+/// Follows the redirects of a call to a grain with strong state, so that a handover fails no caller in a silo. One that was sent before the
+/// grain's code ran is followed until the call's time is up; any other once, and only within the cluster.
+/// </summary>
 /// <remarks>A silo that runs a request in-process clears its arguments afterwards, so resending it would make a call with only default
 /// values. The arguments are therefore saved and restored. A call without arguments allocates nothing here.</remarks>
 internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
@@ -16,6 +22,11 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
 
     private DirectCalls Direct => field ??= services.GetRequiredService<DirectCalls>();
 
+    /// <summary>How long to wait before following a redirect: the first needs no wait, and a handover takes tens of milliseconds.</summary>
+    /// <param name="followed">How many were followed before.</param>
+    public static TimeSpan PauseAfter(int followed) =>
+        followed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(100, 2 << Math.Min(followed, 6)));
+
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
@@ -23,37 +34,21 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
         if (DirectCalls.MayTake(request) && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer)
             return (T?)answer.Result;
         var arguments = Arguments(request);
+        CallCycles.Send(reference.GrainId);
         try
         {
             return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
         }
-        catch (NotOwnerException owner) when (IsHere(reference, owner))
+        catch (NotOwnerException redirect) when (Concerns(reference, redirect))
         {
-            Restore(request, arguments);
+            return await FollowAsync<T>(reference, request, options, arguments, redirect).ConfigureAwait(false);
         }
-
-        return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public async ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options)
-    {
-        if (DirectCalls.MayTake(request) && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is not null)
-            return;
-        var arguments = Arguments(request);
-        try
-        {
-            await orleans.InvokeMethodAsync(reference, request, options).ConfigureAwait(false);
-            return;
-        }
-        catch (NotOwnerException owner) when (IsHere(reference, owner))
-        {
-            Restore(request, arguments);
-        }
-
-        await orleans.InvokeMethodAsync(reference, request, options).ConfigureAwait(false);
-    }
+    public async ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        await InvokeMethodAsync<object>(reference, request, options).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
@@ -62,14 +57,39 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
 
-    /// <summary>
-    /// Records the owner; returns whether it owns the called grain and is in this cluster. A redirect for another group comes from a nested
-    /// call.
-    /// </summary>
-    private bool IsHere(GrainReference called, NotOwnerException owner)
+    private async Task<T?> FollowAsync<T>(
+        GrainReference reference, IInvokable request, InvokeMethodOptions options, object?[]? arguments, NotOwnerException redirect)
+    {
+        var (time, stays) = (Runtime.Engine.Clock, StrongGroups.IsNotForwarded(reference.GrainId));
+        var limit = request.GetDefaultResponseTimeout()
+            ?? services.GetRequiredService<IOptions<SiloMessagingOptions>>().Value.ResponseTimeout;
+        var (began, hasRunTwice) = (time.GetTimestamp(), false);
+        CallCycles.GiveUp(reference.GrainId);
+        for (var followed = 0; ; followed++)
+        {
+            var isHere = redirect.OwnerSite == Runtime.Site;
+            if (redirect.IsBeforeCall ? !isHere && stays : !isHere || hasRunTwice) ExceptionDispatchInfo.Throw(redirect);
+            hasRunTwice |= !redirect.IsBeforeCall;
+            if (time.GetElapsedTime(began) >= limit)
+                throw new OwnerUnreachableException($"group {redirect.Group} was still changing owners after {limit}.", redirect);
+            await Task.Delay(PauseAfter(followed), time, CancellationToken.None).ConfigureAwait(false);
+            Restore(request, arguments);
+            try
+            {
+                return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
+            }
+            catch (NotOwnerException next) when (Concerns(reference, next))
+            {
+                redirect = next;
+            }
+        }
+    }
+
+    /// <summary>Records the owner; returns whether it owns the called grain. A redirect for another group comes from a nested call.</summary>
+    private bool Concerns(GrainReference called, NotOwnerException owner)
     {
         Runtime.Engine.Locator.Learn(owner);
-        return owner.OwnerSite == Runtime.Engine.Site && owner.Group == Runtime.GroupOf(called.GrainId);
+        return owner.Group == Runtime.GroupOf(called.GrainId);
     }
 
     private static object?[]? Arguments(IInvokable request)

@@ -7,6 +7,7 @@ using Orleans.CodeGeneration;
 using Orleans.Runtime;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
+using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
 
@@ -70,15 +71,41 @@ internal sealed class StrongCallHandler(
                 return Response.Completed;
             }
 
-            // Locks that the call acquires are returned with its response.
+            // A stopping silo could not activate the relay that would say so.
+            if (services.GetRequiredService<StrongStateRuntime>().FindLeft(target.GrainId) is { } left)
+                return StrongRefusals.ResponseTo(invokable, left);
             if (invokable is TransactionRequestBase { TransactionInfo: { } attempt })
-                return await TransactionScope.RunAsync(
-                    services, attempt, () => _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options).AsTask());
+                return await JoinAsync(target, invokable, options, attempt);
             return Response.FromResult(await _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options));
         }
         catch (Exception error)
         {
             return Response.FromException(error);
         }
+    }
+
+    /// <summary>Locks that the call acquires are returned with its response.</summary>
+    private async Task<Response> JoinAsync(
+        GrainReference target, IInvokable invokable, InvokeMethodOptions options, TransactionInfo attempt)
+    {
+        NotOwnerException? redirect = null;
+        var answer = await TransactionScope.RunAsync(services, attempt, async () =>
+        {
+            try
+            {
+                return await _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options);
+            }
+            catch (NotOwnerException moved)
+            {
+                // Thrown here, it would abort the transaction, which only has to follow it.
+                redirect = moved;
+                return null;
+            }
+            catch (Exception error) when (TransactionCalls.AsOrleans(invokable, error) is var told && told != error)
+            {
+                throw told;
+            }
+        });
+        return redirect is null ? answer : TransactionResponse.Create(Response.FromException(redirect), attempt);
     }
 }

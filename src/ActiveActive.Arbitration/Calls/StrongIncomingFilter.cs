@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using ActiveActive.Transactions;
+using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.CodeGeneration;
 using Orleans.Runtime;
@@ -8,121 +8,97 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Before a call to a grain with strong state, does one of three things: makes its states ready; forwards the call to the site that owns
-/// them; or answers with the owner, and moves the activation there if that is in this cluster. A call is forwarded at most once.
+/// Before a call to a grain with strong state: makes its states ready and lets the call in, or has <see cref="StrongRedirects"/> send it
+/// to where it belongs.
 /// </summary>
 internal sealed class StrongIncomingFilter(
-    StrongStateRuntime runtime, IEnumerable<IStrongCallForwarder> forwarders) : IIncomingGrainCallFilter
+    StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog)
+    : IIncomingGrainCallFilter
 {
-    /// <summary>
-    /// Caches which types have strong state. Looking up a component that an activation lacks costs more than many calls do.
-    /// </summary>
-    private readonly ConcurrentDictionary<GrainType, bool> _types = new();
-
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.TargetContext is not { } target || (_types.TryGetValue(target.GrainId.Type, out var isStrong) && !isStrong))
-            return context.Invoke();
-        var activation = target.GetComponent<StrongActivation>();
-        if (!isStrong) _types[target.GrainId.Type] = activation is not null;
-        // Most calls only read. They apply nothing, so nothing has to be tracked.
-        return activation is null || (activation.IsReady && IsReadOnly(context) && RequestContext.Get(StrongGroups.NotForwarded) is null)
-            || IsOfThisActivation(context.Request)
-            ? context.Invoke()
-            : InvokeAsync(context, activation);
+        if (activations.Of(context.TargetContext) is not { } activation) return context.Invoke();
+        activation.HasStarted = true;
+        // Timer ticks are not requests. The state itself refuses their operations if needed; refusing a tick here would stop the timer,
+        // because Orleans rearms it only after the tick has run.
+        if (context.Request is not IRequest request) return RunAsync(context, activation, isAwaited: false);
+        if (request.GetTarget() is ISiteExtension) return context.Invoke();
+        return AdmitAsync(context, activation, request);
     }
-
-    /// <summary>
-    /// Timer ticks are not requests. The state itself refuses their operations if needed; refusing a tick here would stop the timer,
-    /// because Orleans rearms it only after the tick has run.
-    /// </summary>
-    private static bool IsOfThisActivation(IInvokable request) => request is not IRequest || request.GetTarget() is ISiteExtension;
-
-    private static bool IsReadOnly(IIncomingGrainCallContext context) =>
-        context.Request is RequestBase { Options: var options } && (options & InvokeMethodOptions.ReadOnly) != 0;
 
     /// <summary>Such a call waits for locks or releases them. Other calls start once no state is in doubt.</summary>
     private static bool IsOfTransaction(IInvokable request) =>
         request is TransactionRequestBase { IsTransactionRequired: true } or TransactionRequestBase { TransactionInfo: not null }
         || request.GetTarget() is ITransactionParticipant;
 
-    /// <summary>Whether callers treat a failure as safe to retry.</summary>
-    private static bool IsRepeated(Exception error) =>
-        error is NotOwnerException or TransactionRefusedException { IsTransient: true } || StrongRefusals.IsTemporary(error);
-
-    private async Task InvokeAsync(IIncomingGrainCallContext context, StrongActivation activation)
+    private async Task AdmitAsync(IIncomingGrainCallContext context, StrongActivation activation, IRequest request)
     {
-        // Marks only this call, not the nested calls that the grain makes.
+        // These mark only this call, not the nested calls that the grain makes.
         var stays = StrongGroups.IsNotForwarded(context.TargetId);
         if (stays) RequestContext.Remove(StrongGroups.NotForwarded);
+        var isCalledBack = CallCycles.Receive();
+        var call = new ArrivedCall(context, request, stays, StrongRedirects.ReceiveResent());
+        var isAwaited = true;
         try
         {
-            if (activation.IsRelay) throw await runtime.Engine.Locator.RedirectAsync(activation.Group);
-            await activation.ReadyAsync();
-            if (!IsOfTransaction(context.Request)) await activation.WhenCertainAsync();
+            if (activation.IsRelay) throw await redirects.AtRelayAsync(call, activation.Group);
+            if (!activation.IsReady) await activation.ReadyAsync();
+            if (activation.Group.Departure is { } departure) isAwaited = AdmitDuring(departure, call, activation);
+            if (isCalledBack && activation.Cycles is { } cycles && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
+                && !await cycles.MustEnterAsync(runtime.Engine, cycleLog))
+                throw runtime.Engine.Locator.Redirect(activation.Group.Id);
+            if (!IsOfTransaction(request)) await activation.WhenCertainAsync();
         }
         catch (ActiveActiveException refusal)
         {
-            if (refusal is NotOwnerException owner)
-            {
-                if (owner.OwnerSite == runtime.Engine.Site) Leave(context.TargetContext, owner);
-                else if (!stays && await TryForwardAsync(context, owner)) return;
-            }
-            else
-            {
-                runtime.Engine.Metrics.Refused(1);
-            }
-
-            if (context.Request is not TransactionRequestBase { TransactionInfo: { } attempt }) throw refusal.ForCallers();
-            Exception told = refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt, refusal.ForCallers());
-            context.Response = StrongRefusals.ResponseTo(context.Request, told);
+            await redirects.RefuseAsync(call, refusal);
             return;
         }
 
-        if (IsReadOnly(context))
+        await RunAsync(context, activation, isAwaited);
+    }
+
+    /// <summary>Work that began before a handover is finished here. Later work goes to the new owner, if its caller can wait.</summary>
+    /// <returns>Whether the activation has to stay open for the calls that this one makes.</returns>
+    private bool AdmitDuring(Departure departure, ArrivedCall call, StrongActivation activation)
+    {
+        if (TransactionCalls.IsOfProtocol(call.Request) || WorkAge.BeganBefore(call.Request, departure.Since))
         {
-            await context.Invoke();
-            return;
+            departure.OnServed(call.Context.TargetId);
+            return true;
         }
 
-        var scope = StrongCallScope.Begin();
+        return call.IsRepeated ? throw runtime.Engine.Locator.Redirect(activation.Group.Id) : false;
+    }
+
+    private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, bool isAwaited)
+    {
+        using var turn = activation.Cycles is { } cycles ? new CallCycles.Turn(cycles) : null;
+        if (isAwaited) activation.Running++;
         try
         {
             await context.Invoke();
         }
-        catch (Exception error) when (scope.MayBeApplied && IsRepeated(TransactionFailures.Translate(error)))
+        finally
         {
-            throw new OutcomeUnknownException(
-                $"the call failed after a part of it may have been applied; retry with the same operation id. {error.Message}", error);
+            if (isAwaited) activation.Running--;
         }
     }
+}
 
-    private async ValueTask<bool> TryForwardAsync(IIncomingGrainCallContext context, NotOwnerException owner)
-    {
-        RequestContext.Set(StrongGroups.NotForwarded, context.TargetId);
-        foreach (var forwarder in forwarders)
-            if (await forwarder.TryForwardAsync(context, owner)) return true;
-        return false;
-    }
+/// <summary>A call that has reached a grain with strong state, or its relay.</summary>
+/// <param name="Context">The call.</param>
+/// <param name="Request">Its request.</param>
+/// <param name="Stays">Whether it must not be forwarded to another site.</param>
+/// <param name="Resent">For a one-way call, how often a silo has sent it again.</param>
+internal readonly record struct ArrivedCall(IIncomingGrainCallContext Context, IRequest Request, bool Stays, int Resent)
+{
+    public bool IsOneWay => (Request.Options & InvokeMethodOptions.OneWay) != 0;
 
-    /// <summary>
-    /// Migrates an activation to its holder in this cluster. Deactivating is not enough: silos with a cached address would keep calling
-    /// here and reactivate it in the wrong place. If no silo in this cluster holds the group, it may stay: it becomes useful as soon as
-    /// this silo does.
-    /// </summary>
-    private void Leave(IGrainContext activation, NotOwnerException owner)
-    {
-        if (owner.OwnerSilo == runtime.Engine.Silo)
-        {
-            // A relay that does not know yet that its group is here now. The caller's retry must reach the real grain.
-            if (activation.GrainInstance is StrongRelay)
-                activation.Deactivate(
-                    new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "this silo owns its strong state"));
-            return;
-        }
+    /// <summary>Whether a grain has made it, or other code in a silo: Orleans names that client after the silo that hosts it.</summary>
+    public bool IsFromSilo => Context.SourceId is not { } source || !source.IsClient() || source.Key.AsSpan().StartsWith("hosted-"u8);
 
-        // If the holder dies meanwhile, calls waiting for the migration must not hang.
-        activation.Migrate([], new CancellationTokenSource(runtime.Engine.Options.ServingWait).Token);
-    }
+    /// <summary>Whether its sender follows redirects, as silos and gateways do; Orleans' plain client does not.</summary>
+    public bool IsRepeated => !IsOneWay && (Stays || IsFromSilo);
 }

@@ -33,11 +33,13 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
         {
             if (provider == this || !provider.TryGet(grainType, interfaceType, out var ordinary)) continue;
             var model = ordinary.CreateReference(GrainId.Create(grainType, "0"));
+            IGrainReferenceRuntime calls =
+                isElsewhere ? services.GetRequiredService<OtherSiteCalls>() : services.GetRequiredService<RedirectedCalls>();
             activator = new Activator(model.GetType(), new GrainReferenceShared(
                 grainType,
                 interfaceType,
                 model.InterfaceVersion,
-                isElsewhere ? services.GetRequiredService<OtherSiteCalls>() : services.GetRequiredService<RedirectedCalls>(),
+                new NotedCalls(calls, services.GetRequiredService<StrongActivations>()),
                 options,
                 services.GetRequiredService<CodecProvider>(),
                 services.GetRequiredService<CopyContextPool>(),

@@ -55,14 +55,16 @@ public static class StrongStateHostingExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStrongCallForwarder, SiteLinkCallForwarder>());
         services.AddHealthChecks().AddCheck<StrongStateHealthCheck>("strong-state");
         builder.AddPlacementDirector<StrongPlacement, StrongPlacementDirector>();
-        builder.AddIncomingGrainCallFilter<StrongIncomingFilter>();
+        services.AddSingleton<StrongRedirects>();
+        builder.AddIncomingGrainCallFilter<StrongIncomingFilter>().AddCallOutcomes();
+        // During a handover a waiting call passes from the grain to a relay, perhaps back, and on to the next holder.
+        builder.Configure<SiloMessagingOptions>(o => o.MaxForwardCount = Math.Max(o.MaxForwardCount, 8));
+        services.AddHostedService<EarlyHandOver>();
         builder.AddTransactionAgent().AddGrainExtension<ITransactionParticipant, ParticipantExtension>();
         services.TryAddSingleton<IStrongTransactions, StrongTransactions>();
-        services.AddSingleton<NotedCalls>();
-        services.AddSingleton(provider => new RedirectedCalls(provider.GetRequiredService<NotedCalls>(), provider));
+        services.AddSingleton<RedirectedCalls>();
         services.AddSingleton<SiteLinkCalls>().AddSingleton<DirectCalls>();
         services.AddSingleton<OtherSiteCalls>();
-        NotedCalls.MakeReferences(services);
         services.Insert(
             0, ServiceDescriptor.Singleton<IGrainReferenceActivatorProvider, StrongReferenceProvider>());
         return builder;
@@ -81,7 +83,7 @@ public static class StrongStateHostingExtensions
         builder.Services.AddSingleton<IStrongReminders>(new RefusedStrongState(reason));
         builder.Services.TryAddSingleton<IReminderRegistry>(new RefusedReminders(reason));
         builder.Services.AddSingleton<IStrongTransactions>(new RefusedStrongState(reason));
-        return builder.AddTransactionAgent();
+        return builder.AddTransactionAgent().AddCallOutcomes();
     }
 
     /// <summary>Keeps strong state in the site's redis-server or Garnet, whose settings are checked when the silo starts.</summary>
@@ -106,6 +108,12 @@ public static class StrongStateHostingExtensions
             () => Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8)),
             provider.GetRequiredService<ILogger<RedisStrongStore>>()));
         return builder;
+    }
+
+    private static ISiloBuilder AddCallOutcomes(this ISiloBuilder builder)
+    {
+        NotedCalls.MakeReferences(builder.Services.AddSingleton<StrongActivations>().AddSingleton<NotedCalls>());
+        return builder.AddIncomingGrainCallFilter<CallOutcomeFilter>();
     }
 
     private static ISiloBuilder AddTransactionAgent(this ISiloBuilder builder)

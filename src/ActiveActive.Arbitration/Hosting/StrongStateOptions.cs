@@ -80,6 +80,20 @@ public sealed class StrongStateOptions
     /// expires.
     /// </summary>
     public TimeSpan HandOverTimeout { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// How long a planned handover waits for the group's grains to end their calls and deactivate: 0 to 1 min, default 5 s. A stopping silo
+    /// waits no longer than <see cref="HandOverTimeout"/>.
+    /// </summary>
+    /// <remarks>The group's other callers wait meanwhile. What a grain writes later is refused.</remarks>
+    public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// How long a grain that takes turns may be stuck behind a call back to itself before that call is let in: 1 ms to 5 min, default
+    /// 200 ms.
+    /// </summary>
+    /// <remarks>Too short, and a call back that nobody awaits interleaves with a slow turn. Too long, and cycles are slow.</remarks>
+    public TimeSpan CallCycleWait { get; set; } = TimeSpan.FromMilliseconds(200);
 }
 
 /// <summary>Validates <see cref="StrongStateOptions"/>, including rules that span several values.</summary>
@@ -119,6 +133,8 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         Range(problems, nameof(options.TrimEvery), options.TrimEvery, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(10));
         Range(problems, nameof(options.ServingWait), options.ServingWait, TimeSpan.Zero, TimeSpan.FromMinutes(1));
         Range(problems, nameof(options.HandOverTimeout), options.HandOverTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(5));
+        Range(problems, nameof(options.DeactivationTimeout), options.DeactivationTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(1));
+        Range(problems, nameof(options.CallCycleWait), options.CallCycleWait, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5));
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
     }
 

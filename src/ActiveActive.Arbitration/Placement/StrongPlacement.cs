@@ -13,8 +13,8 @@ namespace ActiveActive.Arbitration;
 internal sealed class StrongPlacement : PlacementStrategy;
 
 /// <summary>
-/// Marks grain classes with strong state in the cluster's manifest, places them on their holder, and lets their calls interleave. Also
-/// validates them at silo startup.
+/// Marks grain classes with strong state in the cluster's manifest, places them on their holder, and lets their calls interleave unless
+/// they are written for Orleans' turns. Also validates them at silo startup.
 /// </summary>
 internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<StrongStateOptions> options) : IGrainPropertiesProvider
 {
@@ -23,7 +23,7 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
     {
         if (StrongGrainClass.Read(grainClass).Count == 0) return;
         new StrongPlacement().PopulateGrainProperties(services, grainClass, grainType, properties);
-        properties[WellKnownGrainTypeProperties.Reentrant] = "true";
+        if (!StrongGrainClass.KeepsTurns(grainClass)) properties[WellKnownGrainTypeProperties.Reentrant] = "true";
         properties[StrongGroups.GrainProperty] = options.Value.Groups.ToString(CultureInfo.InvariantCulture);
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActiveActive.SiteLink;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -93,9 +94,17 @@ internal sealed partial class ReminderCalls(
         }
     }
 
-    /// <summary>Whether the grain was unreachable or lost its state mid-call; any other failure is the grain's own.</summary>
-    private static bool IsNotItsOwn(Exception error) =>
-        error is NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException || StrongRefusals.IsTemporary(error);
+    /// <summary>
+    /// Whether the grain, or one that it called, was unreachable or lost its state mid-call; any other failure is the grain's own. The
+    /// tick's own timeout is neither: the grain is still at work, and is not called again.
+    /// </summary>
+    private static bool IsNotItsOwn(Exception error) => TransactionFailures.Translate(error) switch
+    {
+        AggregateException several => several.InnerExceptions.Any(IsNotItsOwn),
+        NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException or SiloUnavailableException => true,
+        TransactionRefusedException refusal => refusal.IsTransient,
+        var other => StrongRefusals.IsTemporary(other),
+    };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
         Message = "reminder '{Name}' of {Grain} was not delivered and will be retried soon: {Reason}")]

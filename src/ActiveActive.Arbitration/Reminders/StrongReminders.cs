@@ -78,7 +78,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         CheckName(name);
         var reminder = new StrongReminder(
             CronSchedule.First(cron, timeZone, Now), (long)Longest.TotalMilliseconds, Cron: cron, Zone: timeZone);
-        await (await OpenAsync(_runtime.GroupOf(grain.GetGrainId()))).SetAsync(ReminderTable.Key(grain.GetGrainId(), name), reminder);
+        await ChangeAsync(grain.GetGrainId(), reminders => reminders.SetAsync(ReminderTable.Key(grain.GetGrainId(), name), reminder));
     }
 
     /// <inheritdoc/>
@@ -98,13 +98,13 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     {
         var wait = (long)dueIn.TotalMilliseconds;
         var reminder = new StrongReminder(Now + wait, (long)period.TotalMilliseconds, wait) { Home = home };
-        await (await OpenAsync(_runtime.GroupOf(grain))).SetAsync(ReminderTable.Key(grain, name), reminder);
+        await ChangeAsync(grain, reminders => reminders.SetAsync(ReminderTable.Key(grain, name), reminder));
         if (dueIn < LookEvery) Wake();
     }
 
     /// <summary>Removes a reminder of a grain whose group this silo holds.</summary>
-    public async Task RemoveAsync(GrainId grain, string name) =>
-        await (await OpenAsync(_runtime.GroupOf(grain))).RemoveAsync(ReminderTable.Key(grain, name));
+    public Task RemoveAsync(GrainId grain, string name) =>
+        ChangeAsync(grain, reminders => reminders.RemoveAsync(ReminderTable.Key(grain, name)));
 
     /// <summary>Names of the reminders of a grain whose group this silo holds.</summary>
     /// <param name="grain">The grain.</param>
@@ -138,7 +138,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer) =>
-        // Stops before the groups are handed over, so ticks in flight can be recorded.
+        // Stops before the last silo gives up its groups, so ticks in flight can be recorded.
         observer.Subscribe(nameof(StrongReminders), ServiceLifecycleStage.Active + 1, StartAsync, StopAsync);
 
     /// <inheritdoc/>
@@ -154,6 +154,13 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, MaxNameLength, nameof(name));
         if (name.Any(char.IsControl)) throw new ArgumentException("a reminder's name has no control characters.", nameof(name));
+    }
+
+    private Task ChangeAsync(GrainId grain, Func<GroupReminders, Task> change)
+    {
+        return CallEffects.OfWrite(WriteAsync());
+
+        async Task WriteAsync() => await change(await OpenAsync(_runtime.GroupOf(grain)));
     }
 
     private async Task<GroupReminders> ReadAsync(GroupId group)
@@ -254,24 +261,32 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
             isMore = false;
             foreach (var reminders in Open.Where(r => r.NextAt <= now && Engine.Serves(r.Held)).OrderBy(r => r.NextAt).ToArray())
             {
-                var ticks = reminders.Take(now, Math.Min(Turn, _free.CurrentCount));
-                isMore |= ticks.Count > 0;
-                foreach (var tick in ticks)
+                var group = _runtime.Activations[reminders.Held.Group];
+                var began = group.WorkBegan;
+                for (var taken = 0; taken < Turn && _free.CurrentCount > 0 && group.TryBeginTick(); taken++)
                 {
+                    if (reminders.Take(now, 1) is not [var tick])
+                    {
+                        group.EndTick();
+                        break;
+                    }
+
+                    isMore = true;
                     _free.Wait(0); // nobody else takes any
-                    _ = TickAsync(reminders, tick);
+                    _ = TickAsync(reminders, tick, group, began);
                 }
             }
         }
         while (isMore);
     }
 
-    private async Task TickAsync(GroupReminders reminders, ReminderTick tick)
+    private async Task TickAsync(GroupReminders reminders, ReminderTick tick, GroupActivations group, long began)
     {
         var hasArrived = false;
         try
         {
             Engine.Metrics.Reminded();
+            WorkAge.Note(began);
             hasArrived = await _calls.CallAsync(tick, _stopping.Token).ConfigureAwait(false);
             if (hasArrived) await reminders.ArrivedAsync(tick).ConfigureAwait(false);
         }
@@ -283,6 +298,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         finally
         {
             if (!hasArrived) reminders.PutOff(tick.Key, Now);
+            group.EndTick();
             _free.Release();
             Wake();
         }

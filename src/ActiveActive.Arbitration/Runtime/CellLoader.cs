@@ -1,3 +1,4 @@
+using System.Text;
 using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.Logging;
 
@@ -9,6 +10,9 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
 {
+    /// <summary>The longest name that an entry of the log can hold.</summary>
+    private const int MaxNameBytes = ushort.MaxValue;
+
     /// <summary>
     /// Finds or loads a cell for a facet, and decodes its state before anyone relies on it: a failure now is known not applied.
     /// </summary>
@@ -16,10 +20,14 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     /// applied.</exception>
     public async Task<StrongCell<T>> AttachAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
     {
+        if (name.Length > MaxNameBytes / 3 && Encoding.UTF8.GetByteCount(name) is > MaxNameBytes and var bytes)
+            throw new InvalidRequestException(
+                "key", $"the id of a grain with strong state and the state's name have {bytes} bytes, and {MaxNameBytes} are allowed.");
         var cell = await FindCellAsync<T>(group, name, codec).ConfigureAwait(false);
         try
         {
             _ = cell.Value;
+            if (cell.ParticipantIfAny?.Prepared is { } prepared) cell.Decode(prepared.After);
             return cell;
         }
         catch (FormatException error)
@@ -50,8 +58,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         }
 
         // The log tail is taken both before and after the cell is read, so no entry can slip through.
-        var stored = await engine.Stores.Own.ReadCellAsync(group, held.Source, name, held.OwnershipLost).ConfigureAwait(false)
-            ?? throw engine.Locator.Refusal(group);
+        var stored = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(group);
         lock (engine.Gate)
         {
             if (held.IsClosed) throw engine.Locator.Refusal(group);
@@ -61,6 +68,19 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
             var cell = new StrongCell<T>(name, held, engine, codec, stored, tail) { Users = 1 };
             held.AddCell(cell);
             return cell;
+        }
+    }
+
+    /// <returns>Null if the hold has ended.</returns>
+    private async Task<StoredCell?> ReadAsync(HeldGroup held, string name)
+    {
+        try
+        {
+            return await engine.Stores.Own.ReadCellAsync(held.Group, held.Source, name, held.OwnershipLost).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (held.OwnershipLost.IsCancellationRequested)
+        {
+            return null;
         }
     }
 

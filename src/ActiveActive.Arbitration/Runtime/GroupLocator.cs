@@ -11,6 +11,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     private readonly Dictionary<GroupId, NotOwnerException> _redirects = [];
     private readonly Dictionary<GroupId, CancellationTokenSource> _arrivals = [];
     private TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private bool _hasListed;
 
     /// <summary>Where a call for a group should go, redirects that came in since included.</summary>
     public GroupLocation Locate(GroupId group)
@@ -42,7 +43,9 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     public async Task<GroupLocation> LocateAsync(GroupId group)
     {
         var location = Locate(group);
-        if (location.Whereabouts is not (GroupWhereabouts.Nobody or GroupWhereabouts.NotCreated)) return location;
+        // A silo that has just started takes calls before the arbiter's first answer.
+        var isStarting = location.Whereabouts == GroupWhereabouts.ArbiterSilent && !Volatile.Read(ref _hasListed);
+        if (!isStarting && location.Whereabouts is not (GroupWhereabouts.Nobody or GroupWhereabouts.NotCreated)) return location;
         await ListAsync();
         return Locate(group);
     }
@@ -57,7 +60,11 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     }
 
     /// <summary>A listing has ended, with or without an answer, and the state machine knows the result.</summary>
-    public void OnListed() => Interlocked.Exchange(ref _listed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    public void OnListed()
+    {
+        Volatile.Write(ref _hasListed, true);
+        Interlocked.Exchange(ref _listed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    }
 
     private async Task ListAsync()
     {
@@ -73,13 +80,15 @@ internal sealed class GroupLocator(OwnershipEngine engine)
         }
     }
 
-    /// <summary>Tells when a group comes to a silo of this cluster.</summary>
-    /// <returns>Cancelled then; null when this silo holds the group now.</returns>
-    public CancellationToken? ArrivalOf(GroupId group)
+    /// <summary>Tells when a group comes to a silo of this cluster, or stays at this one after all.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="enters">Asked under the engine's lock if this silo holds the group: whether the grain may run here.</param>
+    /// <returns>Cancelled then; null when the grain runs here.</returns>
+    public CancellationToken? ArrivalUnless(GroupId group, Func<bool> enters)
     {
         lock (engine.Gate)
         {
-            if (engine.Held.ContainsKey(group)) return null;
+            if (engine.Held.ContainsKey(group) && enters()) return null;
             if (!_arrivals.TryGetValue(group, out var arrival)) _arrivals.Add(group, arrival = new());
             return arrival.Token;
         }
@@ -107,9 +116,26 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     /// </summary>
     public async Task<ActiveActiveException> RedirectAsync(GroupId group)
     {
-        await LocateAsync(group);
-        return engine.FindHeld(group) is { IsClosed: false } held
-            ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value) : Refusal(group);
+        // Another silo may have said that the group is here before the arbiter's listing does.
+        if (await LocateAsync(group) is { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } holder }
+            && (holder.Site, holder.Silo) == (engine.Site, engine.Silo)) await ListAsync();
+        return Redirect(group);
+    }
+
+    /// <summary>Where a call that is not served now should be sent again: to this silo too, as long as it holds the group.</summary>
+    public ActiveActiveException Redirect(GroupId group) => engine.FindHeld(group) is { IsClosed: false } held
+        ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value) : Refusal(group);
+
+    /// <summary>
+    /// A redirect to this silo, if it has had a group for less than a lease and is still recovering it; else null. After a site has
+    /// stopped, that takes until its store has left the in-sync set.
+    /// </summary>
+    public NotOwnerException? FindArriving(GroupId group)
+    {
+        lock (engine.Gate)
+            return engine.Held.GetValueOrDefault(group) is { Holder.Phase: < HolderPhase.Serving } held
+                && engine.Now - held.Since < engine.Options.Timings.Duration && engine.LeaseRemaining > TimeSpan.Zero
+                ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value).BeforeCall() : null;
     }
 
     /// <summary>Why a group is not served here, as the failure its caller gets; known not applied.</summary>

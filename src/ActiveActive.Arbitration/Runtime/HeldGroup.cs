@@ -31,6 +31,9 @@ internal sealed class HeldGroup : IDisposable
 
     public GroupHolder Holder { get; }
 
+    /// <summary>When the hold began.</summary>
+    public MonotonicTime Since { get; init; }
+
     public GroupId Group => Holder.Group;
 
     public FencingToken Token { get; }
@@ -53,6 +56,9 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Completes with the next change between serving and not serving, or the end. Any thread.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
+    /// <summary>The state that last refused an operation because it remembers too many results, and when.</summary>
+    public (string Cell, MonotonicTime At)? OutOfRoom { get; set; }
+
     /// <summary>Entries in flight.</summary>
     public int Uncommitted => _pending.Count;
 
@@ -71,7 +77,7 @@ internal sealed class HeldGroup : IDisposable
             Keep(entry);
             if (!_pending.Remove(entry.Sequence, out var pending)) continue;
             _pendingBytes -= pending.Bytes;
-            pending.Done.TrySetResult();
+            pending.Done.TrySetResult(entry.Sequence);
         }
     }
 
@@ -106,7 +112,7 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Its token stays usable.</summary>
     public void Dispose() => _lost.Dispose();
 
-    public Task AddPending(long place, int bytes)
+    public Task<long> AddPending(long place, int bytes)
     {
         var pending = new Pending(bytes, new(TaskCreationOptions.RunContinuationsAsynchronously));
         _pending.Add(place, pending);
@@ -163,7 +169,7 @@ internal sealed class HeldGroup : IDisposable
         _tailBytes += body.State.Length;
     }
 
-    private sealed record Pending(int Bytes, TaskCompletionSource Done);
+    private sealed record Pending(int Bytes, TaskCompletionSource<long> Done);
 
     private sealed class TrimState
     {

@@ -50,6 +50,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     public StrongMetrics Metrics { get; }
     public GroupStores Stores { get; }
     public required TransactionRuntime Transactions { get; init; }
+    public required Action<GroupId> Rebalance { private get; init; }
     public GroupLocator Locator { get; }
     public CellLoader Cells { get; }
     public OwnershipReports Reports { get; }
@@ -121,7 +122,12 @@ internal sealed partial class OwnershipEngine : IDisposable
         _ownership.Leave(now);
     });
 
-    /// <summary>Begins a hand-over.</summary>
+    public bool MayHandOver(GroupId group, SiteId to)
+    {
+        lock (_gate) return _ownership.TargetOf(group, to, Now) is not null;
+    }
+
+    /// <summary>Begins a hand-over at once; <see cref="GroupHandOvers"/> deactivates the grains first.</summary>
     /// <returns>False when it is impossible; then nothing changes.</returns>
     public bool HandOver(GroupId group, SiteId to)
     {
@@ -155,11 +161,11 @@ internal sealed partial class OwnershipEngine : IDisposable
     /// <param name="held">The hold.</param>
     /// <param name="operation">Names the entry.</param>
     /// <param name="body">The encoded <see cref="CommitBody"/>.</param>
-    /// <returns>Completes with the commit; null when the group is not served here now, and then the entry is known not applied.</returns>
+    /// <returns>Completes with the commit and its log index; null when the group is not served here now: known not applied.</returns>
     /// <exception cref="OverloadedException">Too much is in flight.</exception>
-    public Task? Submit(HeldGroup held, OperationId operation, byte[] body)
+    public Task<long>? Submit(HeldGroup held, OperationId operation, byte[] body)
     {
-        Task? committed = null;
+        Task<long>? committed = null;
         var isFull = false;
         Step(now =>
         {
@@ -270,10 +276,13 @@ internal sealed partial class OwnershipEngine : IDisposable
                 var sentAt = Now;
                 _effects.Add(() => _ = _requests.ProbeAsync(ownership, sentAt));
                 break;
+            case RebalanceGroup wanted:
+                _effects.Add(() => Rebalance(wanted.Group));
+                break;
             case HoldGroup hold:
                 var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == Site).StoreIncarnation;
                 if (_held.Remove(hold.Holder.Group, out var previous)) Close(previous, CloseReason.Superseded);
-                _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation));
+                _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation) { Since = Now });
                 Locator.TellArrival(hold.Holder.Group);
                 Metrics.Held();
                 _diagnostics.Raise(new StrongEvent.Held(hold.Holder.Group, hold.Holder.Epoch));
@@ -357,7 +366,8 @@ internal sealed partial class OwnershipEngine : IDisposable
 
     private SiloOwnership CreateOwnership() =>
         new(new SiloIncarnation(Site, Silo, Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8))),
-            [.. Options.Sites], Options.Timings);
+            [.. Options.Sites], Options.Timings)
+        { AsksToRebalance = true };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]
     private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);

@@ -13,6 +13,9 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
     /// <summary>Maximum reasons reported at once: more differ only in their groups.</summary>
     private const int MostObstaclesTold = 4;
 
+    /// <summary>How long a state is reported after it has refused an operation.</summary>
+    private static readonly TimeSpan OutOfRoomFor = TimeSpan.FromMinutes(1);
+
     private MonotonicTime _unownedSince;
     private MonotonicTime _unownedToldAt;
     private MonotonicTime _unownedLookedAt;
@@ -76,7 +79,22 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             record.Holder is { } holder && engine.Machine.IsLive(holder, now),
             serves,
             serves ? engine.Machine.LeaseDeadline - now : TimeSpan.Zero,
-            engine.Machine.NoteOf(group) is { } take ? Report(take.Epoch, take.Note) : null);
+            engine.Machine.NoteOf(group) is { } take ? Report(take.Epoch, take.Note) : null)
+        {
+            FullState = engine.Held.GetValueOrDefault(group)?.OutOfRoom is var (cell, at) && now - at < OutOfRoomFor ? cell : null,
+        };
+    }
+
+    /// <summary>A state has refused an operation because it remembers too many results.</summary>
+    public void OnOutOfRoom(HeldGroup held, string cell)
+    {
+        lock (engine.Gate)
+        {
+            var now = engine.Now;
+            if (held.OutOfRoom is not { } last || now - last.At >= OutOfRoomFor)
+                LogOutOfRoom(logger, cell, engine.Options.MaxResultsPerState);
+            held.OutOfRoom = (cell, now);
+        }
     }
 
     private static TakeOverReport Report(Epoch epoch, ForcedTakeOverNote note) =>
@@ -110,6 +128,11 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
     {
         lock (engine.Gate) return engine.Held.Values.Sum(what);
     }
+
+    [LoggerMessage(EventId = 14, Level = LogLevel.Warning,
+        Message = "{State} remembers {Most} results and refuses operations with an id until some expire: shorten Strong:ResultRetention, "
+            + "or raise Strong:MaxResultsPerState")]
+    private static partial void LogOutOfRoom(ILogger logger, string state, int most);
 
     [LoggerMessage(EventId = 11, Level = LogLevel.Warning,
         Message = "{Count} groups, {Group} among them, have had no live owner for {Time}, and this silo does not take them: {Reason}")]

@@ -1,10 +1,13 @@
+using System.Collections.Frozen;
 using System.Globalization;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans;
+using Orleans.Metadata;
 using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
@@ -17,10 +20,12 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 {
     public static readonly GrainType GroupGrain = GrainType.Create("aa.strong-group");
     private readonly IArbiter _arbiter;
+    private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly StrongDiagnostics _diagnostics;
     private readonly CancellationTokenSource _stopping = new();
-    private Task _loops = Task.CompletedTask;
+    private Task? _loops;
+    private volatile Task? _leaving;
 
     public StrongStateRuntime(
         IServiceProvider services,
@@ -31,7 +36,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         ILocalSiloDetails silo,
         ILogger<StrongStateRuntime> logger)
     {
-        (_logger, _diagnostics) = (logger, diagnostics);
+        (_services, _logger, _diagnostics) = (services, logger, diagnostics);
         var site = Required<ISiteIdentity>(services, "services.AddSingleton<ISiteIdentity>(…)").Site;
         _arbiter = Required<IArbiter>(services, "services.AddSingleton<IArbiter>(…), e.g. an EtcdArbiter");
         var store = Required<IStrongStore>(services, "UseStrongState(…).AddRedisStrongStore(…) or services.AddSingleton<IStrongStore>(…)");
@@ -49,10 +54,18 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, logger)
         {
             Transactions = new(options.Value, time, new(services.GetRequiredService<IGrainFactory>), metrics, logger),
+            Rebalance = group => HandOvers!.RebalanceAsync(group).Ignore(),
         };
+        GroupActivations[] groups = [.. Enumerable.Range(0, Groups).Select(group => new GroupActivations(new(group), time))];
+        Activations = groups.ToFrozenDictionary(group => group.Id);
+        HandOvers = new(Engine, groups, logger);
     }
 
     public OwnershipEngine Engine { get; }
+
+    public IReadOnlyDictionary<GroupId, GroupActivations> Activations { get; }
+
+    public GroupHandOvers HandOvers { get; }
 
     /// <inheritdoc/>
     public SiteId Site => Engine.Site;
@@ -70,6 +83,21 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public GroupId GroupOf(GrainId grain) =>
         grain.Type == GroupGrain && grain.TryGetIntegerKey(out var number, out _) && number >= 0 && number < Groups
         ? new((int)number) : StrongGroups.Of(grain, Groups);
+
+    /// <summary>A redirect to the other site, if this silo is stopping and a grain's group is there by now; else null.</summary>
+    public NotOwnerException? FindLeft(GrainId grain) =>
+        _leaving is not null && _services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type)
+        && type.HasStrongState() && Engine.Locator.Redirect(GroupOf(grain)) is NotOwnerException owner && owner.OwnerSite != Site
+            ? owner.BeforeCall() : null;
+
+    /// <summary>Hands the groups over if another silo can take them. The very last silo serves them until Orleans stops.</summary>
+    public Task LeaveEarlyAsync(CancellationToken cancellationToken)
+    {
+        lock (Engine.Gate)
+            if (_loops is null || cancellationToken.IsCancellationRequested || !Engine.Machine.HasOtherSilos(Engine.Now))
+                return Task.CompletedTask;
+        return _leaving ??= LeaveAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer)
@@ -115,9 +143,9 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (!cancellationToken.IsCancellationRequested) await LeaveAsync(cancellationToken).ConfigureAwait(false);
+        if (!cancellationToken.IsCancellationRequested) await (_leaving ??= LeaveAsync(cancellationToken)).ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _loops.ConfigureAwait(false);
+        if (_loops is not null) await _loops.ConfigureAwait(false);
         Engine.Stop();
     }
 
@@ -133,6 +161,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         _diagnostics.Changed += OnChange;
         try
         {
+            await HandOvers.DeactivateAllAsync(cancellationToken).ConfigureAwait(false);
             Engine.Leave();
             if (!Engine.HasEnded)
                 await ended.Task.WaitAsync(Engine.Options.HandOverTimeout, Engine.Clock, cancellationToken).ConfigureAwait(false);
@@ -190,6 +219,25 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "{What} failed and is restarting")]
     private static partial void LogLoopFailed(ILogger logger, Exception error, string what);
+}
+
+/// <summary>
+/// Hands the groups over before the host stops anything else. The site link stops taking calls next, and the other site's callers could
+/// not reach what this silo still owned.
+/// </summary>
+internal sealed class EarlyHandOver(StrongStateRuntime runtime) : IHostedLifecycleService
+{
+    public Task StoppingAsync(CancellationToken cancellationToken) => runtime.LeaveEarlyAsync(cancellationToken);
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
 /// <summary>

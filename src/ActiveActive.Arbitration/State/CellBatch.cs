@@ -9,22 +9,32 @@ internal sealed class CellBatch<T>(
     private const int MaxBatchResultBytes = 32 << 10;
 
     private readonly Dictionary<OperationId, StoredResult> _new = [];
-    private T? _current;
-    private bool _isPrivate;
+    private readonly RememberedResults.Expiry _expiry = results.Expire(time.GetUtcNow() - options.ResultRetention);
+
+    /// <summary>The state so far; null while only <see cref="Shared"/> has it.</summary>
     private ReadOnlyMemory<byte>? _encoded = cell.Committed;
+
+    /// <summary>The encoded initial value of a state that was never written. Ending with it is no change.</summary>
+    private byte[]? _initial;
+
     private bool _hasChanged;
+    private bool _isDue;
     private int _bytes;
 
     public List<Action> Answers { get; } = [];
 
     public int Taken { get; private set; }
 
+    /// <summary>Whether an operation was refused because the cell remembers too many results.</summary>
+    public bool IsOutOfRoom { get; private set; }
+
     /// <summary>Whether further operations should go into the next entry.</summary>
-    public bool IsFull => _bytes >= MaxBatchResultBytes;
+    public bool IsFull => _bytes + _expiry.Bytes >= MaxBatchResultBytes;
 
-    /// <summary>The state object, when nobody can change it in place later.</summary>
-    public T? Shared => _isPrivate ? null : _current;
+    /// <summary>The state so far as an object that nobody changes; null if there is none.</summary>
+    public T? Shared { get; private set; }
 
+    /// <exception cref="StateNotKeptException">The state that an earlier operation has returned would not round-trip unchanged.</exception>
     public void Take(StrongOperation<T> operation)
     {
         Taken++;
@@ -34,42 +44,8 @@ internal sealed class CellBatch<T>(
             return;
         }
 
-        if (Refuse(operation) is { } refusal)
-        {
-            Answers.Add(() => operation.Fail(refusal));
-            return;
-        }
-
-        if (operation.ChangesInPlace) MakePrivate();
-        var before = _current ??= cell.Value;
-        if (operation.Run(before, codec) is not { } done)
-        {
-            // It may have left its object half changed.
-            if (operation.ChangesInPlace) _current = cell.Decode(_encoded!.Value);
-            Answers.Add(operation.Complete);
-            return;
-        }
-
-        if (done.Result is { } result && result.Length > options.MaxResultBytes)
-        {
-            if (operation.ChangesInPlace) _current = cell.Decode(_encoded!.Value);
-            Answers.Add(() => operation.Fail(new StrongStateTooLargeException(
-                $"the result of operation '{operation.Id}' has {result.Length} bytes and {options.MaxResultBytes} are "
-                + $"allowed (Strong:MaxResultBytes).")));
-            return;
-        }
-
-        if (!ReferenceEquals(done.State, before)) codec.Follow(before, done.State);
-        if (!ReferenceEquals(done.State, before) || operation.ChangesInPlace) (_hasChanged, _encoded) = (true, null);
-        _isPrivate &= ReferenceEquals(done.State, before);
-        _current = done.State;
-        if (done.Result is { } remembered)
-        {
-            _new.Add(operation.Id, StoredResult.Create(operation.Id, time.GetUtcNow(), remembered));
-            _bytes += remembered.Length + (3 * operation.Id.Value.Length);
-        }
-
-        Answers.Add(operation.Complete);
+        var refusal = Refuse(operation) ?? (operation.Stores is { } store ? Store(store) : Run(operation));
+        Answers.Add(refusal is null ? operation.Complete : () => operation.Fail(refusal));
     }
 
     /// <summary>Encodes what has to be committed; null when nothing has.</summary>
@@ -78,17 +54,64 @@ internal sealed class CellBatch<T>(
     public void Finish(out CommitBody? body)
     {
         body = null;
-        var isDue = _new.Count > 0 || cell.IsStoredAsPrepared;
+        var isDue = _isDue || _new.Count > 0 || cell.IsStoredAsPrepared;
         if (!_hasChanged && !isDue) return;
-        var state = _encoded ?? Encode();
-        if (state.Length > options.MaxStateBytes)
-            throw new StrongStateTooLargeException(
-                $"{cell.Name} would have more than {options.MaxStateBytes} bytes (Strong:MaxStateBytes).");
+        var state = Encoded();
+        if (!_isDue && _initial is not null && state.Span.SequenceEqual(_initial)) state = cell.Committed;
+        if (TooLarge(state) is { } refusal) throw refusal;
         if (!isDue && state.Span.SequenceEqual(cell.Committed.Span)) return;
-        body = new CommitBody(cell.Name, [.. _new.Values], results.Expired(time.GetUtcNow() - options.ResultRetention), state);
+        body = new CommitBody(cell.Name, [.. _new.Values], _expiry.Finish(), state);
     }
 
-    private byte[] Encode() => StrongCell<T>.Encode(codec, _current!, cell.Name);
+    private StrongStateTooLargeException? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store)
+    {
+        var next = store(Encoded());
+        if (TooLarge(next) is { } refusal) return refusal;
+        (_encoded, Shared, _hasChanged, _isDue) = (next, null, true, true);
+        return null;
+    }
+
+    /// <returns>Why what it returned cannot be kept. An operation that has thrown knows its answer itself.</returns>
+    private ActiveActiveException? Run(StrongOperation<T> operation)
+    {
+        if (_encoded is { IsEmpty: true }) _initial ??= StrongCell<T>.Encode(codec, cell.Value, cell.Name);
+        // A copy is never used twice: the operation may have thrown halfway, or kept a part of it.
+        var before = operation.ChangesInPlace ? cell.Decode(Encoded() is { IsEmpty: false } stored ? stored : _initial)
+            : Shared ??= _hasChanged ? cell.Decode(Encoded()) : cell.Value;
+        if (operation.Run(before, codec) is not { } done) return null;
+        if (done.Result is { } result && result.Length > options.MaxResultBytes)
+            return new StrongStateTooLargeException(
+                $"the result of operation '{operation.Id}' has {result.Length} bytes and {options.MaxResultBytes} are "
+                + $"allowed (Strong:MaxResultBytes).");
+        if (!ReferenceEquals(done.State, before)) codec.Follow(before, done.State);
+        if (!operation.ChangesInPlace) (_encoded, Shared) = (null, done.State);
+        else if (Keep(done.State) is { } refusal) return refusal;
+        _hasChanged = true;
+        if (done.Result is not { } remembered) return null;
+        _new.Add(operation.Id, StoredResult.Create(operation.Id, time.GetUtcNow(), remembered));
+        _bytes += remembered.Length + (3 * operation.Id.Value.Length);
+        return null;
+    }
+
+    private ActiveActiveException? Keep(T copy)
+    {
+        try
+        {
+            var next = StrongCell<T>.Encode(codec, copy, cell.Name);
+            if (TooLarge(next) is { } refusal) return refusal;
+            (_encoded, Shared) = (next, null);
+            return null;
+        }
+        catch (ActiveActiveException refusal)
+        {
+            return refusal;
+        }
+    }
+
+    private ReadOnlyMemory<byte> Encoded() => _encoded ??= StrongCell<T>.Encode(codec, Shared!, cell.Name);
+
+    private StrongStateTooLargeException? TooLarge(ReadOnlyMemory<byte> state) => state.Length <= options.MaxStateBytes
+        ? null : new($"{cell.Name} would have more than {options.MaxStateBytes} bytes (Strong:MaxStateBytes).");
 
     private StoredResult? Known(OperationId id)
     {
@@ -98,75 +121,11 @@ internal sealed class CellBatch<T>(
 
     private OverloadedException? Refuse(StrongOperation<T> operation)
     {
-        if (operation.Id.IsNone) return null;
-        return results.Room + _new.Count < options.MaxResultsPerState
-            ? null
-            : new OverloadedException(
-                $"{cell.Name} remembers {results.Count} results (Strong:MaxResultsPerState): shorten "
-                + $"Strong:ResultRetention or spread the load over more grains.",
-                TimeSpan.FromMinutes(1));
-    }
-
-    /// <summary>Gives a mutating operation a private copy, and keeps the previous state for rollback.</summary>
-    private void MakePrivate()
-    {
-        _encoded ??= Encode();
-        if (_isPrivate) return;
-        (_current, _isPrivate) = (cell.Decode(_encoded.Value), true);
-    }
-}
-
-/// <summary>
-/// The results of a cell's committed operations, which make a retry safe. Only the pump changes them, under the cell's lock; so the pump
-/// may read them without it.
-/// </summary>
-internal sealed class RememberedResults
-{
-    /// <summary>How many expired results one batch forgets at most.</summary>
-    private const int MaxForgotten = 64;
-
-    private readonly Dictionary<OperationId, StoredResult> _results = [];
-    private readonly Queue<OperationId> _byAge = [];
-
-    public RememberedResults(IEnumerable<StoredResult> stored)
-    {
-        foreach (var result in stored.OrderBy(r => r.At)) Remember(result);
-    }
-
-    public int Count => _results.Count;
-
-    /// <summary>What they count towards <see cref="StrongStateOptions.MaxResultsPerState"/>.</summary>
-    public int Room { get; private set; }
-
-    public StoredResult? Find(OperationId operation) => _results.TryGetValue(operation, out var known) ? known : null;
-
-    /// <summary>Results no newer than a time, oldest first. They stay until the entry that forgets them is committed.</summary>
-    public List<OperationId> Expired(DateTimeOffset until)
-    {
-        var limit = until.ToUnixTimeMilliseconds();
-        var expired = new List<OperationId>();
-        foreach (var operation in _byAge)
-        {
-            if (!_results.TryGetValue(operation, out var result)) continue;
-            if (result.At > limit || expired.Count == MaxForgotten) break;
-            expired.Add(operation);
-        }
-
-        return expired;
-    }
-
-    public void OnCommitted(CommitBody body)
-    {
-        foreach (var operation in body.Forgotten)
-            if (_results.Remove(operation, out var forgotten)) Room -= forgotten.Room;
-        while (_byAge.TryPeek(out var oldest) && !_results.ContainsKey(oldest)) _byAge.Dequeue();
-        foreach (var result in body.Results) Remember(result);
-    }
-
-    private void Remember(StoredResult result)
-    {
-        if (!_results.TryAdd(result.Operation, result)) return;
-        _byAge.Enqueue(result.Operation);
-        Room += result.Room;
+        if (operation.Id.IsNone || _expiry.TryFree(results.Room + _new.Count + 1 - options.MaxResultsPerState)) return null;
+        IsOutOfRoom = true;
+        return new OverloadedException(
+            $"{cell.Name} remembers {results.Count} results (Strong:MaxResultsPerState): shorten "
+            + $"Strong:ResultRetention or spread the load over more grains.",
+            TimeSpan.FromMinutes(1));
     }
 }

@@ -13,6 +13,14 @@ internal sealed class JsonStrongStateCodec(IServiceProvider? services = null) : 
 {
     private readonly StateCodec _states = new(services is null ? null : services.GetRequiredService<IGrainFactory>);
 
+    /// <summary>
+    /// The stored form of a state that was cleared: a new object and a space, which no other state ends with. Every release reads it; an
+    /// empty form would be taken for a state that has yet to be imported.
+    /// </summary>
+    public static byte[] AsCleared(byte[] blank) => [.. blank, (byte)' '];
+
+    public static bool IsCleared(ReadOnlySpan<byte> stored) => stored is [.., (byte)' '];
+
     /// <inheritdoc/>
     public byte[] Encode<T>(T value) => _states.Write(value);
 

@@ -16,56 +16,68 @@ internal sealed class RefusedStrongState(string reason)
         var facet = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter)).Invoke(null, [reason, StrongGrainClass.FormOf(parameter)])!;
         return context =>
         {
-            if (metadata.ImportFrom is not null) ImportedStates.Note(context, () => throw new ArbiterUnreachableException(reason));
+            if (metadata.ImportFrom is not null) ImportedStates.Note(context, () => throw Refusal(reason));
             return facet;
         };
     }
 
     /// <inheritdoc/>
     public Task RegisterAsync(IStrongRemindable grain, string name, TimeSpan dueIn, TimeSpan period) =>
-        throw new ArbiterUnreachableException(reason);
+        throw Refusal(reason);
 
     /// <inheritdoc/>
     public Task ScheduleAsync(IStrongRemindable grain, string name, string cron, string timeZone) =>
-        throw new ArbiterUnreachableException(reason);
+        throw Refusal(reason);
 
     /// <inheritdoc/>
-    public Task UnregisterAsync(IStrongRemindable grain, string name) => throw new ArbiterUnreachableException(reason);
+    public Task UnregisterAsync(IStrongRemindable grain, string name) => throw Refusal(reason);
 
     /// <inheritdoc/>
     public Task<TResult> RunAsync<TResult>(Func<Task<TResult>> work, Operation operation, CancellationToken cancellationToken) =>
-        throw new ArbiterUnreachableException(reason);
+        throw Refusal(reason);
 
     /// <inheritdoc/>
-    public Task<bool> SettleAsync(OperationId id) => throw new ArbiterUnreachableException(reason);
+    public Task<bool> SettleAsync(OperationId id) => throw Refusal(reason);
 
     /// <inheritdoc/>
-    public Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id) => throw new ArbiterUnreachableException(reason);
+    public Task<(bool IsCommitted, TResult? Result)> SettleAsync<TResult>(OperationId id) => throw Refusal(reason);
 
     /// <inheritdoc/>
-    public Task<(bool IsCommitted, TResult? Result)> FindAsync<TResult>(OperationId id) => throw new ArbiterUnreachableException(reason);
+    public Task<(bool IsCommitted, TResult? Result)> FindAsync<TResult>(OperationId id) => throw Refusal(reason);
+
+    private static ArbiterUnreachableException Refusal(string reason) => CallEffects.Refuse(new ArbiterUnreachableException(reason));
 
     private static object Create<T>(string reason, StrongStateForm form) where T : class, new() => form switch
     {
-        StrongStateForm.Persistent => new StrongPersistentState<T>(
-            new Facet<T>(reason), new JsonStrongStateCodec(), () => throw new ArbiterUnreachableException(reason), () => { }),
         StrongStateForm.Transactional => new StrongTransactionalState<T>(new Facet<T>(reason)),
         _ => new Facet<T>(reason),
     };
 
-    private sealed class Facet<T>(string reason) : IStrongState<T> where T : class, new()
+    private sealed class Facet<T>(string reason) : IStrongState<T>, IPersistentState<T> where T : class, new()
     {
-        public T Value => throw new ArbiterUnreachableException(reason);
+        public T State { get => Value; set => _ = Value; }
 
-        public FencingToken Token => throw new ArbiterUnreachableException(reason);
+        public string Etag => throw Refusal(reason);
 
-        public CancellationToken OwnershipLost => throw new ArbiterUnreachableException(reason);
+        public bool RecordExists => throw Refusal(reason);
+
+        public T Value => throw Refusal(reason);
+
+        public FencingToken Token => throw Refusal(reason);
+
+        public CancellationToken OwnershipLost => throw Refusal(reason);
+
+        public Task ReadStateAsync() => throw Refusal(reason);
+
+        public Task WriteStateAsync() => throw Refusal(reason);
+
+        public Task ClearStateAsync() => throw Refusal(reason);
 
         public Task<TResult> UpdateAsync<TResult>(Func<T, TResult> operation, OperationId id, CancellationToken cancellationToken) =>
-            throw new ArbiterUnreachableException(reason);
+            throw Refusal(reason);
 
         public Task<TResult> ReplaceAsync<TResult>(
             Func<T, (T State, TResult Result)> operation, OperationId id, CancellationToken cancellationToken) =>
-            throw new ArbiterUnreachableException(reason);
+            throw Refusal(reason);
     }
 }

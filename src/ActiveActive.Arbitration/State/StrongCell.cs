@@ -33,6 +33,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     private readonly Queue<StrongOperation<T>> _queue = [];
     private readonly RememberedResults _results;
     private ReadOnlyMemory<byte> _state;
+    private long _index;
     private T? _value;
     private bool _isPumping;
     private int _oneByOne;
@@ -46,13 +47,13 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         IEnumerable<(long Place, CommitBody Body)> tail)
         : base(name, held)
     {
-        (_engine, _codec, _state) = (engine, codec, stored.State);
+        (_engine, _codec, _state, _index) = (engine, codec, stored.State, stored.Place);
         var results = stored.Results.ToDictionary(r => r.Key, r => new StoredResult(r.Key, r.Value));
         foreach (var (place, body) in tail)
         {
             foreach (var operation in body.Forgotten) results.Remove(operation);
             foreach (var result in body.Results) results[result.Operation] = result;
-            if (place > stored.Place) _state = body.State;
+            if (place > stored.Place) (_state, _index) = (body.State, place);
         }
 
         _results = new RememberedResults(results.Values);
@@ -90,6 +91,18 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         {
             if (_participant is { } participant) return participant;
             lock (_gate) return _participant ??= new(this, _engine.Transactions.Participants, found: null, _isWriting);
+        }
+    }
+
+    /// <summary>Null while no transaction has used the state.</summary>
+    public Participant? ParticipantIfAny => _participant;
+
+    /// <summary>The committed state, and the log index of the last ordinary write.</summary>
+    public (long Index, ReadOnlyMemory<byte> State) LastWrite
+    {
+        get
+        {
+            lock (_gate) return (_index, _state);
         }
     }
 
@@ -175,8 +188,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             + "are allowed.");
 
     /// <inheritdoc/>
-    public Task RewriteAsync() => RetainedAsync(
-        () => RunAsync(new StrongOperation<T, bool>(default, state => (state, true), changesInPlace: false), CancellationToken.None));
+    public Task RewriteAsync() => RetainedAsync(() => RunAsync(StrongOperation<T>.Storing(stored => stored), CancellationToken.None));
 
     private async Task PumpAsync()
     {
@@ -260,6 +272,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             return false;
         }
 
+        if (work.IsOutOfRoom) _engine.Reports.OnOutOfRoom(Held, Name);
         if (body is not null && !await CommitAsync(body, work, batch)) return false;
         foreach (var answer in work.Answers) answer();
         _engine.Metrics.Applied(batch.Count);
@@ -277,11 +290,11 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         }
 
         _engine.Metrics.Batch(batch.Count);
-        await committed;
+        var index = await committed;
         _engine.Metrics.Committed(_engine.Clock.GetElapsedTime(began));
         lock (_gate)
         {
-            (_state, _value) = (body.State, work.Shared);
+            (_state, _value, _index) = (body.State, work.Shared, index);
             _results.OnCommitted(body);
         }
 

@@ -5,13 +5,14 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Creates the real grain where its group is held; elsewhere a <see cref="StrongRelay"/>, which leaves as soon as the group moves to this
-/// cluster.
+/// Creates the real grain where its group is held and not leaving; elsewhere a <see cref="StrongRelay"/>, which leaves as soon as the group
+/// moves to this cluster.
 /// </summary>
-internal sealed class StrongGrainActivator(IGrainActivator grains, Type grainClass, StrongStateRuntime runtime, IServiceProvider services)
-    : IGrainActivator
+internal sealed class StrongGrainActivator(
+    IGrainActivator grains, Type grainClass, bool takesTurns, StrongStateRuntime runtime, IServiceProvider services) : IGrainActivator
 {
     private readonly Lazy<object> _relay = new(() => StrongRelay.Of(grainClass));
+    private readonly Lazy<Action<IGrainContext>> _interleave = new(() => StrongRelay.Interleaving(services));
 
     /// <summary>
     /// A grain's other states live here too: replicated state merges the other site's writes, wherever the strong state is owned.
@@ -22,19 +23,45 @@ internal sealed class StrongGrainActivator(IGrainActivator grains, Type grainCla
     /// <inheritdoc/>
     public object CreateInstance(IGrainContext context)
     {
-        var group = runtime.GroupOf(context.GrainId);
-        var arrival = runtime.Engine.Locator.ArrivalOf(group);
-        var activation = new StrongActivation(group, isRelay: arrival is not null);
+        var group = runtime.Activations[runtime.GroupOf(context.GrainId)];
+        var activation = new StrongActivation(context, group);
         context.SetComponent(activation);
-        if (arrival is not { } here) return grains.CreateInstance(context);
+        if (runtime.Engine.Locator.ArrivalUnless(group.Id, () => group.TryAdd(activation)) is not { } here) return CreateGrain(activation);
+        activation.IsRelay = true;
+        if (takesTurns) _interleave.Value(context);
         context.ObservableLifecycle.Subscribe(nameof(StrongRelay), GrainLifecycleStage.Last, new Leaving(context, here));
         _otherStates.Value?.CreateArguments(context);
         return _relay.Value;
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeInstance(IGrainContext context, object instance) =>
-        instance is StrongRelay ? default : grains.DisposeInstance(context, instance);
+    public async ValueTask DisposeInstance(IGrainContext context, object instance)
+    {
+        if (instance is StrongRelay) return;
+        var activation = context.GetComponent<StrongActivation>()!;
+        try
+        {
+            await grains.DisposeInstance(context, instance);
+        }
+        finally
+        {
+            activation.Group.Remove(activation);
+        }
+    }
+
+    private object CreateGrain(StrongActivation activation)
+    {
+        try
+        {
+            if (takesTurns) activation.Cycles = new(activation);
+            return grains.CreateInstance(activation.Context);
+        }
+        catch
+        {
+            activation.Group.Remove(activation);
+            throw;
+        }
+    }
 
     /// <summary>Makes way for the grain when its group comes to this cluster.</summary>
     private sealed class Leaving(IGrainContext context, CancellationToken here) : ILifecycleObserver
@@ -66,7 +93,9 @@ internal sealed class StrongGrainActivators(GrainClassMap classes, IServiceProvi
         if (!properties.HasStrongState() || !classes.TryGetGrainClass(grainType, out var grainClass)
             || shared.GetComponent<IGrainActivator>() is not { } grains) return;
         // Resolved here and not in the constructor: the runtime depends on this class.
+        services.GetRequiredService<StrongActivations>().Add(grainType);
+        var isReentrant = properties.Properties.TryGetValue(WellKnownGrainTypeProperties.Reentrant, out var value) && bool.Parse(value);
         shared.SetComponent<IGrainActivator>(
-            new StrongGrainActivator(grains, grainClass, services.GetRequiredService<StrongStateRuntime>(), services));
+            new StrongGrainActivator(grains, grainClass, !isReentrant, services.GetRequiredService<StrongStateRuntime>(), services));
     }
 }

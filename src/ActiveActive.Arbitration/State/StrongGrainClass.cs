@@ -40,6 +40,12 @@ internal static class StrongGrainClass
         return states;
     }
 
+    /// <summary>
+    /// Whether its calls interleave only as its own attributes say. All calls share the one object of an <see cref="IPersistentState{T}"/>,
+    /// so any other call would see what is not committed yet.
+    /// </summary>
+    public static bool KeepsTurns(Type grainClass) => Read(grainClass).Any(s => FormOf(s.Parameter) == StrongStateForm.Persistent);
+
     /// <summary>Whether the class has states of other kinds as well, such as replicated ones.</summary>
     public static bool HasOtherStates(Type grainClass) =>
         grainClass.GetConstructors().SelectMany(c => c.GetParameters())

@@ -6,13 +6,20 @@ internal abstract class StrongOperation<T>(OperationId id)
 {
     public OperationId Id { get; } = id;
 
-    /// <summary>Whether it mutates its input, which must then be a private copy.</summary>
+    /// <summary>Whether it may mutate its input or keep its output, which must then be a private copy.</summary>
     public abstract bool ChangesInPlace { get; }
+
+    /// <summary>For an operation on the stored form: gets the current one and returns the next. Null for any other.</summary>
+    public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? Stores { get; private init; }
 
     /// <summary>Whether its caller gave up before it started.</summary>
     public abstract bool IsAbandoned { get; }
 
-    /// <summary>Runs it.</summary>
+    /// <summary>Makes an operation on the stored form. It is always written.</summary>
+    public static StrongOperation<T, bool> Storing(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store) =>
+        new(default, static state => (state, true), changesInPlace: false) { Stores = store };
+
+    /// <summary>Runs it, in its caller's context.</summary>
     /// <returns>The state after it, and the encoded result; null when it threw, which the caller learns with
     /// <see cref="Complete"/>.</returns>
     public abstract (T State, byte[]? Result)? Run(T state, IStrongStateCodec codec);
@@ -32,6 +39,7 @@ internal sealed class StrongOperation<T, TResult>(
     OperationId id, Func<T, (T State, TResult Result)> operation, bool changesInPlace) : StrongOperation<T>(id)
 {
     private readonly TaskCompletionSource<TResult> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CapturedContext _caller = CapturedContext.Capture();
     private TResult? _result;
     private Exception? _error;
 
@@ -48,7 +56,9 @@ internal sealed class StrongOperation<T, TResult>(
         (_result, _error) = (default, null); // it may have been run before, in a batch that came to nothing
         try
         {
+            using var pump = _caller.Enter();
             (var next, _result) = operation(state);
+            if (next is null) throw new StateNotKeptException($"a change of {typeof(T).Name} returned null. Nothing was changed.");
             return (next, Id.IsNone ? null : codec.Encode(_result));
         }
         catch (Exception error)

@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Runtime.ExceptionServices;
+using System.Security.Cryptography;
 using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
@@ -8,12 +10,15 @@ namespace ActiveActive.Arbitration;
 /// Strong state behind Orleans' own interface, so grains migrate unchanged: a mutable object that <see cref="WriteStateAsync()"/> commits.
 /// </summary>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
-internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongStateCodec codec, Func<bool> isNew, Action end)
+internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStrongStateCodec codec, IGrainContext grain)
     : IPersistentState<T> where T : class, new()
 {
     /// <summary>What the grain works on. Nobody else writes the state while the grain is active.</summary>
     private T? _copy;
-    private bool _isCleared;
+
+    /// <summary>The object last read or written; it carries the stored members that this release does not know.</summary>
+    private T? _stored;
+
     private ExceptionDispatchInfo? _failure;
 
     /// <inheritdoc/>
@@ -22,25 +27,26 @@ internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongSta
         get
         {
             // Only the owner may look at it, and only while it owns it.
-            var now = state.Value;
-            return _copy ??= CopyOf(now);
+            var cell = state.Readable();
+            return _copy ??= Read(cell);
         }
         set => _copy = value ?? throw new StateNotKeptException("a state cannot be null. Clear it, or set a new one.");
     }
 
-    /// <inheritdoc/>
-    public string Etag => state.Token.ToString();
-
     /// <summary>
-    /// Whether it was ever written. A cleared state counts as existing again in later activations, with default values. That is safer than
-    /// mistaking a state that happens to have those values, such as a sold-out hall, for one that needs filling.
+    /// The log index of the last write, which is the same at every owner, and a digest: after a forced takeover an index may be used again.
     /// </summary>
-    public bool RecordExists => !isNew() && !_isCleared;
+    public string? Etag => state.Readable().LastWrite is var (index, bytes) && Exists(bytes)
+        ? string.Create(CultureInfo.InvariantCulture, $"{index}-{Convert.ToHexStringLower(SHA256.HashData(bytes.Span).AsSpan(0, 4))}")
+        : null;
+
+    /// <inheritdoc/>
+    public bool RecordExists => Exists(state.Readable().Committed);
 
     /// <inheritdoc/>
     public Task ReadStateAsync()
     {
-        (_copy, _failure) = (CopyOf(state.Value), null);
+        (_copy, _failure) = (Read(state.Readable()), null);
         return Task.CompletedTask;
     }
 
@@ -52,25 +58,30 @@ internal sealed class StrongPersistentState<T>(IStrongState<T> state, IStrongSta
         try
         {
             _failure?.Throw();
-            var written = CopyOf(State);
-            await state.ReplaceAsync(_ => (written, true));
+            var written = State;
+            codec.Follow(_stored ?? Read(state.Readable()), written);
+            _stored = written;
+            await state.StoreAsync(StrongCell<T>.Encode(codec, written, $"'{state.Name}'"));
         }
         catch (Exception error)
         {
             _failure ??= ExceptionDispatchInfo.Capture(error);
-            end();
+            grain.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "a write of its state has failed"));
             throw;
         }
-
-        _isCleared = false;
     }
 
     /// <inheritdoc/>
     public async Task ClearStateAsync()
     {
-        await state.ReplaceAsync(_ => (new T(), true));
-        (_copy, _isCleared, _failure) = (new T(), true, null);
+        var blank = StrongCell<T>.Encode(codec, new T(), $"'{state.Name}'");
+        await state.StoreAsync(codec is JsonStrongStateCodec ? JsonStrongStateCodec.AsCleared(blank) : blank);
+        _copy = _stored = new T();
+        _failure = null;
     }
 
-    private T CopyOf(T value) => codec.Decode<T>(codec.Encode(value));
+    private bool Exists(ReadOnlyMemory<byte> bytes) =>
+        !bytes.IsEmpty && !(codec is JsonStrongStateCodec && JsonStrongStateCodec.IsCleared(bytes.Span));
+
+    private T Read(StrongCell<T> cell) => _stored = cell.Committed is var bytes && Exists(bytes) ? cell.Decode(bytes) : new T();
 }

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
@@ -22,6 +23,21 @@ internal class StrongRelay : DispatchProxy
         var type = DefineModule(name).DefineType(name, TypeAttributes.Public, relay);
         type.DefineConstructor(MethodAttributes.Private, CallingConventions.Standard, Type.EmptyTypes).GetILGenerator().Emit(OpCodes.Ret);
         return RuntimeHelpers.GetUninitializedObject(type.CreateType());
+    }
+
+    /// <summary>
+    /// Makes an action that lets the calls of one activation interleave. A relay that took its grain's turns would hold up a call back to
+    /// the grain, and calls that the grain lets interleave.
+    /// </summary>
+    /// <remarks>Orleans offers this for whole classes only, so the relay borrows the component of a reentrant one.</remarks>
+    public static Action<IGrainContext> Interleaving(IServiceProvider services)
+    {
+        var type = typeof(GrainTypeSharedContext).Assembly.GetType("Orleans.Runtime.GrainCanInterleave")
+            ?? throw new StrongStateSetupException("this version of Orleans keeps a grain's reentrancy in another component.");
+        var always = services.GetRequiredService<GrainTypeSharedContextResolver>().GetComponents(StrongStateRuntime.GroupGrain)
+            .GetComponent(type);
+        var set = typeof(IGrainContext).GetMethod(nameof(IGrainContext.SetComponent))!.MakeGenericMethod(type);
+        return relay => set.Invoke(relay, [always]);
     }
 
     /// <summary>A stand-in for an extension that the real grain would have provided; null where the real grain runs.</summary>

@@ -10,8 +10,9 @@ namespace ActiveActive;
 /// <param name="name">Names the state within the grain class; part of what is stored. 1 to 64 ASCII letters, digits, '-', '_' or
 /// '.'.</param>
 /// <remarks>
-/// <para>A grain class with such a parameter is placed on its group's holder, and is reentrant: its calls interleave at every await, so one
-/// write is prepared while the previous is in flight. Keep anything that must not interleave inside one operation.</para>
+/// <para>A grain class with such a parameter is placed on its group's holder. With an <c>IPersistentState</c> it takes turns, as in
+/// Orleans. Otherwise it is reentrant: its calls interleave at every await, so one write is prepared while the previous is in flight. Keep
+/// anything that must not interleave inside one operation.</para>
 /// <para>Several parameters of one class are separate states, committed independently unless a transaction changes them.</para>
 /// </remarks>
 [AttributeUsage(AttributeTargets.Parameter)]

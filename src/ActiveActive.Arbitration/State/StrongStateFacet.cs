@@ -24,6 +24,12 @@ internal interface IStrongFacet
 
     /// <summary>Whether a call outside transactions has to wait before it can read <see cref="IStrongState{T}.Value"/>.</summary>
     bool IsInDoubt { get; }
+
+    /// <summary>Whether an operation is queued or in flight.</summary>
+    bool IsWriting { get; }
+
+    /// <summary>Its part in transactions; null while none has used it.</summary>
+    Participant? ParticipantIfAny { get; }
 }
 
 /// <summary>
@@ -31,6 +37,9 @@ internal interface IStrongFacet
 /// </summary>
 internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILifecycleObserver where T : class, new()
 {
+    /// <summary>Its author promises that an operation leaves such an object as it is, so it needs no copy.</summary>
+    private static readonly bool IsImmutable = typeof(T).IsDefined(typeof(ImmutableAttribute), inherit: false);
+
     private readonly OwnershipEngine _engine;
     private readonly IStrongStateCodec _codec;
     private readonly IGrainContext _context;
@@ -65,17 +74,13 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     public bool IsInDoubt => Form != StrongStateForm.Transactional && _cell is { IsInDoubt: true };
 
     /// <inheritdoc/>
-    public T Value
-    {
-        get
-        {
-            RefuseWithinTransaction();
-            var cell = Require();
-            return !cell.IsInDoubt ? cell.Value : throw new TransactionRefusedException(
-                TransactionRefusal.Interrupted,
-                $"a transaction has prepared '{Name}' of {_context.GrainId} since this call began. Read it with ReadAsync, which waits.");
-        }
-    }
+    public bool IsWriting => _cell is { IsIdle: false };
+
+    /// <inheritdoc/>
+    public Participant? ParticipantIfAny => _cell?.ParticipantIfAny;
+
+    /// <inheritdoc/>
+    public T Value => Readable().Value;
 
     private TransactionalAccess<T> Access => _access ??= new(_context, this, _codec, _engine.Options);
 
@@ -94,9 +99,32 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         ArgumentNullException.ThrowIfNull(read);
         if (TransactionContext.GetTransactionInfo() is { } attempt)
             return await Access.RunAsync(attempt, writes: false, state => (state, read(state)));
-        await ReadyAsync();
-        while (IsInDoubt) await Participant.WhenCertainAsync();
+        while (!IsReady || IsInDoubt) await CallEffects.OfRead(WaitAsync());
         return read(Value);
+
+        async Task WaitAsync()
+        {
+            await ReadyAsync();
+            if (IsInDoubt) await Participant.WhenCertainAsync();
+        }
+    }
+
+    /// <summary>The cell, if its committed state may be shown at this instant.</summary>
+    /// <exception cref="ActiveActiveException">It may not; not applied.</exception>
+    public StrongCell<T> Readable()
+    {
+        RefuseWithinTransaction();
+        var cell = Require();
+        return !cell.IsInDoubt ? cell : throw CallEffects.Refuse(new TransactionRefusedException(
+            TransactionRefusal.Interrupted,
+            $"a transaction has prepared '{Name}' of {_context.GrainId} since this call began. Read it with ReadAsync, which waits."));
+    }
+
+    /// <summary>Commits an encoded state, even if it equals the stored one.</summary>
+    public Task StoreAsync(byte[] state)
+    {
+        RefuseWithinTransaction();
+        return RunAsync(StrongOperation<T>.Storing(_ => state), CancellationToken.None);
     }
 
     /// <summary>The remembered result of a committed operation; null when there is none.</summary>
@@ -116,7 +144,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         Func<T, (T State, TResult Result)> operation, OperationId id = default, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(operation);
-        return RunAsync(operation, id, changesInPlace: false, cancellationToken);
+        return RunAsync(operation, id, changesInPlace: !IsImmutable, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -159,8 +187,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
             // forwarded to another activation if there is none.
             _context.Deactivate(
                 new DeactivationReason(
-                    DeactivationReasonCode.ApplicationRequested, refusal is NotOwnerException ? null : refusal.ForCallers(),
-                    "its strong state is not available here"),
+                    DeactivationReasonCode.ApplicationRequested, ToWaiters(refusal), "its strong state is not available here"),
                 CancellationToken.None);
             cancellationToken.ThrowIfCancellationRequested();
             throw;
@@ -175,6 +202,16 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         if (_cell is { } cell) _engine.Cells.Detach(cell);
         _cell = null;
         return Task.CompletedTask;
+    }
+
+    /// <returns>Null to keep them waiting, at the next activation.</returns>
+    private ActiveActiveException? ToWaiters(ActiveActiveException refusal)
+    {
+        if (refusal is NotOwnerException) return null;
+        if (refusal is not OwnerUnreachableException || _engine.Locator.FindArriving(_group) is not { } arriving)
+            return refusal.ForCallers();
+        // A gateway would take more silence for a lost call.
+        return StrongGroups.IsNotForwarded(_context.GrainId) ? arriving : null;
     }
 
     private async Task AttachAsync()
@@ -203,9 +240,8 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         foreach (var site in former.Sites.OrderBy(site => site != _engine.Site))
         {
             if (await former.ReadAsync<T>(site, _state, _context.GrainId) is not { } state) continue;
-            await cell.RunAsync(
-                new StrongOperation<T, bool>(default, now => (cell.IsNew ? state : now, true), changesInPlace: false),
-                CancellationToken.None);
+            var imported = StrongCell<T>.Encode(_codec, state, cell.Name);
+            await cell.RunAsync(StrongOperation<T>.Storing(stored => stored.IsEmpty ? imported : stored), CancellationToken.None);
             return;
         }
     }
@@ -224,7 +260,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 
     private async Task<TResult> JoinAsync<TResult>(TransactionInfo attempt, Func<T, (T, TResult)> operation, OperationId id)
     {
-        if (Form == StrongStateForm.Persistent) RefuseWithinTransaction();
         if (!id.IsNone)
             TransactionFailures.RefuseWithin(
                 "an operation with an id on", Name, _context, "Give the id to the whole transaction: IStrongTransactions.RunAsync.");
@@ -242,45 +277,24 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     private async Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
     {
         using var span = StateTraces.Begin("strong change", _context.GrainId, _state.Name);
-        if (_cell is null) await ReadyAsync(); // which says that the activation has ended
-        var scope = StrongCallScope.Current;
+        var step = CallEffects.Current?.BeginStep();
         try
         {
-            var result = await _cell!.RunAsync(operation, cancellationToken);
-            scope?.MarkApplied();
-            return result;
+            if (_cell is null) await ReadyAsync(); // which says that the activation has ended
+            if (_cell!.ParticipantIfAny is { } locks && OwnLocks.Waiting is { } attempt && locks.IsLockedBy(attempt))
+                throw new TransactionRefusedException(
+                    TransactionRefusal.CannotTakePart,
+                    $"an ordinary write to '{Name}' of {_context.GrainId} would wait for the transaction that has called it and holds the "
+                    + "state's lock. Mark the method [Transaction(TransactionOption.Join)], or call it after the transaction.");
+            return await _cell.RunAsync(operation, cancellationToken);
         }
-        catch (ActiveActiveException error) when (error.Outcome != CallOutcome.NotApplied)
+        catch (ActiveActiveException error)
         {
-            scope?.MarkApplied();
-            throw;
-        }
-        catch (OperationCanceledException)
-        {
-            scope?.MarkApplied();
+            step?.OnFailed(error);
             throw;
         }
     }
 
-    private StrongCell<T> Require() => _cell is { } cell && _engine.Serves(cell.Held) ? cell : throw _engine.Locator.Refusal(_group);
-}
-
-/// <summary>
-/// Tracks whether a grain call may have applied anything so far. A later failure in the same call, such as a read after ownership was lost
-/// or another grain's refusal, is <i>not applied</i> only for that step. The whole call must not report that once any part may have been
-/// applied.
-/// </summary>
-/// <remarks>Covers grain calls and strong state. A grain with other side effects must report their outcome itself.</remarks>
-internal sealed class StrongCallScope
-{
-    private static readonly AsyncLocal<StrongCallScope?> Ambient = new();
-
-    public static StrongCallScope? Current => Ambient.Value;
-
-    /// <summary>Whether this call has, or may have, written or made another grain act.</summary>
-    public bool MayBeApplied { get; private set; }
-
-    public static StrongCallScope Begin() => Ambient.Value = new();
-
-    public void MarkApplied() => MayBeApplied = true;
+    private StrongCell<T> Require() =>
+        _cell is { } cell && _engine.Serves(cell.Held) ? cell : throw CallEffects.Refuse(_engine.Locator.Refusal(_group));
 }

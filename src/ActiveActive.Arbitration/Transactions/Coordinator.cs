@@ -221,12 +221,7 @@ internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<Tran
     public Task<TransactionStart> BeginAsync(OperationId id) => Coordinator.BeginAsync(id);
 
     /// <inheritdoc/>
-    public async Task<CommitRecord> CommitAsync(CommitRequest request)
-    {
-        // It knows its own outcome. The call filter would count the calls to the states as possibly applied.
-        StrongCallScope.Begin();
-        return await Coordinator.CommitAsync(request);
-    }
+    public Task<CommitRecord> CommitAsync(CommitRequest request) => Coordinator.CommitAsync(request);
 
     /// <inheritdoc/>
     public Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt) => Coordinator.SettleAsync(id, attempt);

@@ -47,6 +47,18 @@ internal sealed class Participant
     /// <summary>Whether the state may differ from <see cref="IParticipantCell.Committed"/> without this silo knowing.</summary>
     public bool IsInDoubt => _prepared is not null;
 
+    /// <summary>What a transaction has prepared and not yet decided.</summary>
+    public PreparedState? Prepared => _prepared;
+
+    /// <summary>Whether a transaction would abort if the state left memory now. A prepared one is in the stores, and would not.</summary>
+    public bool HasUnpreparedLock
+    {
+        get
+        {
+            lock (_gate) return _storing is not null || _lock.HasUnpinnedHolder;
+        }
+    }
+
     /// <summary>Whether the last write was of a prepared state. An ordinary operation then writes although it changed nothing.</summary>
     public bool IsStoredAsPrepared
     {
@@ -57,6 +69,21 @@ internal sealed class Participant
     }
 
     private MonotonicTime Now => new(_context.Time.GetElapsedTime(0));
+
+    public bool IsLockedBy(Guid attempt)
+    {
+        lock (_gate) return _lock.Find(attempt) is { IsPinned: false };
+    }
+
+    /// <summary>Makes the write that clears a prepared state happen now: a handover waits for the call that waits for it.</summary>
+    public void RewriteNow()
+    {
+        lock (_gate)
+        {
+            _rewritten?.TrySetResult();
+            _rewritten = null;
+        }
+    }
 
     /// <summary>Waits for the lock.</summary>
     /// <exception cref="ActiveActiveException">Not applied.</exception>

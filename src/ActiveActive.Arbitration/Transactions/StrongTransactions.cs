@@ -18,18 +18,15 @@ internal sealed class StrongTransactions(
     public async Task<TResult> RunAsync<TResult>(Func<Task<TResult>> work, Operation operation, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
-        // To the strong grain call that runs it, a transaction is one write, whatever calls it makes.
-        var call = StrongCallScope.Current;
-        StrongCallScope.Begin();
+        // To the grain call that runs it, a transaction is one write. Calls that its work makes outside it are steps of their own.
+        var step = CallEffects.Current?.BeginStep();
         try
         {
-            var result = await RunAttemptsAsync(work, operation, cancellationToken);
-            call?.MarkApplied();
-            return result;
+            return await RunAttemptsAsync(work, operation, cancellationToken);
         }
-        catch (OutcomeUnknownException)
+        catch (ActiveActiveException error)
         {
-            call?.MarkApplied();
+            step?.OnFailed(error);
             throw;
         }
     }

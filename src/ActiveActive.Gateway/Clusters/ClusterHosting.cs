@@ -24,6 +24,7 @@ internal static class ClusterHosting
         options.HomeSite = SiteId.Parse(gateway.Site);
         options.AttemptTimeout = gateway.AttemptTimeout;
         options.CallTimeout = gateway.CallTimeout;
+        options.Retell = TransactionCalls.AsOrleans;
         options.BusyLimit = gateway.BusyLimit;
         options.Health.ProbeTimeout = gateway.ProbeTimeout;
         foreach (var (site, cluster) in clusters)

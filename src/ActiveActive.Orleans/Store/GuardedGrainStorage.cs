@@ -15,7 +15,16 @@ internal sealed partial class GuardedGrainStorage(
 {
     private const string ServerError = $"{nameof(StackExchange)}.{nameof(StackExchange.Redis)}.{nameof(RedisServerException)}: ";
 
-    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        CallEffects.OfRead(ReadAsync(stateName, grainId, grainState));
+
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        CallEffects.OfWrite(ChangeAsync(() => inner.WriteStateAsync(stateName, grainId, grainState)));
+
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        CallEffects.OfWrite(ChangeAsync(() => inner.ClearStateAsync(stateName, grainId, grainState)));
+
+    private async Task ReadAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         RequireConnection();
         try
@@ -29,12 +38,6 @@ internal sealed partial class GuardedGrainStorage(
             throw new SiteUnavailableException($"the state of {grainId} cannot be read from the site's store.");
         }
     }
-
-    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        ChangeAsync(() => inner.WriteStateAsync(stateName, grainId, grainState));
-
-    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        ChangeAsync(() => inner.ClearStateAsync(stateName, grainId, grainState));
 
     private async Task ChangeAsync(Func<Task> change)
     {

@@ -25,6 +25,8 @@ internal static class StrongHosting
             options.MaxTransactionStates = section.MaxTransactionStates;
             options.TransactionTimeout = section.TransactionTimeout;
             options.ResultRetention = section.ResultRetention;
+            options.DeactivationTimeout = section.DeactivationTimeout;
+            options.CallCycleWait = section.CallCycleWait;
             // Only part of the host's shutdown timeout: connections and the site link need time too.
             options.HandOverTimeout = settings.Silo.ShutdownTimeout / 2;
         })
@@ -96,6 +98,14 @@ public sealed class StrongSection
     /// <summary>How long results are remembered by operation id; 1 min to 30 days.</summary>
     [Description("how long operation results are kept, so that a retry takes effect once")]
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromHours(24);
+
+    /// <summary>How long a planned handover waits for grains to end their calls and deactivate; 0 to 1 min.</summary>
+    [Description("how long a planned handover waits for grains to end their calls and deactivate")]
+    public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a grain that takes turns waits for a call back to itself before that is let in; 1 ms to 5 min.</summary>
+    [Description("how long a grain that takes turns is stuck behind a call back to itself before that call is let in")]
+    public TimeSpan CallCycleWait { get; set; } = TimeSpan.FromMilliseconds(200);
 }
 
 /// <summary>Validates section <c>Strong</c>, which is ignored without an arbiter.</summary>
@@ -128,6 +138,10 @@ internal static class StrongSectionValidator
         SiloSettings.ValidateDuration("Strong:SiteGrace", section.SiteGrace, TimeSpan.Zero, TimeSpan.FromMinutes(5), problems);
         SiloSettings.ValidateDuration(
             "Strong:ResultRetention", section.ResultRetention, TimeSpan.FromMinutes(1), TimeSpan.FromDays(30), problems);
+        SiloSettings.ValidateDuration(
+            "Strong:DeactivationTimeout", section.DeactivationTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(1), problems);
+        SiloSettings.ValidateDuration(
+            "Strong:CallCycleWait", section.CallCycleWait, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5), problems);
         if (arbiter.RequestTimeout <= TimeSpan.Zero || arbiter.RequestTimeout > TimeSpan.FromSeconds(10))
             return; // a mistake of its own, which is told
         try

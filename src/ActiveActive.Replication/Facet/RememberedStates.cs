@@ -115,6 +115,7 @@ internal static class ToldFailures
         }
         catch (ActiveActiveException error) when (Told(error) is { } told)
         {
+            CallEffects.Current?.OnRetold(error, told);
             throw told;
         }
     }

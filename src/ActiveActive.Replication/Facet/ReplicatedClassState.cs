@@ -123,8 +123,8 @@ internal sealed class ReplicatedClassState<T>(
         // The next call gets a new activation, which tries again.
         context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "its former state could not be read"));
         // Another site could not read it either.
-        throw _refusal is StateNotKeptException or StateUnreadableException
-            ? new StateUnreadableException(_refusal.Message) : new SiteUnavailableException(_refusal.Message);
+        throw CallEffects.Refuse<Exception>(_refusal is StateNotKeptException or StateUnreadableException
+            ? new StateUnreadableException(_refusal.Message) : new SiteUnavailableException(_refusal.Message));
     }
 
     private void Tell(StateMerged<MergedValue> merge) =>

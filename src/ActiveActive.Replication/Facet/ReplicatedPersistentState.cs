@@ -54,7 +54,7 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
     }
 
     /// <inheritdoc/>
-    public string Etag => state.Version.ToString(CultureInfo.InvariantCulture);
+    public string? Etag => RecordExists ? state.Version.ToString(CultureInfo.InvariantCulture) : null;
 
     /// <inheritdoc/>
     public bool RecordExists => state.IsThere;

@@ -94,17 +94,25 @@ internal sealed partial class ReplicatedStateFacet<T>
         RefuseWithinTransaction();
         cancellationToken.ThrowIfCancellationRequested();
         EnvelopeCodec.RequireName(Key.AsSpan(_grainAt));
+        var caller = CapturedContext.Capture();
         var change = new AwaitedWrite<T>(
-            mutation, write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint);
-        Enqueue(change);
+            (value, context) =>
+            {
+                using var pump = caller.Enter();
+                return mutation(value, context);
+            },
+            write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint);
+        var step = CallEffects.Current?.BeginStep();
         ChangeOutcome outcome;
         try
         {
+            Enqueue(change);
             outcome = await change.Task.WaitAsync(cancellationToken);
         }
-        catch (ActiveActiveException error) when (error is not ConflictException)
+        catch (ActiveActiveException error)
         {
-            _runtime.Metrics.WriteFailed(error.Outcome);
+            step?.OnFailed(error);
+            if (error is not ConflictException && change.Task.IsCompleted) _runtime.Metrics.WriteFailed(error.Outcome);
             throw;
         }
 
@@ -193,7 +201,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         if (Loader.Failure is not { } failure) return Loader.Shown;
         // The next call gets a new activation, which reads again.
         _context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "its replicated state could not be read"));
-        throw StateLoader<T>.Explain(failure);
+        throw CallEffects.Refuse(StateLoader<T>.Explain(failure));
     }
 
     async Task ILifecycleObserver.OnStart(CancellationToken cancellationToken)
@@ -333,6 +341,10 @@ internal sealed partial class ReplicatedStateFacet<T>
     {
         try
         {
+            // The merge may share its write with a local change, whose caller has nothing to do with it.
+            using var pump = CapturedContext.Capture();
+            RequestContext.Clear();
+            CallEffects.Current = null;
             Merged?.Invoke(new StateMerged<T>(before, _replica.State.Value));
         }
         catch (Exception error)

@@ -20,6 +20,7 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
     private int _waits;
     private int _full;
     private int _redirects;
+    private int _moves;
     private RetryTarget _next;
 
     /// <summary>The site to try now. Its reason is <see cref="RouteReason.Failover"/> when another site came first in this lap.</summary>
@@ -39,22 +40,26 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
     /// <summary>What kind of failure that was.</summary>
     public CallFailure LastFailure { get; private set; }
 
+    /// <summary>Whether that attempt was turned away by a handover. Waiting for one uses up only the call's time.</summary>
+    public bool IsAwaitingHandOver { get; private set; }
+
     /// <summary>An attempt is sent.</summary>
     public void Sent() => Attempts++;
 
     /// <summary>The site was not tried: there is no connection to it yet.</summary>
-    public void NotConnected() => _next = RetryTarget.NextSite;
+    public void NotConnected() => (_next, IsAwaitingHandOver) = (RetryTarget.NextSite, false);
 
     /// <summary>The site was not tried: it has too many calls in flight.</summary>
     public void Refused()
     {
         _full++;
-        _next = RetryTarget.NextSite;
+        NotConnected();
     }
 
     /// <summary>The attempt failed.</summary>
-    public void Failed(CallFailure failure, Exception exception)
+    public void Failed(CallFailure failure, Exception exception, bool isMoving = false)
     {
+        IsAwaitingHandOver = isMoving;
         (Last, LastFailure) = (exception, failure);
         if (failure == CallFailure.Overloaded) _full++;
         _next = RetryRule.After(failure, readOnly, idempotent);
@@ -65,6 +70,12 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
     public CallStep Next(int maxAttempts)
     {
         if (_next == RetryTarget.None || (IsBound && !idempotent)) return CallStep.Stop(GivenUp.NotRepeatable);
+        if (IsAwaitingHandOver)
+        {
+            (_position, _full) = (0, 0);
+            return CallStep.After(FirstWait * Math.Min(_moves++, 4), replan: true);
+        }
+
         if (++_tries >= maxAttempts) return CallStep.Stop(GivenUp.Attempts);
         if (IsBound && !owned) return CallStep.After(Wait(), replan: false);
         if (_next == RetryTarget.Owner)

@@ -90,7 +90,8 @@ internal sealed class CallRouter(
             {
                 metrics.GivenUp(site.Tag, why, call.IsBound);
                 RouteScope.Current?.Record(site.Site, attempt.Candidate.Reason, call.Attempts);
-                throw CallVerdict.Of(call, why, reference.GrainId, readOnly, options);
+                var verdict = CallVerdict.Of(call, why, reference.GrainId, readOnly, options);
+                throw options.Retell?.Invoke(request, verdict) ?? verdict;
             }
 
             metrics.Retried(site.Tag);
@@ -193,6 +194,7 @@ internal sealed class CallRouter(
         call.Sent();
         var cluster = attempt.Connected!.Owner;
         var failure = CallFailures.Classify(error, attempt.Before, attempt.Connected.Gateways.Read(), call.IsBound);
+        var isMoving = false;
         if (failure == CallFailure.Redirected)
         {
             // A redirect for another group, or from a grain without strong state, came from a nested call: it is the grain's own error.
@@ -200,6 +202,7 @@ internal sealed class CallRouter(
             var site = group != owner.Group.Value ? -1 : Array.FindIndex(_clusters, c => c.Site == owner.OwnerSite);
             if (site < 0) failure = CallFailure.Application;
             else _owners.Redirected(group, site, owner.Epoch);
+            isMoving = owner.IsBeforeCall && site == attempt.Candidate.Index;
         }
 
         if (failure == CallFailure.Application)
@@ -212,7 +215,7 @@ internal sealed class CallRouter(
 
         if (failure == CallFailure.Unknown) cluster.NotAnswered();
         else if (failure != CallFailure.NotApplied) cluster.Answered();
-        call.Failed(failure, error);
+        call.Failed(failure, error, isMoving);
     }
 
     /// <summary>
@@ -233,7 +236,8 @@ internal sealed class CallRouter(
         if (step.GivenUp is not null) return step;
         if (time.GetElapsedTime(started) + step.Wait >= options.CallTimeout) return CallStep.Stop(GivenUp.Deadline);
         // Attempts that were never sent do not use the retry budget.
-        if (call.Attempts > 0 && !_budget.TrySpend(time.GetTimestamp() / time.TimestampFrequency)) return CallStep.Stop(GivenUp.Budget);
+        if (call.Attempts > 0 && !call.IsAwaitingHandOver && !_budget.TrySpend(time.GetTimestamp() / time.TimestampFrequency))
+            return CallStep.Stop(GivenUp.Budget);
         return step;
     }
 

@@ -67,6 +67,9 @@ public sealed class MultiClusterClientOptions
     /// <remarks>Orleans' own default of a minute keeps calls on a frozen gateway long after its cluster has recovered.</remarks>
     public TimeSpan GatewayRefreshPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Turns the failure of a call that was given up into the one that callers of its method expect.</summary>
+    internal Func<Orleans.Serialization.Invocation.IInvokable, Exception, Exception>? Retell { get; set; }
+
     /// <summary>Adds a cluster.</summary>
     /// <param name="site">The site it serves; must be unique.</param>
     /// <param name="configure">Configures its Orleans client: clustering, cluster and service id.</param>

@@ -40,7 +40,7 @@ internal sealed class ProductGrain(
             // rather than a product nobody can find. List again on each change, so that the SKU, like the product, survives a concurrent
             // removal in the other site.
             if (ToProduct() is not { } now || new ProductDetails(now.Name, now.PriceCents) != details)
-                await Catalogue.Add(Sku, cancellationToken);
+                await ListAsync(cancellationToken);
             await product.ChangeAsync(
                 (fields, m) => fields.Put(m, details), Operation.Of(operation, "put", details.Name, details.PriceCents), cancellationToken);
             return ToProduct()!;
@@ -71,6 +71,19 @@ internal sealed class ProductGrain(
     public Task<bool> IsRemoved(CancellationToken cancellationToken) => Task.FromResult(product.Value.IsRemoved());
 
     public void Dispose() => _turn.Dispose();
+
+    private async Task ListAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Catalogue.Add(Sku, cancellationToken);
+        }
+        catch (SiteUnavailableException error)
+        {
+            // Passed on as it is, another grain's refusal would count as unknown. Nothing has happened yet, so the other site may serve.
+            throw new SiteUnavailableException($"product '{Sku}' was not changed: {error.Message}");
+        }
+    }
 
     private async Task UnlistAsync()
     {

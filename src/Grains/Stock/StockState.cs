@@ -20,7 +20,7 @@ namespace Shop.Grains;
 /// <para>Bounded, since every write carries all of it: <see cref="ShopLimits.OpenReservations"/> open reservations,
 /// <see cref="EndedReservations.Remembered"/> ended ones, and one total for those settled.</para>
 /// </remarks>
-[StateSchema(1)]
+[StateSchema(1), Immutable]
 internal sealed record StockState
 {
     /// <summary>JSON bytes allowed for <see cref="Ids"/>: the space left in a state when all else is full.</summary>

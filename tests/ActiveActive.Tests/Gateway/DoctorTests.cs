@@ -17,6 +17,18 @@ public sealed class DoctorTests
     public void AllIsWell_SaysNothing() => Assert.Empty(Diagnosis.Of(World()));
 
     [Fact]
+    public void StrongState_FullOfResults_IsNamedWithTheSettings()
+    {
+        var owned = Owned(("a", true, ["a", "b"]));
+
+        var finding = Assert.Single(
+            Diagnosis.Of(World() with { Ownership = owned with { Groups = [owned.Groups[0] with { FullState = "gate/north|passed" }] } }));
+
+        Assert.Contains("gate/north|passed", finding.What, StringComparison.Ordinal);
+        Assert.Contains("Strong:ResultRetention", finding.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void ASiteIsLost_IsTheOnlyFinding()
     {
         var found = World(healthOfB: "down", lossA: 1204) with

@@ -150,7 +150,7 @@ public sealed class OwnershipChangeTests
         Assert.Equal(1, await Retry.UntilOwnedAsync(() => GrainOf(world[world.ServerOf(world.GroupOf(key))!.Name], key).GetAsync()));
     }
 
-    /// <summary>T2: a hand-over fails no call that follows redirects, and takes far less than a lease.</summary>
+    /// <summary>T2: a hand-over fails no caller in any silo, and takes far less than a lease.</summary>
     [Fact]
     public async Task HandOver_UnderWrites_LosesNothingAndDoesNotWaitForALease()
     {
@@ -159,15 +159,22 @@ public sealed class OwnershipChangeTests
         var group = world.GroupOf(key);
         var writer = new TallyWriter(world, key, "a-2");
         await writer.WriteAsync(5);
-        var epoch = world.Record(group).Epoch;
+        var (epoch, written, isOver) = (world.Record(group).Epoch, 5, false);
+        // No ids and no retries: a failed call fails the test, and a repeated one is counted twice.
+        var writing = Task.WhenAll(world.Silos.Select(async silo =>
+        {
+            for (; !Volatile.Read(ref isOver); Interlocked.Increment(ref written)) await GrainOf(silo, key).AddAsync(1, default);
+        }));
+        await Until.TrueAsync("writes before the handover", () => writing.IsCompleted || Volatile.Read(ref written) > 20);
 
         var moved = await world["a-1"].Grains.GetGrain<IStrongGroupGrain>(group.Value).HandOverAsync(B).WaitAsync(Limit);
-        await world.UntilAsync("site b serves the group", () => world.ServerOf(group)?.Name == "b-1");
-        writer.MoveTo("b-1");
-        await writer.WriteAsync(5);
+        var atHandOver = Volatile.Read(ref written);
+        await Until.TrueAsync("writes after the handover", () => writing.IsCompleted || Volatile.Read(ref written) > atHandOver + 20);
+        Volatile.Write(ref isOver, true);
+        await writing.WaitAsync(Limit);
 
         Assert.Equal((B, epoch.Value + 1), (moved.OwnerSite, moved.Epoch)); // one change of holder: nobody had to take anything over
-        Assert.Equal(10, await GrainOf(world["b-1"], key).GetAsync().WaitAsync(Limit));
+        Assert.Equal(written, await GrainOf(world["b-1"], key).GetAsync().WaitAsync(Limit));
         Assert.Equal(2, world.Record(group).InSync.Count);
         RequestContext.Set(StrongGroups.NotForwarded, true);
         var redirect = await Assert.ThrowsAsync<NotOwnerException>(() => GrainOf(world["a-1"], key).GetAsync().WaitAsync(Limit));

@@ -83,7 +83,7 @@ public sealed class StrongActivationTests
         await world["a-1"].Grains.GetGrain<IStrongGroupGrain>(group.Value).HandOverAsync(B).WaitAsync(Limit);
         await world.UntilAsync("site b serves it", () => world.ServerOf(group)?.Site == B);
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = world[silo].Engine.Locator.ArrivalOf(group)!.Value.Register(told.SetResult);
+        await using var registration = world[silo].Engine.Locator.ArrivalUnless(group, () => true)!.Value.Register(told.SetResult);
 
         await world["b-1"].Grains.GetGrain<IStrongGroupGrain>(group.Value).HandOverAsync(A).WaitAsync(Limit);
 
@@ -99,7 +99,8 @@ public sealed class StrongActivationTests
         await GrainOf(world["b-1"], key).AddAsync(5, default).WaitAsync(Limit);
         using var late = new ManualResetEventSlim();
         // Whoever asks last is told first.
-        await using var registration = world["b-1"].Engine.Locator.ArrivalOf(world.GroupOf(key))!.Value.Register(late.Wait);
+        await using var registration = world["b-1"].Engine.Locator.ArrivalUnless(world.GroupOf(key), () => true)!.Value
+            .Register(late.Wait);
         try
         {
             await world["a-1"].Grains.GetGrain<IStrongGroupGrain>(world.GroupOf(key).Value).HandOverAsync(B).WaitAsync(Limit);
@@ -120,7 +121,8 @@ public sealed class StrongActivationTests
         await using var world = await StrongWorld.StartAsync(silosAtA: 1);
         var grain = GrainOf(world["b-1"], "k").GetGrainId();
         var tick = Tick.Of(grain);
-        var filter = new StrongIncomingFilter(world["b-1"].Services.GetRequiredService<StrongStateRuntime>(), []);
+        var filter = ActivatorUtilities.CreateInstance<StrongIncomingFilter>(world["b-1"].Services);
+        world["b-1"].Services.GetRequiredService<StrongActivations>().Add(grain.Type);
 
         await filter.Invoke((IIncomingGrainCallContext)(object)tick);
 
@@ -166,6 +168,7 @@ public sealed class StrongActivationTests
         }
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-            targetMethod!.Name == "get_GrainId" ? _grain : new StrongActivation(StrongGroups.Of(_grain, 4), isRelay: true);
+            targetMethod!.Name == "get_GrainId" ? _grain
+            : new StrongActivation((IGrainContext)this, new(StrongGroups.Of(_grain, 4), TimeProvider.System)) { IsRelay = true };
     }
 }

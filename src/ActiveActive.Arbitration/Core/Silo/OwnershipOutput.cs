@@ -23,6 +23,10 @@ public sealed record ProbeStore : OwnershipOutput;
 /// <param name="Holder">The holder.</param>
 public sealed record HoldGroup(GroupHolder Holder) : OwnershipOutput;
 
+/// <summary>Another silo of this site should hold a group: deactivate its grains, then call <see cref="SiloOwnership.HandOver"/>.</summary>
+/// <param name="Group">The group.</param>
+internal sealed record RebalanceGroup(GroupId Group) : OwnershipOutput;
+
 /// <summary>The session is over and this incarnation with it; the silo needs a new one, with a new nonce.</summary>
 /// <param name="Reason">Why.</param>
 public sealed record IncarnationEnded(CloseReason Reason) : OwnershipOutput;

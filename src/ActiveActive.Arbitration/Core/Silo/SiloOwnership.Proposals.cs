@@ -22,6 +22,16 @@ public sealed partial class SiloOwnership
     /// </summary>
     private bool _isEnding;
 
+    /// <summary>Whether rebalancing is left to the host (<see cref="RebalanceGroup"/>), which has grains to deactivate first.</summary>
+    internal bool AsksToRebalance { get; init; }
+
+    /// <summary>The silo that a handover to a site would choose now; null when none is possible.</summary>
+    internal SiloIncarnation? TargetOf(GroupId group, SiteId site, MonotonicTime now) =>
+        Serves(group, now) && _view.Group(group).Record.InSync.Any(m => m.Site == site) ? Candidate(group, site, now) : null;
+
+    /// <summary>Whether a silo other than this one is live, in any site.</summary>
+    internal bool HasOtherSilos(MonotonicTime now) => _view.Sessions.Any(s => s.Key != _sessionKey && s.IsLive(now, _timings));
+
     /// <summary>Planned handover of a group: stops serving, finishes operations in flight, then records the new holder.</summary>
     /// <param name="group">A group served here.</param>
     /// <param name="site">The target; a site whose store is in the set.</param>
@@ -30,8 +40,7 @@ public sealed partial class SiloOwnership
     /// changes.</returns>
     public bool HandOver(GroupId group, SiteId site, MonotonicTime now)
     {
-        if (!Serves(group, now) || !_view.Group(group).Record.InSync.Any(m => m.Site == site)) return false;
-        if (Candidate(group, site, now) is not { } target) return false;
+        if (TargetOf(group, site, now) is not { } target) return false;
         _handOvers[group] = target;
         _holders[group].Drain();
         Propose(now);
@@ -74,7 +83,7 @@ public sealed partial class SiloOwnership
 
     /// <summary>Whether no other silo is live, and none appeared in the time a starting one takes to be seen.</summary>
     private bool IsLast(MonotonicTime now) => now - _leavingSince >= _timings.RenewEvery && _view.ListedAt > _leavingSince
-        && !_view.Sessions.Any(s => s.Key != _sessionKey && s.IsLive(now, _timings));
+        && !HasOtherSilos(now);
 
     /// <summary>
     /// Hands one group to a silo of this site that ranks first for it and has been up for a while: small, rare steps, never towards a
@@ -89,7 +98,10 @@ public sealed partial class SiloOwnership
         {
             if (Candidate(group, _self.Site, now) is not { } first || Weight(group, first.Silo) >= Weight(group, _self.Silo)) continue;
             if (now - _view.Session(first.Site, first.Silo)!.FirstSeenAt < _timings.RebalanceAfter) continue;
-            if (HandOver(group, _self.Site, now)) return;
+            if (TargetOf(group, _self.Site, now) is null) continue;
+            if (AsksToRebalance) _output.Add(new RebalanceGroup(group));
+            else HandOver(group, _self.Site, now);
+            return;
         }
     }
 

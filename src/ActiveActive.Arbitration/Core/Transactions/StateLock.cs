@@ -22,6 +22,8 @@ internal sealed class StateLock(LockLimits limits)
 
     public int Waiting => _waiting.Count;
 
+    public bool HasUnpinnedHolder => _holders.Exists(static holder => !holder.IsPinned);
+
     public LockHolder? Find(Guid attempt) => _holders.Find(holder => holder.Attempt == attempt);
 
     /// <summary>Whether an attempt had the lock and may not get it again.</summary>

@@ -12,6 +12,7 @@ namespace ActiveActive.Arbitration;
 /// is told. A commit is kept as long as any state may ask about it, with no time limit.
 /// </remarks>
 [StateSchema(1)]
+[Immutable]
 internal sealed record TransactionLedger
 {
     /// <summary>Older fences merge into one for all. That aborts only attempts that saw this many fences of their coordinator.</summary>

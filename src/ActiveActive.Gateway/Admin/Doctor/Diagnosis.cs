@@ -232,6 +232,12 @@ internal static class Diagnosis
                 found.Traffic?.Policy.Failover is { Mode: FailoverMode.Manual or FailoverMode.Assisted }
                     ? "if their site is lost, have another one take them over: client failover to"
                     : "another silo takes them over within seconds; if not, see: client ownership show");
+        if (ownership.Groups.Select(g => g.FullState).OfType<string>().ToArray() is [var full, .. var others])
+            yield return new(
+                Sign.StateFull, "",
+                $"the strong state {full} remembers too many results, and refuses operations with an id"
+                + (others.Length > 0 ? $"; so do states of {Count(others.Length, "other group")}" : ""),
+                "shorten Strong:ResultRetention, raise Strong:MaxResultsPerState, or spread the load over more grains");
         string[] sites = [.. ownership.Groups.SelectMany(g => g.InSync).Concat(found.Views().Select(v => v.Site)).Distinct()];
         foreach (var site in sites)
             if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)

@@ -32,6 +32,7 @@ internal enum Sign
     GrainsSilent,
     StateMissing,
     NotPowerSafe,
+    StateFull,
 }
 
 /// <summary>One symptom.</summary>

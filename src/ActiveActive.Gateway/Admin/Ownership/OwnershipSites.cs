@@ -12,6 +12,9 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
     private const int Redirects = 5;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
+    /// <summary>By default a holder takes at most 5 s to deactivate a group's grains, and 5 s to hand it over.</summary>
+    private static readonly TimeSpan MovePatience = TimeSpan.FromSeconds(15);
+
     private readonly SharedAnswer<OwnershipDocument> _ownership = new(time);
 
     /// <summary>
@@ -65,7 +68,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         if (record.OwnerSite.IsNone) return new OwnershipMove(group, false, "nobody owns it now");
         try
         {
-            await AtHolderAsync(record, holder => holder.HandOverAsync(to));
+            await AtHolderAsync(record, holder => holder.HandOverAsync(to)).WaitAsync(MovePatience, time);
             return new OwnershipMove(group, true, null);
         }
         catch (NotOwnerException elsewhere) when (elsewhere.OwnerSite == to)
@@ -149,6 +152,9 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         return new OwnershipEntry(
             record.Group.Value, record.OwnerSite.IsNone ? null : record.OwnerSite.Value,
             record.OwnerSilo.Length == 0 ? null : record.OwnerSilo, record.Epoch,
-            [.. record.InSync.Select(m => m.Site.Value)], record.PreferredSite.Value, record.IsOwnerLive, lease, record.TakeOver);
+            [.. record.InSync.Select(m => m.Site.Value)], record.PreferredSite.Value, record.IsOwnerLive, lease, record.TakeOver)
+        {
+            FullState = record.FullState,
+        };
     }
 }

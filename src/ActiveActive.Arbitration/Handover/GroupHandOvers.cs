@@ -1,0 +1,124 @@
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Logging;
+using Orleans.Runtime;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Planned handovers of this silo's groups. A group's grains deactivate first, while they can still write: running calls and transactions
+/// end, and <c>OnDeactivateAsync</c> runs. Calls that come meanwhile wait for the new owner. Thread-safe.
+/// </summary>
+internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, ILogger logger)
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(5);
+
+    private static readonly DeactivationReason Moving = new(
+        DeactivationReasonCode.RuntimeRequested, "its strong state is being handed over to another silo");
+
+    private static readonly DeactivationReason Stopping = new(DeactivationReasonCode.ShuttingDown, "this silo is stopping");
+
+    /// <summary>Hands a group over, and completes once the hold has ended that way.</summary>
+    /// <exception cref="ConflictException">The group stays.</exception>
+    /// <exception cref="OutcomeUnknownException">It is not served here any more, and may not have arrived.</exception>
+    public async Task HandOverAsync(HeldGroup held, SiteId to)
+    {
+        // A silo that has just joined is not known until the arbiter is read.
+        if (!engine.MayHandOver(held.Group, to)) await engine.Locator.RefreshAsync().ConfigureAwait(false);
+        if (!engine.MayHandOver(held.Group, to)) throw Impossible(held.Group, to);
+        var group = groups[held.Group.Value];
+        var departure = group.BeginDeparture();
+        try
+        {
+            await DeactivateAsync(group, departure, Moving, engine.Options.DeactivationTimeout, held.OwnershipLost).ConfigureAwait(false);
+            if (!engine.HandOver(held.Group, to)) throw Impossible(held.Group, to);
+            await WhenClosedAsync(held, to).ConfigureAwait(false);
+        }
+        finally
+        {
+            group.EndDeparture();
+            // The relays make way for the grains again.
+            if (!held.IsClosed) engine.Step(_ => engine.Locator.TellArrival(held.Group));
+        }
+
+        if (held.Reason != CloseReason.HandedOver)
+            throw new OutcomeUnknownException($"the hold of group {held.Group} ended during the handover: {held.Reason}.");
+    }
+
+    /// <summary>Gives a group to the silo of this site that should have it, unless it is leaving already. Never throws.</summary>
+    public async Task RebalanceAsync(GroupId group)
+    {
+        if (groups[group.Value].Departure is not null || engine.FindHeld(group) is not { } held) return;
+        try
+        {
+            await HandOverAsync(held, engine.Site).ConfigureAwait(false);
+        }
+        catch (ActiveActiveException error)
+        {
+            LogNotRebalanced(logger, group, error.Message);
+        }
+    }
+
+    /// <summary>Deactivates the grains of all groups for good, also of those that this silo is given later.</summary>
+    public Task DeactivateAllAsync(CancellationToken cancellationToken)
+    {
+        var limit = TimeSpan.FromTicks(Math.Min(engine.Options.DeactivationTimeout.Ticks, engine.Options.HandOverTimeout.Ticks));
+        var departures = groups.Select(group => group.BeginDeparture()).ToArray();
+        return Task.WhenAll(groups.Select((group, i) => DeactivateAsync(group, departures[i], Stopping, limit, cancellationToken)));
+    }
+
+    private static ConflictException Impossible(GroupId group, SiteId to) => new(
+        $"group {group} cannot go to site {to} now: it is not served here, the site's store is not in its in-sync set, or no live silo is "
+        + "known there.");
+
+    private async Task DeactivateAsync(
+        GroupActivations group, Departure departure, DeactivationReason reason, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        var began = engine.Clock.GetTimestamp();
+        // Not disposed of: grains that are still deactivating have its token.
+        var late = new CancellationTokenSource();
+        while (!group.TrySeal(departure, out var active))
+        {
+            var took = engine.Clock.GetElapsedTime(began);
+            // A grain that is never quiet gets the second half of the time to end its calls and save.
+            foreach (var activation in active) activation.Deactivate(departure, reason, whenQuiet: took < limit / 2, late.Token);
+            if (took >= limit || cancellationToken.IsCancellationRequested)
+            {
+                departure.Seal();
+                if (active.Length > 0 && took >= limit) LogNotDeactivated(logger, active.Length, group.Id, limit, active[0].Context.GrainId);
+                late.CancelAsync().Ignore();
+                return;
+            }
+
+            await Task.Delay(LookEvery, engine.Clock, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WhenClosedAsync(HeldGroup held, SiteId to)
+    {
+        while (true)
+        {
+            var changed = held.Changed;
+            if (held.IsClosed) return;
+            if (engine.Serves(held))
+                throw new ConflictException($"group {held.Group} was kept: the target silo or its store became unavailable.");
+            try
+            {
+                await changed.WaitAsync(engine.Options.HandOverTimeout, engine.Clock).ConfigureAwait(false);
+            }
+            catch (TimeoutException)
+            {
+                throw new OutcomeUnknownException(
+                    $"group {held.Group} stopped serving but has not reached site {to} after {engine.Options.HandOverTimeout}: its "
+                    + "writes in flight have not finished, or the arbiter does not answer.");
+            }
+        }
+    }
+
+    [LoggerMessage(EventId = 30, Level = LogLevel.Warning,
+        Message = "{Count} grains of group {Group} did not deactivate within {Limit} (Strong:DeactivationTimeout), {Grain} among them; the "
+            + "group is handed over, and what they still write is refused")]
+    private static partial void LogNotDeactivated(ILogger logger, int count, GroupId group, TimeSpan limit, GrainId grain);
+
+    [LoggerMessage(EventId = 31, Level = LogLevel.Information, Message = "group {Group} was not rebalanced: {Reason}")]
+    private static partial void LogNotRebalanced(ILogger logger, GroupId group, string reason);
+}

@@ -1,0 +1,29 @@
+using Orleans;
+using Orleans.Runtime;
+using Orleans.Serialization.Invocation;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// When the work that a call belongs to began: a call of a strong grain, a transaction or a reminder's tick. A leaving group serves the work
+/// that began before its departure, and makes later work wait.
+/// </summary>
+/// <remarks>So a group waits only for groups whose departure began before its own, and no two wait for each other. Wall clocks are compared
+/// here, but no safety rests on it: a wrong one makes a handover take its whole time limit.</remarks>
+internal static class WorkAge
+{
+    private const string Key = "aa.strong.began";
+
+    /// <summary>Makes the calls that follow part of work that began at a time, unless they are part of older work.</summary>
+    /// <param name="began">In ticks of UTC.</param>
+    public static void Note(long began)
+    {
+        if (RequestContext.Get(Key) is not long known || began < known) RequestContext.Set(Key, began);
+    }
+
+    public static void Forget() => RequestContext.Remove(Key);
+
+    public static bool BeganBefore(IInvokable request, long time) =>
+        (RequestContext.Get(Key) is long began && began < time)
+        || (request is TransactionRequestBase { TransactionInfo: { } attempt } && attempt.Priority.Ticks < time);
+}

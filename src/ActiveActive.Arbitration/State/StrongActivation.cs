@@ -1,0 +1,120 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime;
+using Orleans.Timers;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// One activation of a grain with strong state; a component of its context. Used on its scheduler, unless a member says otherwise.
+/// </summary>
+/// <param name="context">Its context.</param>
+/// <param name="group">The grain's group.</param>
+internal sealed class StrongActivation(IGrainContext context, GroupActivations group)
+{
+    private readonly List<IStrongFacet> _facets = [];
+    private volatile bool _isLookedAt;
+    private bool _isProbed;
+
+    /// <summary>Any thread.</summary>
+    public IGrainContext Context => context;
+
+    /// <summary>Any thread.</summary>
+    public GroupActivations Group => group;
+
+    /// <summary>Whether there is no grain but a <see cref="StrongRelay"/>.</summary>
+    public bool IsRelay { get; set; }
+
+    /// <summary>Null if its calls interleave anyway.</summary>
+    public CallCycles? Cycles { get; set; }
+
+    /// <summary>Whether a call or a timer has reached it, so that <c>OnActivateAsync</c> is over.</summary>
+    public bool HasStarted { get; set; }
+
+    /// <summary>How many of its calls may yet lead to a call back, which a deactivating grain would not take.</summary>
+    public int Running { get; set; }
+
+    /// <summary>Whether its states are ready at this instant.</summary>
+    public bool IsReady
+    {
+        get
+        {
+            foreach (var facet in _facets)
+                if (!facet.IsReady) return false;
+            return true;
+        }
+    }
+
+    public bool IsWriting => _facets.Exists(static facet => facet.IsWriting);
+
+    private bool IsQuiet =>
+        Running == 0 && !IsWriting && !_facets.Exists(static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
+
+    public void Add(IStrongFacet facet) => _facets.Add(facet);
+
+    public IStrongFacet? Find(string name) => _facets.Find(facet => facet.Name == name);
+
+    /// <summary>Waits until no transaction has any of them prepared; throws, known not applied, when that takes too long.</summary>
+    public async ValueTask WhenCertainAsync()
+    {
+        while (_facets.Find(static facet => facet.IsInDoubt) is { } facet) await facet.Participant.WhenCertainAsync();
+    }
+
+    /// <summary>Makes them ready for a call; throws, known not applied, when they are not owned here.</summary>
+    public async ValueTask ReadyAsync()
+    {
+        foreach (var facet in _facets) await facet.ReadyAsync();
+    }
+
+    /// <summary>Deactivates it for a handover. Any thread; to be repeated until it is gone.</summary>
+    /// <param name="departure">Its group's departure.</param>
+    /// <param name="reason">What the grain is told.</param>
+    /// <param name="whenQuiet">Whether to leave it as it is while that would fail a call or a transaction.</param>
+    /// <param name="late">Cancelled when the group is handed over without it.</param>
+    public void Deactivate(Departure departure, DeactivationReason reason, bool whenQuiet, CancellationToken late)
+    {
+        if (!whenQuiet) context.Deactivate(reason, late);
+        if (!whenQuiet || _isLookedAt) return;
+        _isLookedAt = true;
+        // On its scheduler, so that no call begins between the look and the deactivation.
+        context.Scheduler.QueueAction(() =>
+        {
+            _isLookedAt = false;
+            if (departure.IsOver) return;
+            foreach (var facet in _facets) facet.ParticipantIfAny?.RewriteNow();
+            if (!HasStarted) Probe();
+            else if (IsQuiet && !departure.IsWanted(context.GrainId)) context.Deactivate(reason, late);
+        });
+    }
+
+    /// <summary>
+    /// Deactivating would cancel <c>OnActivateAsync</c> and fail its callers. Orleans tells nobody when that has ended, but holds a timer's
+    /// tick until then.
+    /// </summary>
+    private void Probe()
+    {
+        if (_isProbed || context.Deactivated.IsCompleted) return;
+        _isProbed = true;
+        context.ActivationServices.GetRequiredService<ITimerRegistry>().RegisterGrainTimer(
+            context, static (activation, _) => Task.FromResult(activation.HasStarted = true), this,
+            new GrainTimerCreationOptions(TimeSpan.Zero, Timeout.InfiniteTimeSpan) { Interleave = true });
+    }
+}
+
+/// <summary>Finds the <see cref="StrongActivation"/> of a context. Thread-safe.</summary>
+internal sealed class StrongActivations(IServiceProvider services)
+{
+    /// <summary>The types that have strong state. Looking up a component that an activation lacks costs more than many calls do.</summary>
+    private readonly ConcurrentDictionary<GrainType, bool> _types = new();
+
+    /// <summary>That of the grain whose code is running; null for a relay and for any other code.</summary>
+    public StrongActivation? Running => Of(Contexts.GrainContext) is { IsRelay: false } activation ? activation : null;
+
+    // Resolved late: it depends on the services that make references.
+    private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
+
+    public void Add(GrainType type) => _types[type] = true;
+
+    public StrongActivation? Of(IGrainContext? context) =>
+        context is not null && _types.ContainsKey(context.GrainId.Type) ? context.GetComponent<StrongActivation>() : null;
+}

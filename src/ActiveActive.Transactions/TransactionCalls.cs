@@ -1,0 +1,40 @@
+using Orleans.Serialization.Invocation;
+using Orleans.Transactions;
+
+namespace ActiveActive.Transactions;
+
+/// <summary>What a grain call is to a transaction.</summary>
+internal static class TransactionCalls
+{
+    /// <summary>Whether it goes to a coordinator or a participant, and not to the application.</summary>
+    public static bool IsOfProtocol(IInvokable request) =>
+        request is IRequest && request.GetInterfaceType() is var of
+        && (of == typeof(ITransactionParticipant) || of == typeof(ITransactionCoordinator));
+
+    /// <summary>Whether it becomes part of its caller's transaction, if there is one.</summary>
+    public static bool Joins(IInvokable request) => request is TransactionRequestBase { IsAmbientTransactionSuppressed: false };
+
+    /// <summary>
+    /// A failure of a call to a method with <c>[Transaction]</c>, as the exception that Orleans programs handle: transient if an owner was
+    /// away, in doubt if the transaction may have committed. Call it in the caller's context.
+    /// </summary>
+    /// <returns>The failure itself if it is neither, or the method has no such attribute.</returns>
+    public static Exception AsOrleans(IInvokable request, Exception error)
+    {
+        if (request is not TransactionRequestBase call) return error;
+        if (error is OrleansTransactionException)
+            return error.GetType() == typeof(OrleansTransactionAbortedException) && error.InnerException is { } cause
+                ? Transient(((OrleansTransactionAbortedException)error).TransactionId, TransactionFailures.OfAborted(cause)) ?? error : error;
+        if (Joins(call) && TransactionContext.GetTransactionInfo() is { } attempt)
+            return Transient(attempt.Id, TransactionFailures.OfAborted(error)) ?? error;
+        if (!call.IsTransactionRequired) return error;
+        // The transaction would have begun in the called grain, so there is no id to tell.
+        return error is OutcomeUnknownException
+            ? new OrleansTransactionInDoubtException(string.Empty, error.Message, error) : Transient(string.Empty, error) ?? error;
+    }
+
+    private static OrleansTransactionTransientFailureException? Transient(string id, Exception error) =>
+        error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException
+            or OverloadedException or TransactionRefusedException { IsTransient: true }
+            ? new(id, error.Message, error) : null;
+}

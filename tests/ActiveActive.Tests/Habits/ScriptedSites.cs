@@ -1,0 +1,59 @@
+using ActiveActive.Testing;
+
+namespace ActiveActive.Tests.Habits;
+
+/// <summary>Two sites with one group, which site a owns at first. However busy the machine, no limit is reached unless a test sets it.</summary>
+public sealed class ScriptedSites : IAsyncLifetime
+{
+    private readonly TwoSitesOptions _options = new()
+    {
+        Settings =
+        {
+            ["Strong:Groups"] = "1", ["Strong:LeaseDuration"] = "00:03:00", ["Strong:PeerSilence"] = "00:01:00",
+            ["Strong:TransactionTimeout"] = "00:03:00", ["Strong:DeactivationTimeout"] = "00:01:00", ["Silo:ShutdownTimeout"] = "00:03:00",
+        },
+    };
+
+    internal TwoSites Sites { get; private set; } = null!;
+
+    internal TestSite A => Sites.A;
+
+    internal TestSite B => Sites.B;
+
+    internal static string NewKey() => Guid.NewGuid().ToString("N");
+
+    internal static async Task<ScriptedSites> StartAsync(int silos = 1, params (string Key, string Value)[] settings)
+    {
+        var sites = new ScriptedSites();
+        sites._options.Silos = silos;
+        foreach (var (key, value) in settings) sites._options.Settings[key] = value;
+        await sites.InitializeAsync();
+        return sites;
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        Sites = await TwoSites.StartAsync(options: _options);
+        if (await OwnerAsync() != A) await HandOverAsync();
+    }
+
+    public ValueTask DisposeAsync() => Sites.DisposeAsync();
+
+    /// <summary>The owner, once both sites agree on it and both stores have everything.</summary>
+    internal async Task<TestSite> OwnerAsync()
+    {
+        var groups = await Until.AnswerAsync(
+            "both sites to know a live owner and two stores",
+            () => Task.WhenAll(new[] { A, B }.Select(
+                async site => (await site.Grains.GetGrain<IStrongOwnershipGrain>(0).GetAsync()).Groups is [var group] ? group : null)),
+            known => known is [{ IsOwnerLive: true, InSync.Count: 2 } a, { IsOwnerLive: true, InSync.Count: 2 } b] && a.Epoch == b.Epoch);
+        return groups[0]!.OwnerSite == A.Id ? A : B;
+    }
+
+    /// <summary>Hands the group to the site that does not own it.</summary>
+    internal async Task HandOverAsync()
+    {
+        var owner = await OwnerAsync();
+        await owner.Grains.GetGrain<IStrongGroupGrain>(0).HandOverAsync(owner == A ? B.Id : A.Id).WaitAsync(LastResort.Limit);
+    }
+}
