@@ -26,6 +26,8 @@ internal sealed class StrongCallHandler(
     /// <summary>Name on the site link.</summary>
     public const string Name = "strong.call";
 
+    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
@@ -62,6 +64,7 @@ internal sealed class StrongCallHandler(
 
     private async Task<Response> AnswerAsync(GrainReference target, IInvokable invokable)
     {
+        Runtime.HandOvers.OnForwarded(1);
         try
         {
             var options = invokable is RequestBase made ? made.Options : InvokeMethodOptions.None;
@@ -72,8 +75,7 @@ internal sealed class StrongCallHandler(
             }
 
             // A stopping silo could not activate the relay that would say so.
-            if (services.GetRequiredService<StrongStateRuntime>().FindLeft(target.GrainId) is { } left)
-                return StrongRefusals.ResponseTo(invokable, left);
+            if (Runtime.FindLeft(target.GrainId) is { } left) return StrongRefusals.ResponseTo(invokable, left);
             if (invokable is TransactionRequestBase { TransactionInfo: { } attempt })
                 return await JoinAsync(target, invokable, options, attempt);
             return Response.FromResult(await _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options));
@@ -81,6 +83,10 @@ internal sealed class StrongCallHandler(
         catch (Exception error)
         {
             return Response.FromException(error);
+        }
+        finally
+        {
+            Runtime.HandOvers.OnForwarded(-1);
         }
     }
 

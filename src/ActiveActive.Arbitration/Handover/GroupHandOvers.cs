@@ -17,6 +17,8 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
 
     private static readonly DeactivationReason Stopping = new(DeactivationReasonCode.ShuttingDown, "this silo is stopping");
 
+    private int _forwarded;
+
     /// <summary>Hands a group over, and completes once the hold has ended that way.</summary>
     /// <exception cref="ConflictException">The group stays.</exception>
     /// <exception cref="OutcomeUnknownException">It is not served here any more, and may not have arrived.</exception>
@@ -66,6 +68,17 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
         return Task.WhenAll(groups.Select((group, i) => DeactivateAsync(group, departures[i], Stopping, limit, cancellationToken)));
     }
 
+    /// <summary>Counts a call of another site in (1) and out (-1).</summary>
+    public void OnForwarded(int change) => Interlocked.Add(ref _forwarded, change);
+
+    /// <summary>Lets the other site's calls hear that their groups have left, before Orleans stops under them.</summary>
+    public async Task WhenAnsweredAsync(CancellationToken cancellationToken)
+    {
+        var began = engine.Clock.GetTimestamp();
+        while (Volatile.Read(ref _forwarded) > 0 && engine.Clock.GetElapsedTime(began) < engine.Options.ServingWait)
+            await Task.Delay(LookEvery, engine.Clock, cancellationToken).ConfigureAwait(false);
+    }
+
     private static ConflictException Impossible(GroupId group, SiteId to) => new(
         $"group {group} cannot go to site {to} now: it is not served here, the site's store is not in its in-sync set, or no live silo is "
         + "known there.");
@@ -79,16 +92,18 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
         while (!group.TrySeal(departure, out var active))
         {
             var took = engine.Clock.GetElapsedTime(began);
-            // A grain that is never quiet gets the second half of the time to end its calls and save.
-            foreach (var activation in active) activation.Deactivate(departure, reason, whenQuiet: took < limit / 2, late.Token);
             if (took >= limit || cancellationToken.IsCancellationRequested)
             {
                 departure.Seal();
-                if (active.Length > 0 && took >= limit) LogNotDeactivated(logger, active.Length, group.Id, limit, active[0].Context.GrainId);
+                foreach (var activation in active) activation.Context.Deactivate(reason, late.Token);
+                if (active is [var first, ..] && took >= limit)
+                    LogNotDeactivated(logger, active.Length, group.Id, limit, first.Context.GrainId);
                 late.CancelAsync().Ignore();
                 return;
             }
 
+            // A grain that is never quiet gets the second half of the time to end its calls and save.
+            foreach (var activation in active) activation.Deactivate(departure, reason, whenQuiet: took < limit / 2, late.Token);
             await Task.Delay(LookEvery, engine.Clock, CancellationToken.None).ConfigureAwait(false);
         }
     }

@@ -165,6 +165,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
             Engine.Leave();
             if (!Engine.HasEnded)
                 await ended.Task.WaitAsync(Engine.Options.HandOverTimeout, Engine.Clock, cancellationToken).ConfigureAwait(false);
+            await HandOvers.WhenAnsweredAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is TimeoutException or OperationCanceledException)
         {

@@ -69,12 +69,11 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Deactivates it for a handover. Any thread; to be repeated until it is gone.</summary>
     /// <param name="departure">Its group's departure.</param>
     /// <param name="reason">What the grain is told.</param>
-    /// <param name="whenQuiet">Whether to leave it as it is while that would fail a call or a transaction.</param>
+    /// <param name="whenQuiet">Whether to leave it as it is while it has calls or locks.</param>
     /// <param name="late">Cancelled when the group is handed over without it.</param>
     public void Deactivate(Departure departure, DeactivationReason reason, bool whenQuiet, CancellationToken late)
     {
-        if (!whenQuiet) context.Deactivate(reason, late);
-        if (!whenQuiet || _isLookedAt) return;
+        if (_isLookedAt) return;
         _isLookedAt = true;
         // On its scheduler, so that no call begins between the look and the deactivation.
         context.Scheduler.QueueAction(() =>
@@ -83,7 +82,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
             if (departure.IsOver) return;
             foreach (var facet in _facets) facet.ParticipantIfAny?.RewriteNow();
             if (!HasStarted) Probe();
-            else if (IsQuiet && !departure.IsWanted(context.GrainId)) context.Deactivate(reason, late);
+            else if ((IsQuiet || !whenQuiet) && !departure.IsWanted(context.GrainId)) context.Deactivate(reason, late);
         });
     }
 

@@ -55,7 +55,7 @@ internal sealed class Participant
     {
         get
         {
-            lock (_gate) return _storing is not null || _lock.HasUnpinnedHolder;
+            lock (_gate) return _storing is not null || _lock.IsInUse(Now);
         }
     }
 

@@ -22,7 +22,8 @@ internal sealed class StateLock(LockLimits limits)
 
     public int Waiting => _waiting.Count;
 
-    public bool HasUnpinnedHolder => _holders.Exists(static holder => !holder.IsPinned);
+    /// <summary>Whether a transaction holds it that has neither prepared nor been abandoned.</summary>
+    public bool IsInUse(MonotonicTime now) => _holders.Exists(holder => !holder.IsPinned && now - holder.Since < limits.Abandoned);
 
     public LockHolder? Find(Guid attempt) => _holders.Find(holder => holder.Attempt == attempt);
 
