@@ -162,7 +162,7 @@ internal sealed partial class ServerLookout
         var refusal = StoreSettingsCheck.Refusal(facts, _options.Needed)
             ?? (facts.Kind == StoreServerKind.Garnet
                 ? await IsolatesScriptsAsync(found).ConfigureAwait(false) ? null : ScriptIsolation.Refusal
-                : await ScriptRights.RefusalAsync(evaluator, _scripts).ConfigureAwait(false))
+                : await ScriptRights.RefusalAsync(evaluator, _scripts, _options.TrialKey).ConfigureAwait(false))
             ?? await _admission.AdmitAsync(facts, evaluator, deadline.Token).ConfigureAwait(false);
         if (refusal is not null)
         {

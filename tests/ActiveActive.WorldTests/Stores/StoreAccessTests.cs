@@ -53,6 +53,21 @@ public sealed class StoreAccessTests() : StoreServerTests(new RedisProcess())
         Assert.Contains("may not call ZADD. Allow it with 'ACL SETUSER name +zadd'", refused.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>Newer servers say whether a command is allowed only if they are given its key.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task User_MayUseOnlyTheServicesKeys_IsServedUnlessACommandIsMissing(bool isStrong)
+    {
+        await AddUserAsync("resetkeys", "~test/*", "~{test*");
+        await using (var silo = await ConnectAsync(isStrong)) Assert.NotNull(await silo.WriteOnceAsync());
+        await AddUserAsync("resetkeys", "~test/*", "~{test*", "-hget");
+
+        var refused = await Assert.ThrowsAnyAsync<ActiveActiveException>(() => ConnectAsync(isStrong, Short));
+
+        Assert.Contains("may not call HGET. Allow it with 'ACL SETUSER name +hget'", refused.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -76,10 +91,10 @@ public sealed class StoreAccessTests() : StoreServerTests(new RedisProcess())
             text => Assert.DoesNotContain(Secret, text, StringComparison.Ordinal));
     }
 
-    private async Task AddUserAsync(string rule)
+    private async Task AddUserAsync(params string[] rules)
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
-        await redis.GetServers()[0].ExecuteAsync("ACL", "SETUSER", "few", "on", $">{Secret}", "~*", "&*", "+@all", rule);
+        await redis.GetServers()[0].ExecuteAsync("ACL", ["SETUSER", "few", "on", $">{Secret}", "~*", "&*", "+@all", .. rules]);
     }
 
     private Task<SiteStoreUser> ConnectAsync(bool isStrong, TimeSpan? patience = null) =>
