@@ -1,25 +1,30 @@
 #!/usr/bin/env python3
 """Moves in as docs/getting-started.md tells its reader to, outside the checkout, and runs every command of the page as it is printed there. The pages on tests and Aspire follow.
 
-  run.py [packages|sources]   as root, after 'dotnet build -c Release'; both when not said
+  run.py [--packed FOLDER] [tool|packages|sources]...   as root; all three when not said
 
-'packages' takes the project from a folder of packages, 'sources' from a git submodule. The commands run in a network of their own, so that the ports on the page are free.
+'tool' starts the shop with the installed tool. 'packages' takes the project from a folder of packages, 'sources' from a git submodule.
+The packages are what 'dotnet pack -c Release' makes of a clean clone of HEAD, or what it has made in FOLDER. Nothing else will do: with
+'--no-build', other files are packed. The commands run in a network of their own, so that the ports on the page are free.
 Exit code 0: everything was built, and every call answered what the page says.
 """
+import argparse
+import json
 import os
 import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
+import zipfile
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[2]
 REFERENCE = re.compile(r"dotnet add reference \.\./ActiveActive\.Orleans/src/(\S+)/\S+\.csproj")
 LAUNCHER = "dotnet run -c Release --project ../ActiveActive.Orleans/src/LocalWorld --"
 PATIENCE = 600
+NOBODY_LISTENS = 7  # curl's exit code
 QUIET = {"DOTNET_NOLOGO": "1", "ASPIRE_VERSION_CHECK_DISABLED": "true", "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT": "true"}
 began = time.monotonic()
 
@@ -52,8 +57,8 @@ class Network:
 class Reader:
     """Somebody at a terminal, in a folder of his own."""
 
-    def __init__(self, folder: Path, network: Network, environment: dict[str, str]):
-        self.folder, self.network, self.environment = folder, network, os.environ | QUIET | environment
+    def __init__(self, folder: Path, network: Network):
+        self.folder, self.network, self.environment = folder, network, os.environ | QUIET
         self.running: subprocess.Popen[str] | None = None
 
     def run(self, command: str, cwd: Path | None = None) -> str:
@@ -70,29 +75,40 @@ class Reader:
         with open(self.log, "w") as log:
             self.running = subprocess.Popen(
                 self.network.inside(f"exec {command}"), cwd=self.folder, env=self.environment, stdout=log, stderr=log, stdin=subprocess.DEVNULL, start_new_session=True)
+        if "--port" in command:
+            self.wait_for("the world to be ready", lambda: "Ctrl-C stops everything" in self.log.read_text())
 
-    def stop(self) -> None:
-        """Ctrl-C."""
-        if self.running:
-            os.killpg(self.running.pid, signal.SIGINT)
-            self.running.wait(PATIENCE)
-            self.running = None
+    def wait_for(self, what: str, check) -> None:
+        """While what was left running lives."""
+        def holds() -> bool:
+            assert self.running and self.running.poll() is None, f"it ended, waiting for {what}:\n{self.log.read_text()[-4000:]}"
+            return check()
+        until(what, holds)
 
-    def call(self, line: str) -> None:
-        """One curl line, whose comment says what is answered. The first waits until somebody listens."""
+    def stop(self) -> int:
+        """Ctrl-C. Returns the exit code."""
+        running, self.running = self.running, None
+        if running and running.poll() is None:
+            os.killpg(running.pid, signal.SIGINT)
+        return running.wait(PATIENCE) if running else 0
+
+    def curl(self, command: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            self.network.inside(f"{command} --silent --show-error --fail-with-body"), text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def call(self, line: str) -> str:
+        """One curl line, whose comment says what is answered. It waits until somebody listens, and takes the first answer."""
         command, _, said = line.partition("#")
-        expected = (re.match(r" (\d+)", said) or [""])[0].strip()
-        asked = time.monotonic()
-        while True:
-            told = subprocess.run(self.network.inside(f"{command.strip()} --silent --show-error --fail-with-body"), text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-            if told.returncode == 0:
-                break
-            if self.running and self.running.poll() is not None or time.monotonic() - asked > PATIENCE:
-                raise RuntimeError(f"{command.strip()}: {told.stdout}\n{self.log.read_text()[-4000:]}")
-            time.sleep(0.5)
-        if expected and told.stdout != expected:
-            raise AssertionError(f"{command.strip()} answered {told.stdout}, and the page says {expected}")
-        say(f"  {command.strip()} -> {told.stdout}")
+        command, expected = command.strip(), (re.match(r" (\d+)", said) or [""])[0].strip()
+        tries = []
+        self.wait_for(f"somebody to answer {command}", lambda: tries.append(self.curl(command)) or tries[-1].returncode != NOBODY_LISTENS)
+        told = tries[-1].stdout
+        if tries[-1].returncode:
+            raise RuntimeError(f"{command}: {told}\n{self.log.read_text()[-4000:]}")
+        if expected and told != expected:
+            raise AssertionError(f"{command} answered {told}, and the page says {expected}")
+        say(f"  {command} -> {told}")
+        return told
 
 
 def using(text: str) -> str:
@@ -147,7 +163,10 @@ def try_template(reader: Reader) -> None:
         say(f"  {command}")
         reader.run(f"{command.replace('Shop', repr(name))} --debug:custom-hive {folder}/templates", folder)
     reader.folder = folder / name
-    reader.run("dotnet tool restore && dotnet build tests")
+    # So does its note of where a version of a tool is.
+    (folder / "home/.nuget").mkdir(parents=True)
+    (folder / "home/.nuget/NuGet").symlink_to(Path.home() / ".nuget/NuGet")
+    reader.run(f"DOTNET_CLI_HOME={folder}/home dotnet tool restore && dotnet build tests")
     _, _, in_one_site = blocks(f"{reader.folder}/README.md")[0]
     for line in in_one_site.splitlines():
         if line.startswith("curl"):
@@ -195,6 +214,8 @@ def try_app_host(reader: Reader, translate) -> None:
         silos.update({settings["Silo__Name"]: settings["Silo__OperationsUrl"] for settings in world_of(place).values() if "Silo__Name" in settings})
         return len(silos) == 2
     until("a silo in each site", started)
+    for silo in silos.values():
+        reader.wait_for(f"{silo} to be ready", lambda: reader.curl(f"curl {silo}/readyz").returncode == 0)
     reader.call(f"curl -X POST {silos['a-1']}/votes/tea/ann # 1")
 
     def both_count() -> bool:
@@ -208,20 +229,63 @@ def try_app_host(reader: Reader, translate) -> None:
     say("  a vote in each site counted in both, and nothing was left when the app host was killed")
 
 
-def with_packages(folder: Path, network: Network) -> None:
-    feed = folder / "feed"
-    # A version of its own: this machine may have installed an earlier build.
-    subprocess.run(
-        ["dotnet", "pack", "-c", "Release", "--no-build", "-v", "quiet", f"-p:PackageVersion=0.1.0-t{int(time.time())}", "-o", str(feed)],
-        cwd=PROJECT, check=True, stdin=subprocess.DEVNULL)
-    made = sorted(feed.glob("*.nupkg"))
+def pack(folder: Path) -> Path:
+    """Returns the folder of the packages."""
+    subprocess.run(["git", "clone", "-q", PROJECT, folder], check=True)
+    subprocess.run(["dotnet", "pack", "-c", "Release", "-v", "quiet"], cwd=folder, check=True, stdin=subprocess.DEVNULL)
+    return folder / "artifacts/package/release"
+
+
+def install(reader: Reader, feed: Path) -> None:
+    """Makes the packages known below the reader's folder, and installs the tool there."""
+    folder, made = reader.folder, sorted(feed.glob("*.nupkg"))
     say(f"{len(made)} packages, {sum(file.stat().st_size for file in made) >> 20} MiB")
-    # What is installed from the folder must not stay behind in the machine's own.
-    known = os.environ.get("NUGET_PACKAGES", str(Path.home() / ".nuget/packages"))
-    (folder / "nuget.config").write_text(f'<configuration><packageSources><add key="feed" value="{feed}" /></packageSources>'
-                                         f'<fallbackPackageFolders><add key="known" value="{known}" /></fallbackPackageFolders></configuration>')
-    reader = Reader(folder, network, {"NUGET_PACKAGES": str(folder / "installed")})
+    # The machine's packages save downloads, but not an earlier build of ours. What is installed here must not stay behind among them.
+    (folder / "known").mkdir()
+    for package in Path(os.environ.get("NUGET_PACKAGES", Path.home() / ".nuget/packages")).iterdir():
+        if not package.name.startswith("activeactive"):
+            (folder / "known" / package.name).symlink_to(package)
+    (folder / "nuget.config").write_text(
+        f'<configuration><packageSources><add key="feed" value="{feed}" /></packageSources>'
+        f'<fallbackPackageFolders><add key="known" value="{folder}/known" /></fallbackPackageFolders></configuration>')
+    reader.environment["NUGET_PACKAGES"] = str(folder / "installed")
     reader.run(f"dotnet tool install activeactive --prerelease --tool-path {folder}/tools")
+
+
+def check_folders(package: Path) -> None:
+    """Programs need different versions of a library. Which one a shared folder gets depends on the files' dates, so it may start by luck."""
+    files = set(zipfile.ZipFile(package).namelist())
+    programs = [file for file in files if file.endswith(".runtimeconfig.json") and file.replace(".runtimeconfig.json", ".dll") in files]
+    programs = [file for file in programs if "/Client." not in file]  # the others use it as a library
+    assert len(programs) == len({os.path.dirname(file) for file in programs}), f"programs share a folder in {package.name}: {programs}"
+
+
+def with_tool(reader: Reader, feed: Path) -> None:
+    """The shop with nothing but the tool: both kinds of state are written in one site and read in the other."""
+    install(reader, feed)
+    reader.leave_running(f"{reader.folder}/tools/activeactive --silos 1 --port 21000")
+    a, b = (gateway["endpoint"] for gateway in json.loads((reader.folder / ".world/world.json").read_text())["gateways"])
+    put = "curl -X PUT -H 'Content-Type: application/json' -H 'Prefer-Site: a'"
+    reader.call(f"""{put} -H 'Idempotency-Key: tea' {a}/shop/products/tea -d '{{"name": "Green tea", "priceCents": 450}}'""")
+    reader.call(f"""{put} -H 'Idempotency-Key: stock' {a}/shop/stock/tea -d '{{"onHand": 10}}'""")
+    assert json.loads(reader.call(f"curl {b}/shop/stock/tea"))["onHand"] == 10
+
+    def arrived() -> bool:
+        told = reader.curl(f"curl --include -H 'Prefer-Site: b' {b}/shop/products/tea").stdout
+        return "Green tea" in told and "\nSite: b\n" in told
+    reader.wait_for("site b to have the product of site a", arrived)
+    ended = re.findall(r".* is down .*", reader.log.read_text())
+    assert not ended, f"programs ended by themselves: {ended}"
+    assert reader.stop() == 0, reader.log.read_text()[-4000:]
+    until("every process to end with the tool", lambda: not world_of(reader.folder))
+    for package in feed.glob("*.nupkg"):
+        check_folders(package)
+    say("  site b had what site a was told, and nothing was left after Ctrl-C")
+
+
+def with_packages(reader: Reader, feed: Path) -> None:
+    folder = reader.folder
+    install(reader, feed)
 
     def translate(line: str) -> str:
         return REFERENCE.sub(r"dotnet add package \1 --prerelease", line).replace(LAUNCHER, f"{folder}/tools/activeactive")
@@ -232,27 +296,36 @@ def with_packages(folder: Path, network: Network) -> None:
     try_app_host(reader, lambda code: re.sub(r'<ProjectReference Include="[^"]*/ActiveActive.Aspire.csproj"[^>]*/>', package, code))
 
 
-def with_sources(folder: Path, network: Network) -> None:
-    reader = Reader(folder, network, {})
+def with_sources(reader: Reader, _: Path) -> None:
+    folder = reader.folder
     reader.run(f"git init -q . && git -c protocol.file.allow=always submodule add -q file://{PROJECT} ActiveActive.Orleans")
     # The packages' own code, compiled ahead, is the same everywhere.
-    shutil.copytree(PROJECT / "artifacts/precompiled", folder / "ActiveActive.Orleans/artifacts/precompiled")
+    if (PROJECT / "artifacts/precompiled").exists():
+        shutil.copytree(PROJECT / "artifacts/precompiled", folder / "ActiveActive.Orleans/artifacts/precompiled")
     follow(reader, lambda line: line)
 
 
 def main() -> None:
     # A shell has what it starts in the background ignore Ctrl-C, and the programs that are ended by it here would inherit that.
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    wanted = sys.argv[1:] or ["packages", "sources"]
-    for name in wanted:
-        way = {"packages": with_packages, "sources": with_sources}[name]
-        folder, network = Path(tempfile.mkdtemp(prefix=f"moves-in-{name}-")), Network()
-        say(f"as its page says, with {name}")
-        try:
-            way(folder, network)
-        finally:
-            network.close()
-            shutil.rmtree(folder, ignore_errors=True)
+    ways = {"tool": with_tool, "packages": with_packages, "sources": with_sources}
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--packed", type=Path, metavar="FOLDER")
+    parser.add_argument("ways", nargs="*")
+    asked = parser.parse_args()
+    if unknown := set(asked.ways) - set(ways):
+        parser.error(f"there is no way {', '.join(unknown)}")
+    with tempfile.TemporaryDirectory(prefix="moves-in-") as temporary:
+        feed = asked.packed or (Path() if asked.ways == ["sources"] else pack(Path(temporary) / "clone"))
+        for name in asked.ways or ways:
+            say(f"as its page says, with {name}")
+            (folder := Path(temporary) / name).mkdir()
+            reader = Reader(folder, Network())
+            try:
+                ways[name](reader, feed.resolve())
+            finally:
+                reader.stop()
+                reader.network.close()
     say("everything was as the page says")
 
 

@@ -111,7 +111,7 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
 internal static class HostProgramFile
 {
     /// <summary>
-    /// The assembly of a host: beside this one, or <c>artifacts/bin/Silo/release/Silo.dll</c> beside
+    /// The assembly of a host: in a package <c>programs/Silo/Silo.dll</c> below this one, or <c>artifacts/bin/Silo/release/Silo.dll</c> beside
     /// <c>artifacts/bin/LocalWorld/release</c>.
     /// </summary>
     /// <param name="name">Name of the project, e.g. <c>Silo</c>.</param>
@@ -121,9 +121,8 @@ internal static class HostProgramFile
     public static string Find(string name, string? chosen, string option)
     {
         var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
-        // Installed as a tool, all programs are in one folder.
-        var beside = Path.Combine(own.FullName, $"{name}.dll");
-        if (File.Exists(beside) && File.Exists(Path.ChangeExtension(beside, ".runtimeconfig.json"))) chosen ??= beside;
+        var packed = Path.Combine(own.FullName, "programs", name, $"{name}.dll");
+        if (File.Exists(packed)) chosen ??= packed;
         var path = Path.GetFullPath(chosen ?? Path.Combine(own.Parent?.Parent?.FullName ?? "/", name, own.Name, name + ".dll"));
         return File.Exists(path)
             ? path
