@@ -20,9 +20,10 @@ internal sealed class ChosenPrograms(string links)
         Names.SelectMany(name => (string[])[$"--{name.ToLowerInvariant()}-program", Path.Combine(links, name, $"{name}.dll")]);
 
     /// <summary>Finds the released programs. The first time they have to be built, which takes a minute or more.</summary>
-    public async Task PrepareAsync()
+    /// <param name="commit">The release.</param>
+    public async Task PrepareAsync(string commit)
     {
-        var start = new ProcessStartInfo(Path.Combine(Repository.Root, "tests", "Released", "programs"))
+        var start = new ProcessStartInfo(Path.Combine(Repository.Root, "tests", "Released", "programs"), [commit])
         { RedirectStandardOutput = true, RedirectStandardError = true };
         using var build = Process.Start(start)!;
         var (output, error) = (build.StandardOutput.ReadToEndAsync(), build.StandardError.ReadToEndAsync());

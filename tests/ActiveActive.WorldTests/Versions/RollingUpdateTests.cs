@@ -14,7 +14,7 @@ namespace ActiveActive.WorldTests.Versions;
 
 /// <summary>A team updates a world from a released version to this one, and goes back, while callers of both sites work.</summary>
 [Collection(AloneTests.Name)]
-public sealed class RollingUpdateTests : IAsyncLifetime
+public sealed class RollingUpdateTests : IDisposable
 {
     /// <summary>Calls that each site's callers make while it has silos of both versions.</summary>
     private const int Enough = 50;
@@ -25,20 +25,19 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     public RollingUpdateTests() => _programs = new ChosenPrograms(Path.Combine(_folder, "programs"));
 
     /// <inheritdoc/>
-    public async ValueTask InitializeAsync() => await _programs.PrepareAsync();
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
         if (Environment.GetEnvironmentVariable("KEEP_WORLDS") is null) Directory.Delete(_folder, recursive: true);
-        return ValueTask.CompletedTask;
     }
 
     /// <summary>G3, S2: no call fails, and what silos of either version have acknowledged is there in the end, in both sites.</summary>
-    [Fact]
-    public async Task World_IsUpdatedAndTakenBackUnderLoad_FailsNoCallAndLosesNothing()
+    [Theory]
+    [InlineData("9e86158")]
+    [InlineData("d78e04c")]
+    public async Task World_IsUpdatedAndTakenBackUnderLoad_FailsNoCallAndLosesNothing(string release)
     {
         if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
+        await _programs.PrepareAsync(release);
         _programs.Choose(Version.Released);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
@@ -85,8 +84,8 @@ public sealed class RollingUpdateTests : IAsyncLifetime
     private static ShopHttpClientOptions ClientOf(WorldAccess access, string site, string other) => new()
     {
         Gateways = [.. new[] { site, other }.Select(s => new GatewayAddress(new Uri(access.Addresses.Gateways[s]), s))],
-        // None is to fail because the machine is busy.
-        Timeout = LastResort.Limit, AttemptTimeout = TimeSpan.FromSeconds(30), MaxAttempts = 100,
+        // None is to time out because the machine is busy. It makes as many attempts as any caller's client.
+        Timeout = LastResort.Limit, AttemptTimeout = TimeSpan.FromSeconds(30),
     };
 
     /// <summary>They use the gateway of their site, and the other one after that did not answer.</summary>
