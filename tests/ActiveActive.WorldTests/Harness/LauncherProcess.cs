@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
+using ActiveActive.Client.Commands;
 using ActiveActive.LocalWorld.Processes;
 
 namespace ActiveActive.WorldTests.Harness;
@@ -92,6 +93,17 @@ internal sealed class LauncherProcess : IAsyncDisposable
 
     /// <summary>Waits for the world to be ready.</summary>
     public Task<JsonObject> ReadyAsync() => EventAsync("ready", e => (string?)e["event"] == "ready", LastResort.Limit);
+
+    /// <summary>Types one command of the client at this world.</summary>
+    public async Task<(int Code, string Text)> ClientAsync(params string[] args)
+    {
+        using var screen = new StringWriter();
+        var code = await ClientProgram.RunAsync(
+            args, screen, screen, name => name switch { "ACTIVEACTIVE_WORLD" => Data, "COLUMNS" => "80", _ => null },
+            TestContext.Current.CancellationToken);
+        TestContext.Current.TestOutputHelper?.WriteLine($"client {string.Join(' ', args)} (exit code {code})\n{screen}");
+        return (code, screen.ToString());
+    }
 
     /// <summary>Waits for the end, and returns the exit code.</summary>
     public async Task<int> ExitAsync(TimeSpan within)
