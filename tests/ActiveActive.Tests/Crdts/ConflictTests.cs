@@ -114,7 +114,7 @@ public sealed class ConflictTests
     }
 
     [Fact]
-    public void Restore_ArbitraryBytes_AreRefusedAndChangeNothing() => Gen.Byte.Array[0, 40].Sample(bytes =>
+    public void Restore_ArbitraryBytes_AreReadOrRefused() => Gen.Byte.Array[0, 40].Sample(bytes =>
     {
         try
         {

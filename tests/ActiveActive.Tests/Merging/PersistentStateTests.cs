@@ -60,7 +60,8 @@ public sealed class PersistentStateTests
         {
             try
             {
-                return await b.Read() is "98 some" ? null : "it reads something else";
+                Assert.Equal("98 some", await b.Read());
+                return null;
             }
             catch (ActiveActiveException notYet)
             {

@@ -37,13 +37,15 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
         await WriteAsync("a", HttpMethod.Put, product, new() { ["name"] = "Tea", ["priceCents"] = 250 });
         await EverywhereAsync(product, p => (string?)p["name"] == "Tea");
 
-        await Task.WhenAll(
-            WriteAsync("a", HttpMethod.Put, product, new() { ["name"] = "Green tea", ["priceCents"] = 250 }),
-            WriteAsync("b", HttpMethod.Put, product, new() { ["name"] = "Tea", ["priceCents"] = 300 }));
+        // Apart, so that neither write can have seen the other.
+        foreach (var (kind, target) in new[] { (FaultKinds.Cut, "link:a-b"), (FaultKinds.Pause, "hub-a"), (FaultKinds.Pause, "hub-b") })
+            await World.Access.Clients.InjectAsync(
+                new FaultRequest { Kind = kind, Target = target, DurationSeconds = 120 }, TestContext.Current.CancellationToken);
+        await WriteAsync("a", HttpMethod.Put, product, new() { ["name"] = "Green tea", ["priceCents"] = 250 });
+        await WriteAsync("b", HttpMethod.Put, product, new() { ["name"] = "Tea", ["priceCents"] = 300 });
+        await World.Access.HealAsync();
 
-        // If the writes were concurrent, both stay; otherwise the later one wins. Either way the sites agree.
-        await EverywhereAsync(
-            product, p => ((string?)p["name"], (long)p["priceCents"]!) is ("Green tea", 300) or ("Green tea", 250) or ("Tea", 300));
+        await EverywhereAsync(product, p => ((string?)p["name"], (long)p["priceCents"]!) is ("Green tea", 300));
     }
 
     /// <summary>G6.</summary>

@@ -87,10 +87,8 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
         return shift.GetProperty("phase").GetString() == "done" ? null : shift.ToString();
     });
 
-    /// <summary>
-    /// Clients of one gateway. They retry only writes of unknown outcome: those that timed out on a busy machine, and those in flight at a
-    /// killed silo.
-    /// </summary>
+    /// <summary>Clients of one gateway.</summary>
+    /// <param name="repeats">Whether a silo is killed, so that they retry calls of unknown outcome. Otherwise each is sent once.</param>
     private sealed class Load(bool repeats) : IAsyncDisposable
     {
         private readonly CancellationTokenSource _enough = new();
@@ -152,8 +150,7 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
                 try
                 {
                     var answer = await SendAsync(access, method, gateway + path, body, $"{_run}-{caller}-{number}", session: null);
-                    while (answer.StatusCode == HttpStatusCode.GatewayTimeout
-                        && (repeats || Stopwatch.GetElapsedTime(begun) >= WorldFixture.AttemptTimeout))
+                    while (repeats && answer.StatusCode == HttpStatusCode.GatewayTimeout)
                     {
                         Interlocked.Increment(ref _repeated);
                         answer = await SendAsync(

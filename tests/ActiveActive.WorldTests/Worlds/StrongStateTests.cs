@@ -63,47 +63,66 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
     {
         using var admin = new AdminClient(
             [.. World.Access.Addresses.Admins.Values.Select(a => new Uri(a))], World.Access.Key, TimeSpan.FromSeconds(60));
-        var key = $"/test/strong/{_key}";
-        await OkAsync("a", HttpMethod.Put, key, new() { ["value"] = 0 });
+        // Several, so that groups of either site move, and with the last move some but not all of them.
+        var keys = Enumerable.Range(0, 8).Select(i => $"/test/strong/{_key}-{i}").ToArray();
+        var written = new int[keys.Length];
+        foreach (var key in keys) await OkAsync("a", HttpMethod.Put, key, new() { ["value"] = 0 });
         using var enough = new CancellationTokenSource();
-        var written = 0;
-        var writer = Task.Run(async () =>
+        var writers = Enumerable.Range(0, keys.Length).Select(WriteAsync).ToArray();
+        try
         {
-            for (; !enough.IsCancellationRequested; written++)
+            await MoveOnAsync();
+            var odd = Enumerable.Range(0, 64).Where(g => g % 2 == 1).ToArray();
+            foreach (var (groups, to) in new[] { (null, "b"), (null, "a"), (odd, "b") })
             {
-                // A temporary refusal is acceptable; an unknown outcome is not.
-                await EventuallyAsync($"write {written + 1}", async () =>
-                {
-                    var answer = await SendAsync(
-                        written % 2 == 0 ? "a" : "b", HttpMethod.Put, key, new() { ["value"] = written + 1 }, $"{_key}-{written + 1}");
-                    if (answer.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests) return $"{answer.Body}";
-                    Assert.True(answer.Status == HttpStatusCode.OK, $"write {written + 1}: {answer.Status} {answer.Body}");
-                    return null;
-                });
+                await MoveAsync(admin, groups, to);
+                await MoveOnAsync();
             }
-        });
-
-        foreach (var (groups, to) in new[] { (null, "b"), (null, "a"), (Enumerable.Range(0, 64).Where(g => g % 2 == 1).ToArray(), "b") })
+        }
+        finally
         {
-            OwnershipMoves? moves = null;
-            await EventuallyAsync($"the groups to be with site {to}", async () =>
-            {
-                moves = await admin.MoveAsync(groups, to, TestContext.Current.CancellationToken);
-                return moves.Items.FirstOrDefault(m => !m.Moved)?.Detail; // a store that is catching up cannot have them yet
-            });
-            await EventuallyAsync(
-                "both gateways to tell so", async () => (await admin.GetOwnershipAsync(TestContext.Current.CancellationToken)).Groups
-                .FirstOrDefault(
-                    g => (groups is null || groups.Contains(g.Group))
-                    && (g.Owner != to || !g.IsLive || g.LeaseRemainingMs is null or <= 0 || g.InSync.Count != 2))?.ToString());
+            await enough.CancelAsync();
+            await Task.WhenAll(writers);
         }
 
-        await enough.CancelAsync();
-        await writer;
-        var read = await OkAsync("b", HttpMethod.Get, key);
-        Assert.Equal((written, written + 1L), ((long)read.Body["value"]!, (long)read.Body["version"]!));
+        for (var k = 0; k < keys.Length; k++)
+        {
+            var read = await OkAsync("b", HttpMethod.Get, keys[k]);
+            Assert.Equal((written[k], written[k] + 1L), ((long)read.Body["value"]!, (long)read.Body["version"]!));
+        }
+
         var refused = await Assert.ThrowsAsync<AdminException>(() => admin.MoveAsync([1000], "a", TestContext.Current.CancellationToken));
         Assert.Equal(ErrorSlugs.InvalidRequest, refused.Slug);
+
+        // Each write is sent once.
+        async Task WriteAsync(int k)
+        {
+            for (var value = 1; !enough.IsCancellationRequested; value++)
+            {
+                var answer = await SendAsync(
+                    value % 2 == 0 ? "a" : "b", HttpMethod.Put, keys[k], new() { ["value"] = value }, $"{_key}-{k}-{value}");
+                Assert.True(answer.Status == HttpStatusCode.OK, $"write {value} of {keys[k]}: {answer.Status} {answer.Body}");
+                Volatile.Write(ref written[k], value);
+            }
+        }
+
+        Task MoveOnAsync()
+        {
+            var before = written.ToArray();
+            return Until.TrueAsync("every key to be written again", () => writers.Any(w => w.IsFaulted)
+                || Enumerable.Range(0, keys.Length).All(k => Volatile.Read(ref written[k]) > before[k] + 1));
+        }
+    }
+
+    private async Task MoveAsync(AdminClient admin, int[]? groups, string to)
+    {
+        var stop = TestContext.Current.CancellationToken;
+        // A store that is catching up cannot have them yet.
+        await EventuallyAsync($"the groups to be with site {to}", async () =>
+            (await admin.MoveAsync(groups, to, stop)).Items.FirstOrDefault(m => !m.Moved)?.Detail);
+        await EventuallyAsync("a gateway to tell so", async () => (await admin.GetOwnershipAsync(stop)).Groups.FirstOrDefault(
+            g => (groups is null || groups.Contains(g.Group))
+                && (g.Owner != to || !g.IsLive || g.LeaseRemainingMs is null or <= 0 || g.InSync.Count != 2))?.ToString());
     }
 
     /// <summary>
