@@ -1,5 +1,6 @@
 """A Docker engine of its own: in a network namespace, so that its networks and published ports meet nobody else's, and with its data in one folder."""
 import os
+import shutil
 import signal
 import subprocess
 import time
@@ -9,7 +10,13 @@ class Engine:
     def __init__(self, folder: str):
         self.folder, self.namespace = folder, f"engine{os.getpid()}"
         self.environment = {**os.environ, "DOCKER_HOST": f"unix://{folder}/socket", "DOCKER_CONFIG": f"{folder}/config"}
-        os.makedirs(f"{folder}/config", exist_ok=True)
+        os.makedirs(f"{folder}/config/cli-plugins", exist_ok=True)
+        # 'docker compose' is then the Compose on the path, which need not be installed as a plug-in.
+        plugin = f"{folder}/config/cli-plugins/docker-compose"
+        if os.path.lexists(plugin):
+            os.remove(plugin)
+        if compose := shutil.which("docker-compose"):
+            os.symlink(compose, plugin)
         subprocess.run(["ip", "netns", "add", self.namespace], check=True)
         self.run("ip", "link", "set", "lo", "up")
         self.daemon: subprocess.Popen | None = None
