@@ -94,7 +94,8 @@ class Reader:
 
     def curl(self, command: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            self.network.inside(f"{command} --silent --show-error --fail-with-body"), text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+            self.network.inside(f"{command} --silent --show-error --fail-with-body"),
+            text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def call(self, line: str) -> str:
         """One curl line, whose comment says what is answered. It waits until somebody listens, and takes the first answer."""
@@ -253,7 +254,7 @@ def install(reader: Reader, feed: Path) -> None:
 
 
 def check_folders(package: Path) -> None:
-    """Programs need different versions of a library. Which one a shared folder gets depends on the files' dates, so it may start by luck."""
+    """Programs need different versions of a library. In a shared folder the files' dates decide, so it may start by luck."""
     files = set(zipfile.ZipFile(package).namelist())
     programs = [file for file in files if file.endswith(".runtimeconfig.json") and file.replace(".runtimeconfig.json", ".dll") in files]
     programs = [file for file in programs if "/Client." not in file]  # the others use it as a library

@@ -111,8 +111,8 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
 internal static class HostProgramFile
 {
     /// <summary>
-    /// The assembly of a host: in a package <c>programs/Silo/Silo.dll</c> below this one, or <c>artifacts/bin/Silo/release/Silo.dll</c> beside
-    /// <c>artifacts/bin/LocalWorld/release</c>.
+    /// The assembly of a host: in a package <c>programs/Silo/Silo.dll</c> below this one, or
+    /// <c>artifacts/bin/Silo/release/Silo.dll</c> beside <c>artifacts/bin/LocalWorld/release</c>.
     /// </summary>
     /// <param name="name">Name of the project, e.g. <c>Silo</c>.</param>
     /// <param name="chosen">What the user chose; null to look beside us.</param>
