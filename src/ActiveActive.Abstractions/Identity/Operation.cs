@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -14,8 +13,6 @@ namespace ActiveActive;
 /// deduplicated.</remarks>
 public readonly record struct Operation
 {
-    private const char Separator = '\u001f';
-
     private Operation(OperationId id, ulong digest) => (Id, Digest) = (id, digest);
 
     /// <summary>The id; none for a change that may happen twice.</summary>
@@ -27,14 +24,14 @@ public readonly record struct Operation
     /// <summary>An operation with its content.</summary>
     /// <param name="id">The caller's id; may be none.</param>
     /// <param name="change">Name of the change.</param>
-    /// <param name="values">Its values: numbers, and strings without control characters. Stored data depends on them, so keep their order
-    /// and format.</param>
+    /// <param name="values">Its arguments, compared by value: scalars, and collections, tuples, records and other objects made of them.
+    /// Sets and dictionaries have no order. The digest is stored, so keep the arguments' order, types and member names.</param>
+    /// <exception cref="InvalidRequestException">An argument has no value to compare, such as a stream, a delegate or a cycle.</exception>
     public static Operation Of(OperationId id, string change, params ReadOnlySpan<object?> values)
     {
         if (id.IsNone) return default;
-        var text = new StringBuilder(change);
-        foreach (var value in values) text.Append(Separator).Append(Convert.ToString(value, CultureInfo.InvariantCulture));
-        return new Operation(id, BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString()))));
+        var content = ArgumentText.TryWrite(change, values) ?? ArgumentValues.Write(change, values);
+        return new Operation(id, BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(content)));
     }
 
     /// <summary>An operation with an id but no digest.</summary>
@@ -83,9 +80,10 @@ public readonly record struct OperationId
 
     /// <summary>The id of a step of this operation. Deterministic, so a resumed operation repeats the same step.</summary>
     /// <param name="step">Short name of the step, unique within the operation.</param>
-    /// <remarks>Derived by hashing when the joined text would exceed <see cref="MaxBytes"/>.</remarks>
+    /// <remarks>A step of no id has no id. Derived by hashing when the joined text would exceed <see cref="MaxBytes"/>.</remarks>
     public OperationId Step(string step)
     {
+        if (IsNone) return default;
         var joined = $"{Value}/{step}";
         if (Encoding.UTF8.GetByteCount(joined) <= MaxBytes) return new OperationId(joined);
         return new OperationId(Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(Encoding.UTF8.GetBytes(joined))));
