@@ -40,7 +40,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     /// <exception cref="InvalidRequestException">This storage cannot list its keys.</exception>
     public IAsyncEnumerable<StoredKey> ListAsync(
         string name, IGrainStorage storage, GrainType grain, GrainKeys keys, string state, CancellationToken cancellationToken) =>
-        storage switch
+        ((storage as MovingStorage)?.Own ?? storage) switch
         {
             RedisGrainStorage => ListRedisAsync(Options<RedisStorageOptions>(name), $"{serviceId}/state/{grain}/", $"/{state}"),
             AdoNetGrainStorage => ListDatabaseAsync(Options<AdoNetGrainStorageOptions>(name), keys, state, cancellationToken),

@@ -19,27 +19,48 @@ internal static class StateClassHosting
     {
         var services = silo.Services;
         services.AddSingleton(provider => new StateCodec(provider.GetRequiredService<IGrainFactory>));
-        services.AddSingleton<IPostConfigureOptions<RedisStorageOptions>>(provider => new PostConfigureOptions<RedisStorageOptions>(
-            name: null, redis => redis.GrainStorageSerializer = new StateSerializer(
-                options.MaxStateBytes, provider.GetRequiredService<StateCodec>())
+        services.AddSingleton<IPostConfigureOptions<RedisStorageOptions>>(provider => new RedisSerializers(provider, options));
+        services.AddSingleton<IConfigurationValidator, StateClassCheck>();
+        var store = services.Last(s => s.ServiceType == typeof(IGrainStorage) && DefaultStorage.SiteStore.Equals(s.ServiceKey));
+        services.Remove(store);
+        services.AddKeyedSingleton<IGrainStorage>(
+            DefaultStorage.SiteStore,
+            (provider, key) => new StateClassStorage((IGrainStorage)store.KeyedImplementationFactory!(provider, key)));
+        return silo;
+    }
+
+    private sealed class RedisSerializers(IServiceProvider services, StoreOptions store) : IPostConfigureOptions<RedisStorageOptions>
+    {
+        public void PostConfigure(string? name, RedisStorageOptions options)
+        {
+            var ours = new StateSerializer(store.MaxStateBytes, services.GetRequiredService<StateCodec>())
             {
                 Former = new(() => (
-                    ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(provider),
-                    ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(provider))),
-            }));
-        services.AddSingleton<IConfigurationValidator, StateClassCheck>();
-        var store = services.Last(s => s.ServiceType == typeof(IGrainStorage) && !s.IsKeyedService);
-        services.Remove(store);
-        services.AddSingleton<IGrainStorage>(provider => new StateClassStorage((IGrainStorage)store.ImplementationFactory!(provider)));
-        return silo;
+                    ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services),
+                    ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services))),
+            };
+            options.GrainStorageSerializer = name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME ? ours
+                : new OwnSerializer(options.GrainStorageSerializer ?? services.GetRequiredService<IGrainStorageSerializer>(), ours);
+        }
+    }
+
+    /// <summary>The serializer of an application's default Redis provider, in which earlier releases wrote our format.</summary>
+    private sealed class OwnSerializer(IGrainStorageSerializer own, StateSerializer ours) : IGrainStorageSerializer
+    {
+        public BinaryData Serialize<T>(T? input) => own.Serialize(input);
+
+        public T? Deserialize<T>(BinaryData input) =>
+            (input.ToMemory().Span is [StateSerializer.Format, ..] ? ours : own).Deserialize<T>(input);
     }
 }
 
 /// <summary>Fails silo start-up if a grain state would not round-trip through the site's store (G9).</summary>
-internal sealed class StateClassCheck(IOptions<GrainTypeOptions> grains, StateCodec states) : IConfigurationValidator
+internal sealed class StateClassCheck(IOptions<GrainTypeOptions> grains, StateCodec states, DefaultStorage? storage = null)
+    : IConfigurationValidator
 {
     public void ValidateConfiguration()
     {
+        if (storage is { IsOwn: true }) return;
         var problems = grains.Value.Classes.Where(c => !c.IsAbstract).SelectMany(c => Problems(c, states)).ToArray();
         if (problems.Length > 0) throw new OrleansConfigurationException(string.Join(Environment.NewLine, problems));
     }

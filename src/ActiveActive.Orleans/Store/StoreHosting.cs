@@ -8,7 +8,6 @@ using ActiveActive.Replication;
 using ActiveActive.Store;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Orleans.Persistence;
-using Orleans.Providers;
 using Orleans.Serialization;
 using Orleans.Storage;
 using StackExchange.Redis;
@@ -19,6 +18,7 @@ namespace ActiveActive.Silo;
 internal static class StoreHosting
 {
     private const string RedisName = "redis";
+    private const string DeletingName = "aa.redis-deleting";
     private const int ReconnectMilliseconds = 250;
 
     public static ISiloBuilder AddSiteStore(this ISiloBuilder silo, StoreOptions options)
@@ -34,19 +34,25 @@ internal static class StoreHosting
             exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(RedisException).Namespace!));
         silo.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(configuration));
         silo.Services.AddHealthChecks().AddCheck<StoreHealthCheck>("store");
-        silo.Services.AddOptions<RedisStorageOptions>(RedisName).Configure<IConnectionMultiplexer>((redis, connection) =>
-        {
-            redis.ConfigurationOptions = configuration;
-            redis.CreateMultiplexer = _ => Task.FromResult((connection, IsShared: true));
-            redis.GrainStorageSerializer = new StateSerializer(options.MaxStateBytes);
-        });
-        silo.AddRedisGrainStorage(RedisName);
-        silo.Services.AddSingleton<IGrainStorage>(services => new GuardedGrainStorage(
-            services.GetRequiredKeyedService<IGrainStorage>(RedisName), services.GetRequiredService<IConnectionMultiplexer>(), connections,
-            services.GetRequiredService<ILogger<GuardedGrainStorage>>()));
-        silo.Services.AddKeyedSingleton(
-            ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, (services, _) => services.GetRequiredService<IGrainStorage>());
+        AddStorage(RedisName, DefaultStorage.SiteStore);
+        AddStorage(DeletingName, DefaultStorage.Deleting);
+        DefaultStorage.AddTo(silo.Services);
         return silo;
+
+        void AddStorage(string name, string key)
+        {
+            silo.Services.AddOptions<RedisStorageOptions>(name).Configure<IConnectionMultiplexer>((redis, connection) =>
+            {
+                redis.ConfigurationOptions = configuration;
+                redis.CreateMultiplexer = _ => Task.FromResult((connection, IsShared: true));
+                redis.GrainStorageSerializer = new StateSerializer(options.MaxStateBytes);
+                if (name == DeletingName) redis.DeleteStateOnClear = true;
+            });
+            silo.AddRedisGrainStorage(name);
+            silo.Services.AddKeyedSingleton<IGrainStorage>(key, (services, _) => new GuardedGrainStorage(
+                services.GetRequiredKeyedService<IGrainStorage>(name), services.GetRequiredService<IConnectionMultiplexer>(), connections,
+                services.GetRequiredService<ILogger<GuardedGrainStorage>>()));
+        }
     }
 
     private static ConfigurationOptions Configuration(StoreOptions options, Func<string>? password)
