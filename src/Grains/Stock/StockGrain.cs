@@ -6,8 +6,8 @@ namespace Shop.Grains;
 
 /// <summary>Stock of one product, owned by one site at a time.</summary>
 /// <remarks>Every decision is made inside its write, so concurrent calls for one SKU become one write. The epoch is read there too: by the
-/// time a write completes, ownership may be gone. Expiry needs no timer: each call evaluates the stock as of now, and the next write stores
-/// that.</remarks>
+/// time a write completes, ownership may be gone. Expiry needs no timer: the first call that sees it stores it before
+/// it answers, because the next owner's clock may be behind.</remarks>
 [GrainType("shop.stock")]
 internal sealed class StockGrain(
     [StrongState("stock")] IStrongState<StockState> stock, IGrainContext context, ISiteIdentity site, TimeProvider time)
@@ -17,18 +17,26 @@ internal sealed class StockGrain(
 
     private long Epoch => stock.Token.Epoch;
 
-    public Task<StockLevel?> Get(CancellationToken cancellationToken) => Task.FromResult(Now(stock.Value).ToLevel(site.Site, Epoch));
+    public async Task<StockLevel?> Get(CancellationToken cancellationToken)
+    {
+        await ExpireAsync(cancellationToken);
+        return stock.Value.ToLevel(site.Site, Epoch);
+    }
 
-    public Task<OpenReservation[]> List(CancellationToken cancellationToken) => Task.FromResult(Now(stock.Value).Open());
+    public async Task<OpenReservation[]> List(CancellationToken cancellationToken)
+    {
+        await ExpireAsync(cancellationToken);
+        return stock.Value.Open();
+    }
 
     public Task<StockLevel> Set(long onHand, OperationId operation, CancellationToken cancellationToken)
     {
         KeyText.Check("sku", this.GetPrimaryKeyString());
         ShopRules.CheckQuantity("onHand", onHand, least: 0);
-        return stock.ChangeAsync(
+        return ChangeAsync(
             state =>
             {
-                var next = Now(state).Set(onHand);
+                var next = state.Set(onHand);
                 return (next, next.ToLevel(site.Site, Epoch)!);
             },
             Operation.Of(operation, "set", onHand), cancellationToken);
@@ -40,10 +48,9 @@ internal sealed class StockGrain(
         KeyText.Check("reservationId", reservationId);
         ShopRules.CheckQuantity("quantity", quantity, least: 1);
         var life = ReservationLife.Seconds;
-        return stock.ChangeAsync(
-            stored =>
+        return ChangeAsync(
+            state =>
             {
-                var state = Now(stored);
                 var next = life is { } seconds
                     ? state.Reserve(reservationId, quantity, time.GetUtcNow().AddSeconds(seconds)) : state.Reserve(reservationId, quantity);
                 return (next, new ReservationResult(
@@ -56,10 +63,10 @@ internal sealed class StockGrain(
     {
         KeyText.Check("sku", this.GetPrimaryKeyString());
         KeyText.Check("reservationId", reservationId);
-        return stock.ChangeAsync(
+        return ChangeAsync(
             state =>
             {
-                var (next, known) = Now(state).Release(reservationId);
+                var (next, known) = state.Release(reservationId);
                 return (next, new ReleaseResult(known, next.ToLevel(site.Site, Epoch)));
             },
             default, cancellationToken);
@@ -68,10 +75,10 @@ internal sealed class StockGrain(
     public Task<StockLevel> ReleaseListed(string handle, bool force, CancellationToken cancellationToken)
     {
         KeyText.Check("handle", handle);
-        return stock.ChangeAsync(
+        return ChangeAsync(
             state =>
             {
-                var next = Now(state).ReleaseListed(handle, force);
+                var next = state.ReleaseListed(handle, force);
                 return (next, next.ToLevel(site.Site, Epoch)!);
             },
             default, cancellationToken);
@@ -80,8 +87,22 @@ internal sealed class StockGrain(
     public Task Settle(string reservationId, CancellationToken cancellationToken)
     {
         KeyText.Check("reservationId", reservationId);
-        return stock.ChangeAsync(state => Now(state).Settle(reservationId), cancellationToken: cancellationToken);
+        return ChangeAsync(state => (state.Settle(reservationId), true), default, cancellationToken);
     }
 
-    private StockState Now(StockState stored) => stored.At(time.GetUtcNow());
+    /// <remarks>Expiry is a write of its own: a change that is refused because of it stores nothing.</remarks>
+    private async Task<TResult> ChangeAsync<TResult>(
+        Func<StockState, (StockState, TResult)> change, Operation operation, CancellationToken cancellationToken)
+    {
+        var now = await ExpireAsync(cancellationToken);
+        return await stock.ChangeAsync(state => change(state.At(now)), operation, cancellationToken);
+    }
+
+    /// <returns>The time up to which every expiry is stored.</returns>
+    private async ValueTask<DateTimeOffset> ExpireAsync(CancellationToken cancellationToken)
+    {
+        var (now, stored) = (time.GetUtcNow(), stock.Value);
+        if (stored.At(now).Version != stored.Version) await stock.ChangeAsync(state => state.At(now), default, cancellationToken);
+        return now;
+    }
 }
