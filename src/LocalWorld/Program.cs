@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActiveActive.Client.Terminal;
 using ActiveActive.LocalWorld.Commands;
 
 if (!OperatingSystem.IsLinux())
@@ -8,8 +9,11 @@ if (!OperatingSystem.IsLinux())
     return 1;
 }
 
+var terminal = Console.Out;
+Console.SetOut(new VisibleWriter(terminal));
+Console.SetError(new VisibleWriter(Console.Error));
 var root = new RootCommand("Run both sites on this machine until Ctrl-C. Each store, silo and gateway is a separate process.");
-UpCommand.Configure(root);
+UpCommand.Configure(root, terminal);
 root.Subcommands.Add(DemoCommand.Create());
 root.Subcommands.Add(ChaosCommand.Create());
 root.Subcommands.Add(BackupDrillCommand.Create());

@@ -107,6 +107,7 @@ public static class HostProgram
             o.ColorBehavior = LoggerColorBehavior.Disabled;
         });
         InvariantConsole.Replace(builder.Services);
+        VisibleLogs.AddTo(builder.Services);
         if (HostRun.Current is { } run)
         {
             run.WarnOfSections(builder.Configuration);

@@ -30,6 +30,7 @@ internal static class SiloSetup
         services.AddTraces(builder.Configuration).AddOperations("silo", settings.Silo.Name);
         services.AddArbiter(settings.Arbiter, settings.Memory);
         QuietLogs.AddTo(services);
+        VisibleLogs.AddTo(services);
         services.AddTrials(settings.Faults);
         services.AddSingleton<SiloStart>().AddHostedService(provider => provider.GetRequiredService<SiloStart>());
         services.AddSingleton<IStartupFilter>(provider => new SiloPages(settings, key, provider.GetServices<OperatorsPage>()));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActiveActive.Client.Terminal;
 using ActiveActive.Client.World;
 
 namespace ActiveActive.Client.Commands;
@@ -53,6 +54,7 @@ public static class ClientProgram
         string name, RootCommand root, CommonOptions common, IReadOnlyList<string> args, TextWriter output, TextWriter error,
         CancellationToken cancellationToken)
     {
+        (output, error) = (new VisibleWriter(output), new VisibleWriter(error));
         var parsed = root.Parse(args);
         if (parsed.Errors.Count > 0)
         {

@@ -99,7 +99,7 @@ internal static class LoadCommand
             return;
         }
 
-        await screen.Console.Live(new Text("")).AutoClear(true).StartAsync(async live =>
+        await Screen.Redrawn().AutoClear(true).StartAsync(async live =>
         {
             while (await Task.WhenAny(running, timer.WaitForNextTickAsync().AsTask()).ConfigureAwait(false) != running)
             {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -7,6 +8,7 @@ using Spectre.Console;
 namespace ActiveActive.Client.Terminal;
 
 /// <summary>A command's output: human-readable, or with <c>--json</c> one JSON document per command.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Its writers only wrap those of its caller.")]
 internal sealed class Screen
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
@@ -16,13 +18,16 @@ internal sealed class Screen
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.KebabCaseLower) },
     };
 
-    private readonly TextWriter _out;
-    private readonly TextWriter _error;
+    private readonly VisibleWriter _out;
+    private readonly VisibleWriter _error;
 
     public Screen(TextWriter output, TextWriter error, bool json, string? columns = null)
     {
-        (_out, _error, IsJson) = (output, error, json);
-        Console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output) });
+        (_out, _error, IsJson) = (new VisibleWriter(output), new VisibleWriter(error), json);
+        Console = AnsiConsole.Create(new AnsiConsoleSettings
+        {
+            Out = new AnsiConsoleOutput(_out), Ansi = AnsiSupport.No, ColorSystem = ColorSystemSupport.NoColors,
+        });
         IsLive = !json && ReferenceEquals(output, System.Console.Out) && !System.Console.IsOutputRedirected;
 
         // Truncating a table to a pipe's width would lose data the reader asked for.
@@ -38,6 +43,9 @@ internal sealed class Screen
 
     /// <summary>The terminal, for people.</summary>
     public IAnsiConsole Console { get; }
+
+    /// <summary>Shows a table that is redrawn in place; only if <see cref="IsLive"/>. A table makes its own cells visible.</summary>
+    public static LiveDisplay Redrawn() => AnsiConsole.Console.Live(new Text(""));
 
     /// <summary>Writes the document a command answers with.</summary>
     public void Document(object value) => _out.WriteLine(JsonSerializer.Serialize(value, Json));

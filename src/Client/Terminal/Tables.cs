@@ -32,7 +32,11 @@ internal sealed class FittedTable(string[] columns) : Renderable
 
     /// <summary>Adds a row of values of any type. Null, and cells that are left out at the end, are empty.</summary>
     public void AddRow(params IEnumerable<object?> cells) => _rows.Add(
-        [.. cells.Select(c => Tables.Text(c).ReplaceLineEndings(" ")).Concat(Enumerable.Repeat("", _heads.Length)).Take(_heads.Length)]);
+    [
+        // Made visible here, so that the columns are measured as they are shown.
+        .. cells.Select(c => VisibleWriter.Show(Tables.Text(c).ReplaceLineEndings(" ")))
+            .Concat(Enumerable.Repeat("", _heads.Length)).Take(_heads.Length),
+    ]);
 
     protected override IEnumerable<Segment> Render(RenderOptions options, int maxWidth)
     {

@@ -11,7 +11,9 @@ internal static class UpCommand
     private static readonly TimeSpan StopWithin = TimeSpan.FromSeconds(25);
 
     /// <summary>Makes <paramref name="command"/> start a world.</summary>
-    public static void Configure(Command command)
+    /// <param name="command">The command.</param>
+    /// <param name="terminal">Standard output without a filter, for the live table's own escape sequences.</param>
+    public static void Configure(Command command, TextWriter terminal)
     {
         var options = new WorldOptionSet();
         var data = new Option<string>(
@@ -26,14 +28,17 @@ internal static class UpCommand
         command.Options.Add(restore);
         options.AddTo(command);
         command.SetAction((parsed, _) => RunAsync(
-            options.Read(parsed, parsed.GetValue(data)!) with { Restore = parsed.GetValue(restore) }, parsed.GetValue(options.Json)));
+            options.Read(parsed, parsed.GetValue(data)!) with { Restore = parsed.GetValue(restore) }, parsed.GetValue(options.Json),
+            terminal));
     }
 
-    private static async Task<int> RunAsync(WorldOptions options, bool json)
+    private static async Task<int> RunAsync(WorldOptions options, bool json, TextWriter terminal)
     {
         var time = TimeProvider.System;
         using var interrupts = new Interrupts(time);
-        await using var live = !json && !Console.IsOutputRedirected ? new LiveReporter(AnsiConsole.Console, Console.Error, time) : null;
+        var isLive = !json && !Console.IsOutputRedirected;
+        if (isLive) Console.SetOut(terminal);
+        await using var live = isLive ? new LiveReporter(AnsiConsole.Console, Console.Error, time) : null;
         IWorldReporter reporter = json
             ? new JsonReporter(Console.Out, time) : live ?? (IWorldReporter)new PlainReporter(Console.Out, Console.Error, time);
         try

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Client.Terminal;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.World;
 using Spectre.Console;
@@ -102,19 +103,21 @@ internal sealed class LiveReporter(IAnsiConsole console, TextWriter errors, Time
             var table = new Table().Border(TableBorder.Rounded).AddColumns("process", "kind", "status", "pid", "restarts", "address", "");
             foreach (var (process, detail) in _processes.Values)
                 table.AddRow(
-                    new Text(process.Name), new Text(process.Kind),
+                    Plain(process.Name), Plain(process.Kind),
                     new Markup($"[{ColourOf(process.Status)}]{Markup.Escape(process.Status)}[/]"),
-                    new Text(process.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-"),
-                    new Text(process.Restarts.ToString(CultureInfo.InvariantCulture)),
-                    new Text(process.Endpoint), new Text(detail ?? "").Overflow(Overflow.Ellipsis));
+                    Plain(process.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-"),
+                    Plain(process.Restarts.ToString(CultureInfo.InvariantCulture)),
+                    Plain(process.Endpoint), Plain(detail ?? "").Overflow(Overflow.Ellipsis));
             return new Rows(
             [
-                new Text(_headline), table,
-                .. _faults.Select(f => (IRenderable)new Text($"fault {f.Id}: {f.Kind} {f.Target} is {f.State}")),
-                .. _addresses.Select(a => (IRenderable)new Text(a)),
+                Plain(_headline), table,
+                .. _faults.Select(f => (IRenderable)Plain($"fault {f.Id}: {f.Kind} {f.Target} is {f.State}")),
+                .. _addresses.Select(a => (IRenderable)Plain(a)),
             ]);
         }
     }
+
+    private static Text Plain(string text) => new(VisibleWriter.Show(text));
 
     private static string ColourOf(string status) => status switch
     {
