@@ -2,7 +2,7 @@ using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Shop;
 using ActiveActive.Operations;
 
-return await HostProgram.RunAsync(args, GatewaySettings.Help, async (arguments, stop) =>
+return await HostProgram.RunAsync(args, GatewayHost.Help, async (arguments, stop) =>
 {
     await using var gateway = ShopHost.Build(arguments);
     await gateway.RunAsync(stop);

@@ -1,5 +1,4 @@
 using ActiveActive;
-using ActiveActive.Drills.Grains;
 
 namespace Shop.Contracts;
 
@@ -15,8 +14,14 @@ public static class ShopLimits
     /// <summary>Highest price in cents: ten million euros.</summary>
     public const long PriceCents = 1_000_000_000;
 
-    /// <summary>Highest store credit or transfer, in cents. JavaScript callers can still represent it exactly.</summary>
+    /// <summary>Highest store credit that can be set, and highest transfer, in cents.</summary>
     public const long CreditCents = 1_000_000_000_000_000;
+
+    /// <summary>
+    /// Highest store credit that transfers can add up to: the most that JavaScript callers represent exactly. It is far above
+    /// <see cref="CreditCents"/>, because a refusal tells the sender about the receiver's credit.
+    /// </summary>
+    public const long ReceivedCents = (1L << 53) - 1;
 
     /// <summary>Highest quantity in one line, reservation or stock figure.</summary>
     public const long Quantity = 1_000_000;
@@ -37,8 +42,8 @@ public static class ShopLimits
     public const int BestSellers = 10;
 
     /// <summary>Maximum size of a test set.</summary>
-    public const int SetItems = TrialLimits.SetItems;
+    public const int SetItems = 10_000;
 
     /// <summary>Largest change of a test counter, up or down.</summary>
-    public const long Delta = TrialLimits.Delta;
+    public const long Delta = 1_000_000_000;
 }

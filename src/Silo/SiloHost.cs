@@ -8,17 +8,12 @@ namespace ActiveActive.Silo;
 /// prepares the membership database, joins the cluster and opens the operations listener; disposal stops what still runs.</remarks>
 public sealed class SiloHost : IAsyncDisposable
 {
-    private readonly SiloSettings _settings;
-    private bool _isStarted;
+    private readonly StandaloneSilo _silo;
 
-    private SiloHost(WebApplication app, SiloSettings settings)
-    {
-        App = app;
-        _settings = settings;
-    }
+    private SiloHost(StandaloneSilo silo) => _silo = silo;
 
     /// <summary>The host.</summary>
-    public WebApplication App { get; }
+    public WebApplication App => _silo.App;
 
     /// <summary>Builds a silo from <c>appsettings.json</c>, environment and command line.</summary>
     /// <param name="args">The command line.</param>
@@ -37,61 +32,22 @@ public sealed class SiloHost : IAsyncDisposable
     public static SiloHost Build(string[] args, Action<WebApplicationBuilder> configure, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(configure);
-        var builder = HostProgram.CreateBuilder(args);
-        var settings = SiloSettings.Read(builder.Configuration);
-        var key = builder.AddSilo(settings, time ?? TimeProvider.System);
-        builder.Services.AddSingleton(new ShopStreams(settings.StreamProviders));
-        builder.UseOrleans(silo => silo.AddShopGrains());
-        configure(builder);
+        return new SiloHost(StandaloneSilo.Build(args, AddShop, time));
 
-        var app = builder.Build();
-        app.UseRouting();
-        app.UseOperationsKey(key);
-        return new SiloHost(app, settings);
-    }
-
-    /// <summary>Starts, and runs until the process is told to stop.</summary>
-    /// <exception cref="OperationCanceledException">It was stopped before it had started.</exception>
-    public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        await StartAsync(cancellationToken);
-        await App.WaitForShutdownAsync(cancellationToken);
-    }
-
-    /// <summary>Starts.</summary>
-    /// <exception cref="ConfigurationException">An address cannot be listened on, or the database is newer than this silo.</exception>
-    /// <exception cref="HostStartException">The membership database or the store does not answer.</exception>
-    public async Task StartAsync(CancellationToken cancellationToken)
-    {
-        // Start-up would do this too, but would log a failure with a stack trace.
-        await App.Services.GetRequiredService<SiloStart>().PrepareAsync(cancellationToken);
-        try
+        void AddShop(WebApplicationBuilder builder, SiloSettings settings)
         {
-            await App.StartAsync(cancellationToken);
-            _isStarted = true;
-        }
-        catch (Exception error) when (!cancellationToken.IsCancellationRequested && StartFailure.Explain(error, _settings) is { } explained)
-        {
-            throw explained;
+            builder.Services.AddSingleton(new ShopStreams(settings.StreamProviders));
+            builder.UseOrleans(silo => silo.AddShopGrains());
+            configure(builder);
         }
     }
+
+    /// <inheritdoc cref="StandaloneSilo.RunAsync"/>
+    public Task RunAsync(CancellationToken cancellationToken) => _silo.RunAsync(cancellationToken);
+
+    /// <inheritdoc cref="StandaloneSilo.StartAsync"/>
+    public Task StartAsync(CancellationToken cancellationToken) => _silo.StartAsync(cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        try
-        {
-            // Leaves the cluster; otherwise the others would have to detect it.
-            await App.StopAsync();
-        }
-        catch (Exception) when (!_isStarted)
-        {
-            // A silo that failed to start cannot be fully stopped; the cause is already reported, and this must not hide it.
-            await UnfinishedStart.EndAsync(App.Services);
-        }
-        finally
-        {
-            await App.DisposeAsync();
-        }
-    }
+    public ValueTask DisposeAsync() => _silo.DisposeAsync();
 }

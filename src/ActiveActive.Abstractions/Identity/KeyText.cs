@@ -3,7 +3,7 @@ using System.Text;
 namespace ActiveActive;
 
 /// <summary>The rule for caller-chosen grain keys: 1 to <see cref="MaxBytes"/> bytes of UTF-8 without control characters.</summary>
-internal static class KeyText
+public static class KeyText
 {
     /// <summary>Longest key in bytes of UTF-8.</summary>
     public const int MaxBytes = 200;

@@ -3,7 +3,6 @@ using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations;
-using ActiveActive.Traffic;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -38,7 +37,6 @@ public static class ActiveActiveGateway
         StartMistakes.Tell(static _ => null);
         var settings = GatewaySettings.Read(builder.Configuration, areListed: connect is null);
         builder.AddGateway(settings, GatewayFiles.Open(settings), connect);
-        builder.Services.AddSingleton<IGrainFactory>(services => services.GetRequiredService<IMultiClusterClient>());
         builder.Services.AddHostedService<OpenListeners>();
         return builder;
     }
@@ -53,6 +51,28 @@ public static class ActiveActiveGateway
     {
         ArgumentNullException.ThrowIfNull(app);
         app.UseGateway();
+        return app.MapCalls();
+    }
+
+    /// <summary>
+    /// Declares that every grain call of a route is idempotent through ids in its path or body. After a lost response the gateway then
+    /// retries the call in the same site, even without an <c>Idempotency-Key</c>.
+    /// </summary>
+    /// <param name="endpoints">A route, or a group of them.</param>
+    public static TBuilder IdempotentById<TBuilder>(this TBuilder endpoints) where TBuilder : IEndpointConventionBuilder =>
+        endpoints.WithMetadata(new CallRouting.IdempotentByIdMetadata());
+
+    /// <summary>
+    /// Declares that a retry of a route is harmless in either site, e.g. because it calls an ordinary grain that only runs a named
+    /// transaction. Its retries then fail over, whatever <c>Session</c> and <c>Allow-Duplicate</c> say. Calls to grains with strong state
+    /// do so without this.
+    /// </summary>
+    /// <param name="endpoints">A route, or a group of them.</param>
+    public static TBuilder RetryInAnySite<TBuilder>(this TBuilder endpoints) where TBuilder : IEndpointConventionBuilder =>
+        endpoints.WithMetadata(new CallRouting.UnpinnedMetadata());
+
+    internal static RouteGroupBuilder MapCalls(this WebApplication app)
+    {
         var calls = app.MapGroup(string.Empty).RouteCalls();
         calls.Shed();
         return calls;

@@ -3,47 +3,59 @@ using ActiveActive.Operations;
 namespace ActiveActive.Gateway.Hosting;
 
 /// <summary>
-/// One gateway: the public, admin and dashboard listeners. Each is a separate web application with its own endpoint table, so no routing
-/// mistake can expose an admin endpoint to the public.
+/// A program that is only a gateway, to be run by <see cref="HostProgram"/>; an existing web application uses
+/// <c>AddActiveActiveGateway</c> instead. The public, admin and dashboard listeners are separate web applications, each with its own
+/// endpoint table, so no routing mistake can expose an admin endpoint to the public.
 /// </summary>
 /// <remarks>Lifecycle: <see cref="Build"/> reads and validates the configuration and touches only the key file and the data folder;
 /// <see cref="StartAsync"/> connects to the clusters in the background and opens the listeners; an unreachable cluster causes no delay.
 /// Disposal stops what still runs.</remarks>
-internal sealed class GatewayHost : IAsyncDisposable
+public sealed class GatewayHost : IAsyncDisposable
 {
     private readonly GatewayFiles _files;
     private readonly GatewayListeners _listeners;
 
-    private GatewayHost(WebApplication open, GatewayFiles files, GatewayListeners listeners) =>
-        (Public, _files, _listeners) = (open, files, listeners);
+    private GatewayHost(WebApplication open, GatewayFiles files, GatewayListeners listeners)
+    {
+        Public = open;
+        Calls = open.MapCalls();
+        _files = files;
+        _listeners = listeners;
+    }
+
+    /// <summary>The settings, for <c>--help</c>.</summary>
+    public static HostHelp Help => GatewaySettings.Help;
+
+    /// <summary>Where to map endpoints that call grains, as with <c>MapActiveActiveGateway</c>.</summary>
+    public RouteGroupBuilder Calls { get; }
 
     /// <summary>The public listener, whose container owns what the listeners share.</summary>
     public WebApplication Public { get; }
 
     /// <summary>The admin listener.</summary>
-    public WebApplication Admin => _listeners.Admin;
+    internal WebApplication Admin => _listeners.Admin;
 
     /// <summary>The dashboard's listener; null when it is switched off.</summary>
-    public WebApplication? Dashboard => _listeners.Dashboard;
+    internal WebApplication? Dashboard => _listeners.Dashboard;
 
     /// <summary>The listener for name servers; null when it is switched off.</summary>
-    public WebApplication? Names => _listeners.Names;
+    internal WebApplication? Names => _listeners.Names;
 
     /// <summary>Builds a gateway from <c>appsettings.json</c>, environment and command line.</summary>
     /// <param name="args">The command line.</param>
-    /// <param name="application">What it serves to callers; null for nothing of its own.</param>
+    /// <param name="configure">Registers the application's services.</param>
     /// <param name="connect">How to reach the cluster of a site; through its membership database by default.</param>
     /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
-    public static GatewayHost Build(string[] args, ServedApplication? application = null, Action<SiteId, IClientBuilder>? connect = null)
+    public static GatewayHost Build(
+        string[] args, Action<WebApplicationBuilder>? configure = null, Action<SiteId, IClientBuilder>? connect = null)
     {
         var builder = HostProgram.CreateBuilder(args);
         var settings = GatewaySettings.Read(builder.Configuration);
         var files = GatewayFiles.Open(settings);
         builder.AddGateway(settings, files, connect);
-        application?.AddServices(builder.Services);
+        configure?.Invoke(builder);
         var open = builder.Build();
         open.UseGateway();
-        application?.Map(open);
         return new GatewayHost(open, files, GatewayListeners.Build(open.Services));
     }
 
@@ -72,8 +84,3 @@ internal sealed class GatewayHost : IAsyncDisposable
         _files.Dispose();
     }
 }
-
-/// <summary>What a gateway serves to callers.</summary>
-/// <param name="AddServices">Registers its services.</param>
-/// <param name="Map">Maps its endpoints.</param>
-internal sealed record ServedApplication(Action<IServiceCollection> AddServices, Action<WebApplication> Map);

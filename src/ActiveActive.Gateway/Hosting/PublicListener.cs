@@ -32,10 +32,12 @@ internal static class PublicListener
                 gateway.LeaveTime, services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<Leaving>>()));
         builder.Services.AddHostedService(services => services.GetRequiredService<Leaving>());
         builder.Services.AddCallers(settings.Callers);
+        builder.Services.AddSingleton(new CallerAccess(settings.Callers.HasCredentials, settings.Public.IsLoopback));
         builder.Services.AddSingleton(TimeProvider.System).AddSingleton(settings.Sites);
         builder.Services.AddSingleton(services => new CallMeter(settings.Sites.All, services.GetRequiredService<TimeProvider>()));
         var areTraced = OperationsTelemetry.AreTraced(builder.Configuration);
         builder.Services.AddMultiClusterClient(options => options.AddClusters(gateway, settings.Clusters, connect, areTraced));
+        builder.Services.AddSingleton<IGrainFactory>(services => services.GetRequiredService<IMultiClusterClient>());
         ClientTransactions.AddTo(builder.Services, builder.Configuration);
         builder.Services.AddAdminServices(settings, files);
         builder.Services.AddLoadShedding("calls", gateway.MaxConcurrentRequests, gateway.MaxQueuedRequests);
@@ -65,7 +67,11 @@ internal static class PublicListener
         app.UseLoadShedding();
         app.MapOperations(settings.Gateway.PublicMetrics).AllowAnonymous();
         app.MapGroup(string.Empty).AllowAnonymous().MapSiteReadiness(settings.Sites.Home);
-        if (settings.Testing.Enabled) app.MapTesting();
+        if (!settings.Testing.Enabled) return;
+        var testing = app.MapGroup(string.Empty);
+        // The launcher's chaos runs and drills have the admin key, and no caller's credential.
+        if (settings.Callers.HasCredentials) testing.RequireCallerOr(files.Key);
+        testing.MapTesting();
     }
 }
 

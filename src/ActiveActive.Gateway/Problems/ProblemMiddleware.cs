@@ -1,4 +1,5 @@
 using ActiveActive.Gateway.Requests;
+using ActiveActive.Hosting;
 using ActiveActive.Operations;
 using ActiveActive.Transactions;
 
@@ -17,7 +18,7 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger<Pr
         {
             await next(context);
             if (context.Response.HasStarted || context.Response.ContentType is not null) return;
-            if (ProblemMap.TryFromStatus(context.Response.StatusCode, out var problem)) await problem.WriteAsync(context);
+            if (ProblemMap.TryFromStatus(context.Response.StatusCode, out var problem)) await Whole(problem, context).WriteAsync(context);
         }
         catch (Exception) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -27,7 +28,7 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger<Pr
         catch (Exception error)
         {
             var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-            var problem = ProblemMap.From(TransactionFailures.Translate(error), isRead);
+            var problem = Whole(ProblemMap.From(TransactionFailures.Translate(error), isRead), context);
             if (problem.Status == StatusCodes.Status500InternalServerError)
                 LogBug(context.Request.Method, context.GetEndpoint()?.DisplayName ?? "-", context.TraceIdentifier, error);
             else if (problem.Status > StatusCodes.Status500InternalServerError)
@@ -36,6 +37,9 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILogger<Pr
             await problem.WriteAsync(context);
         }
     }
+
+    private static Problem Whole(Problem problem, HttpContext context) =>
+        context.Features.Get<RequestWrites>()?.Complete(problem) ?? problem;
 
     [LoggerMessage(1, LogLevel.Error, "{Method} on {Endpoint} failed unexpectedly (trace {Trace})")]
     private partial void LogBug(string method, string endpoint, string trace, Exception error);

@@ -5,20 +5,35 @@ using Microsoft.Extensions.Primitives;
 
 namespace ActiveActive.Gateway.Requests;
 
-/// <summary>What the headers of the contract say about one call.</summary>
-/// <param name="PreferSite">The caller's preferred site; the default value if not given.</param>
-/// <param name="Operation">Id of the intended change; the default value if not given.</param>
-/// <param name="MaxStaleness">Maximum staleness of replicated state; null if not given.</param>
-/// <param name="AllowDuplicate">Whether a replicated write may be retried at a different site than the first; null if not given.</param>
-/// <param name="Aborted">Cancelled when the caller is gone.</param>
-internal sealed record CallHeaders(
-    SiteId PreferSite, OperationId Operation, TimeSpan? MaxStaleness, bool? AllowDuplicate, CancellationToken Aborted)
+/// <summary>
+/// What the headers of a request to a gateway say about its call (<c>docs/traffic.md</c>). A route gets it as a parameter. Immutable.
+/// </summary>
+public sealed class CallHeaders
 {
+    private CallHeaders()
+    {
+    }
+
+    /// <summary>The caller's preferred site; the default value if not given.</summary>
+    public SiteId PreferSite { get; private init; }
+
+    /// <summary>The <c>Idempotency-Key</c>, to be passed to the grain; the default value if not given.</summary>
+    public OperationId Operation { get; private init; }
+
+    /// <summary>Cancelled when the caller is gone.</summary>
+    public CancellationToken Aborted { get; private init; }
+
+    /// <summary>Maximum staleness of replicated state; null if not given.</summary>
+    internal TimeSpan? MaxStaleness { get; private init; }
+
+    /// <summary>Whether a replicated write may be retried at a different site than the first; null if not given.</summary>
+    internal bool? AllowDuplicate { get; private init; }
+
+    /// <summary>What to do at a site that is behind the session.</summary>
+    internal WhenBehind WhenBehind { get; private init; }
+
     /// <summary>Header that says what to do at a site that is behind the session.</summary>
     public const string WhenBehindHeader = "When-Behind";
-
-    /// <summary>What to do there.</summary>
-    public WhenBehind WhenBehind { get; init; }
 
     /// <summary>Header that names the caller's preferred site.</summary>
     public const string PreferSiteHeader = "Prefer-Site";
@@ -43,13 +58,15 @@ internal sealed record CallHeaders(
 
     /// <summary>Reads the headers.</summary>
     /// <exception cref="InvalidRequestException">A header is invalid.</exception>
-    public static CallHeaders Read(IHeaderDictionary headers, KnownSites sites, CancellationToken aborted) => new(
-        Single(headers, PreferSiteHeader) is { } site ? sites.Read(PreferSiteHeader, site) : default,
-        ReadOperation(Single(headers, IdempotencyKeyHeader)),
-        ReadStaleness(Single(headers, MaxStalenessHeader)),
-        ReadFlag(Single(headers, AllowDuplicateHeader)),
-        aborted)
-    { WhenBehind = ReadWhenBehind(Single(headers, WhenBehindHeader)) };
+    internal static CallHeaders Read(IHeaderDictionary headers, KnownSites sites, CancellationToken aborted) => new()
+    {
+        PreferSite = Single(headers, PreferSiteHeader) is { } site ? sites.Read(PreferSiteHeader, site) : default,
+        Operation = ReadOperation(Single(headers, IdempotencyKeyHeader)),
+        MaxStaleness = ReadStaleness(Single(headers, MaxStalenessHeader)),
+        AllowDuplicate = ReadFlag(Single(headers, AllowDuplicateHeader)),
+        WhenBehind = ReadWhenBehind(Single(headers, WhenBehindHeader)),
+        Aborted = aborted,
+    };
 
     private static string? Single(IHeaderDictionary headers, string name)
     {
@@ -95,7 +112,7 @@ internal sealed record CallHeaders(
 }
 
 /// <summary>The headers of every response of the public listener, errors included.</summary>
-internal static class ContractHeaders
+public static class ContractHeaders
 {
     /// <summary>Header with the site that executed the call.</summary>
     public const string Site = "Site";
@@ -114,7 +131,7 @@ internal static class ContractHeaders
     /// <param name="home">The gateway's own site.</param>
     /// <param name="key">Signs sessions.</param>
     /// <param name="cookie">Name of a cookie that carries the session for browsers; empty for none.</param>
-    public static IApplicationBuilder UseContractHeaders(
+    internal static IApplicationBuilder UseContractHeaders(
         this IApplicationBuilder app, SiteId home, SessionToken.SessionKey key, string cookie) => app.Use((context, next) =>
     {
         var presented = context.Request.Headers[Session] is [{ } token]
@@ -159,6 +176,9 @@ internal sealed class RouteNote(SiteId home, SessionToken session)
 
     /// <summary>Notes that a write was taken by a site, or may have been.</summary>
     public void Pinned(WritePin pin) => Session = Session.With(pin);
+
+    /// <summary>Notes that a write will not be retried.</summary>
+    public void Unpinned(ulong write) => Session = Session.Without(write);
 
     /// <summary>How stale the response may be relative to the session; null if it is not.</summary>
     public TimeSpan? Behind { get; private set; }

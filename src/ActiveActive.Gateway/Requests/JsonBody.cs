@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
@@ -11,13 +12,13 @@ namespace ActiveActive.Gateway.Requests;
 /// </summary>
 /// <remarks><see cref="JsonSerializerOptions.Strict"/> also refuses duplicate and unknown members, but only with a message for programmers.
 /// Callers are promised the field, its legal range, and the name they probably meant.</remarks>
-internal static class JsonBody
+public static class JsonBody
 {
     /// <summary>Largest body in bytes, unless an endpoint overrides it.</summary>
     public const int MaxBytes = 64 * 1024;
 
     /// <summary>Field named when the body as a whole is at fault.</summary>
-    public const string Field = "body";
+    internal const string Field = "body";
 
     private const int MaxDepth = 8;
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = MaxDepth };
@@ -44,7 +45,7 @@ internal static class JsonBody
     }
 
     /// <summary>Name of a kind of JSON value.</summary>
-    public static string Describe(JsonValueKind kind) => kind switch
+    internal static string Describe(JsonValueKind kind) => kind switch
     {
         JsonValueKind.True or JsonValueKind.False => "boolean",
         _ => kind.ToString().ToLowerInvariant(),
@@ -97,7 +98,8 @@ internal static class JsonBody
 }
 
 /// <summary>The members of one flat JSON object, each taken at most once. Names are compared ordinally.</summary>
-internal sealed class JsonFields
+[SuppressMessage("Naming", "CA1720", Justification = "The methods are named after the types of JSON.")]
+public sealed class JsonFields
 {
     private readonly Dictionary<string, JsonElement> _members = new(StringComparer.Ordinal);
 
@@ -105,7 +107,7 @@ internal sealed class JsonFields
     private List<string>? _absent;
 
     /// <exception cref="InvalidRequestException">Two members have the same name, or a name is not valid text.</exception>
-    public JsonFields(JsonElement value)
+    internal JsonFields(JsonElement value)
     {
         foreach (var member in value.EnumerateObject())
         {
@@ -118,7 +120,7 @@ internal sealed class JsonFields
     public bool Has(string name) => _members.ContainsKey(name) || Absent(name);
 
     /// <summary>A hint if an untaken member looks like a misspelling of one of these; empty if none is close.</summary>
-    public string Misspelt(params string[] wanted) => _members.Keys.Where(name => Shown(name) == name && name.Length > 2)
+    internal string Misspelt(params string[] wanted) => _members.Keys.Where(name => Shown(name) == name && name.Length > 2)
         .Select(name => NearestName.Find(name, wanted) is { } meant ? $" Did you mean {meant} instead of '{name}'?" : null)
         .FirstOrDefault(question => question is not null) ?? "";
 
@@ -132,6 +134,7 @@ internal sealed class JsonFields
 
     /// <summary>Takes a key.</summary>
     /// <exception cref="InvalidRequestException">It is missing or not a legal key.</exception>
+    /// <remarks>A key is 1 to 200 bytes of UTF-8, not all of them spaces, without control characters.</remarks>
     public string Key(string name) => KeyRules.Check(name, String(name));
 
     /// <summary>Takes an integer.</summary>
@@ -147,7 +150,7 @@ internal sealed class JsonFields
 
     /// <summary>Takes an integer or an explicit null.</summary>
     /// <exception cref="InvalidRequestException">It is missing, something else, or out of range.</exception>
-    public long? IntegerOrNull(string name, long least, long most)
+    internal long? IntegerOrNull(string name, long least, long most)
     {
         if (!_members.TryGetValue(name, out var member) || member.ValueKind != JsonValueKind.Null) return Integer(name, least, most);
         _members.Remove(name);
@@ -156,7 +159,7 @@ internal sealed class JsonFields
 
     /// <summary>Takes a finite number; null when it is missing or null.</summary>
     /// <exception cref="InvalidRequestException">It is something else, or out of range.</exception>
-    public double? OptionalNumber(string name, double least, double most)
+    internal double? OptionalNumber(string name, double least, double most)
     {
         if (!Has(name)) return null;
         if (_members[name].ValueKind == JsonValueKind.Null)
@@ -173,11 +176,11 @@ internal sealed class JsonFields
 
     /// <summary>Takes a member of any kind; null when it is missing.</summary>
     /// <exception cref="InvalidRequestException">A string or name within it is not well-formed Unicode.</exception>
-    public JsonElement? Any(string name) => Has(name) && _members.Remove(name, out var value) ? WellFormed(name, value) : null;
+    internal JsonElement? Any(string name) => Has(name) && _members.Remove(name, out var value) ? WellFormed(name, value) : null;
 
     /// <summary>Returns the value if every string and name in it can be read.</summary>
     /// <exception cref="InvalidRequestException">One is not well-formed Unicode.</exception>
-    public static JsonElement WellFormed(string field, JsonElement value)
+    internal static JsonElement WellFormed(string field, JsonElement value)
     {
         switch (value.ValueKind)
         {
@@ -201,7 +204,7 @@ internal sealed class JsonFields
     }
 
     /// <exception cref="InvalidRequestException">A member was not taken.</exception>
-    public void RequireNothingElse()
+    internal void RequireNothingElse()
     {
         foreach (var name in _members.Keys)
             throw new InvalidRequestException(Shown(name), $"unknown member.{NearestName.Ask(name, _absent ?? [])}");
@@ -237,7 +240,7 @@ internal sealed class JsonFields
     }
 
     /// <summary>A caller-supplied name is echoed only in bounded form.</summary>
-    public static string Shown(string name) => name.Length is > 0 and <= 64 && !name.Any(char.IsControl) ? name : JsonBody.Field;
+    internal static string Shown(string name) => name.Length is > 0 and <= 64 && !name.Any(char.IsControl) ? name : JsonBody.Field;
 }
 
 /// <summary>What a key (SKU, cart, order, reservation) may be: 1 to <see cref="KeyText.MaxBytes"/> bytes of UTF-8, not all of them

@@ -60,9 +60,9 @@ internal static class RequestLine
 /// malformed escapes through, so <c>a%2Fb</c> and <c>a%252Fb</c> would be one key and <c>%zz</c> a legal one. Here each segment of the raw
 /// request target is decoded strictly, and matched in a form in which only <c>/</c> and <c>%</c> are escaped.
 /// </summary>
-internal static class PathKeys
+public static class PathKeys
 {
-    /// <summary>The key behind a route value.</summary>
+    /// <summary>The key behind a route value: 1 to 200 bytes of UTF-8, not all of them spaces, without control characters.</summary>
     /// <param name="field">Name of the path parameter.</param>
     /// <param name="value">The route value as matched.</param>
     /// <exception cref="InvalidRequestException">Not a legal key.</exception>

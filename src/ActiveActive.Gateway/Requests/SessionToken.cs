@@ -9,9 +9,9 @@ using ActiveActive.Traffic;
 namespace ActiveActive.Gateway.Requests;
 
 /// <summary>
-/// The token of the header <c>Session</c>: <c>1.</c>, the session's random id (128 bits, base64url), <c>.p</c> with the newest replicated
-/// writes of the session that carried an <c>Idempotency-Key</c>, each with the site that took it, <c>.m</c> with its last write time at
-/// each site (<see cref="SessionMarks"/>), and <c>.s</c> with a signature. Opaque to callers.
+/// The token of the header <c>Session</c>: <c>1.</c>, the session's random id (128 bits, base64url), <c>.p</c> with the newest
+/// writes of the session that may be retried (<see cref="Routing.PinnedWrites"/>), each with the site that took it, <c>.m</c> with its last
+/// write time at each site (<see cref="SessionMarks"/>), and <c>.s</c> with a signature. Opaque to callers.
 /// </summary>
 /// <remarks>
 /// <para>The token holds all the state: any gateway, even a restarted one or the other site's, sends a retry where the first attempt went,
@@ -65,6 +65,9 @@ internal sealed record SessionToken
 
     /// <summary>The token that remembers a write and its site.</summary>
     public SessionToken With(WritePin pin) => this with { Pins = [pin, .. Pins.Where(p => p.Write != pin.Write).Take(MaxPins - 1)] };
+
+    /// <summary>The token that has forgotten a write.</summary>
+    public SessionToken Without(ulong write) => this with { Pins = Pins.RemoveAll(p => p.Write == write) };
 
     /// <summary>The token as it is sent.</summary>
     public override string ToString()
@@ -206,8 +209,10 @@ internal readonly record struct WritePin(ulong Write, SiteId Site)
     public int Length => sizeof(ulong) + 1 + Site.Value.Length;
 
     /// <summary>Identifies a write by what a retry repeats: method, path and key. Two writes collide with probability 2^-64.</summary>
-    public static ulong DigestOf(string method, PathString path, OperationId key) =>
-        BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{method} {path.Value}\n{key.Value}")));
+    public static ulong DigestOf(string method, PathString path, OperationId key) => DigestOf($"{method} {path.Value}\n{key.Value}");
+
+    /// <summary>Identifies a write by any text.</summary>
+    public static ulong DigestOf(string text) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
     /// <summary>Appends the encoding and returns its length.</summary>
     public int WriteTo(Span<byte> to)

@@ -21,13 +21,6 @@ internal static class CallRouting
         return group;
     }
 
-    /// <summary>
-    /// Marks the call as idempotent through the ids it carries, so after a lost response it may be retried in the same site without an
-    /// <c>Idempotency-Key</c>.
-    /// </summary>
-    public static RouteHandlerBuilder IdempotentById(this RouteHandlerBuilder endpoint) =>
-        endpoint.WithMetadata(new IdempotentByIdMetadata());
-
     /// <summary>Pins the call to the gateway's own site: what it finds there exists nowhere else.</summary>
     public static RouteHandlerBuilder AtHome(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(new AtHomeMetadata());
 
@@ -40,11 +33,11 @@ internal static class CallRouting
         var note = context.Features.GetRequiredFeature<RouteNote>();
         var meter = context.RequestServices.GetRequiredService<CallMeter>();
         var time = context.RequestServices.GetRequiredService<TimeProvider>();
-        var idempotent = !call.Operation.IsNone || context.GetEndpoint()?.Metadata.GetMetadata<IdempotentByIdMetadata>() is not null;
-
-        var write = ReplicatedWrites.WriteOf(context, call);
-        var pin = context.GetEndpoint()?.Metadata.GetMetadata<AtHomeMetadata>() is null
-            ? ReplicatedWrites.PinOf(write, call, note.Session, sites) : sites.Home;
+        var marks = context.GetEndpoint()?.Metadata ?? EndpointMetadataCollection.Empty;
+        var isRead = HttpMethods.IsGet(context.Request.Method);
+        var idempotent = marks.GetMetadata<IdempotentByIdMetadata>() is not null || (isRead && !call.Operation.IsNone);
+        var pin = marks.GetMetadata<AtHomeMetadata>() is null ? default : sites.Home;
+        var writes = isRead ? null : new PinnedWrites(context, call, note.Session, sites, marks.GetMetadata<UnpinnedMetadata>() is null);
 
         if (context.Features.Get<IHttpAuthenticationFeature>()?.User?.Subject() is { } subject) CallerContext.Subject = subject;
         var begun = time.GetTimestamp();
@@ -54,29 +47,25 @@ internal static class CallRouting
             PreferSite = call.PreferSite, Pin = pin, Idempotent = idempotent, Caller = new HttpCaller(context),
             MaxStaleness = call.MaxStaleness, AskedAt = begun,
         });
-        var failed = false;
-        var mayBeApplied = true;
+        scope.Writes = writes;
+        var (failed, isAnswered) = (false, true);
         try
         {
             return await next(invocation);
         }
-        catch (SiteUnavailableException error) when (write is not null && !pin.IsNone)
-        {
-            (failed, mayBeApplied) = (true, false);
-            throw ReplicatedWrites.NotTaken(pin, error);
-        }
         catch (Exception error)
         {
-            mayBeApplied = error is not ActiveActiveException { Outcome: CallOutcome.NotApplied };
-            failed = mayBeApplied || error is SiteUnavailableException;
+            isAnswered = false;
+            failed = error is SiteUnavailableException or not ActiveActiveException { Outcome: CallOutcome.NotApplied };
             throw;
         }
         finally
         {
+            // Also if all calls were made in scopes of the route's own.
+            note.Seen(session.Marks, session.Behind);
+            writes?.Remember(note, isAnswered);
             if (!scope.Site.IsNone)
             {
-                note.Seen(session.Marks, session.Behind);
-                if (write is { } digest && mayBeApplied) note.Pinned(new WritePin(digest, scope.Site));
                 note.Executed(scope.Site, RouteReasons.Text(scope.Reason));
                 if (!context.RequestAborted.IsCancellationRequested)
                     meter.Record(scope.Site, scope.Attempts > 1 ? null : time.GetElapsedTime(begun), failed);
@@ -86,45 +75,9 @@ internal static class CallRouting
 
     private sealed class AtHomeMetadata;
 
-    private sealed class IdempotentByIdMetadata;
-}
+    internal sealed class IdempotentByIdMetadata;
 
-/// <summary>
-/// Pins retries of a replicated write to the site that first took it. Each site deduplicates such writes separately, so the same
-/// <c>Idempotency-Key</c> at two sites would count twice once they replicate.
-/// </summary>
-/// <remarks>
-/// A pure function of the request: the site is named by the session's token, which remembers the newest keyed writes, or by the caller, who
-/// sends <c>Prefer-Site</c> and <c>Allow-Duplicate: false</c> from the first attempt on. Nothing is kept in the gateway.
-/// </remarks>
-internal static class ReplicatedWrites
-{
-    /// <summary>Marks the endpoint as making one replicated write.</summary>
-    public static RouteHandlerBuilder Replicated(this RouteHandlerBuilder endpoint) => endpoint.WithMetadata(new Metadata());
-
-    /// <summary>Digest of the request's write; null if it is not one, or has no key.</summary>
-    public static ulong? WriteOf(HttpContext context, CallHeaders call) =>
-        call.Operation.IsNone || context.GetEndpoint()?.Metadata.GetMetadata<Metadata>() is null
-            ? null
-            : WritePin.DigestOf(context.Request.Method, context.Request.Path, call.Operation);
-
-    /// <summary>The only site the write may go to; the default value when any may take it.</summary>
-    public static SiteId PinOf(ulong? write, CallHeaders call, SessionToken session, KnownSites sites)
-    {
-        if (write is not { } digest || call.AllowDuplicate == true) return default;
-        var first = session.SiteOf(digest);
-        if (!first.IsNone && sites.Contains(first)) return first;
-        return call.AllowDuplicate == false ? call.PreferSite : default;
-    }
-
-    /// <summary>
-    /// The error when the pinned site does not take the write: this attempt was not applied, an earlier one may have been.
-    /// </summary>
-    public static OutcomeUnknownException NotTaken(SiteId pin, SiteUnavailableException error) => new(
-        $"the write is pinned to site '{pin}', which may have applied an earlier attempt and is unavailable now: {error.Message} "
-        + $"Retry when the site is back, or send {CallHeaders.AllowDuplicateHeader}: true to apply it elsewhere, possibly twice.");
-
-    private sealed class Metadata;
+    internal sealed class UnpinnedMetadata;
 }
 
 /// <summary>The sites of this installation and which of them is the gateway's own. Immutable.</summary>

@@ -8,7 +8,7 @@ using Shop.Contracts;
 
 namespace ActiveActive.Gateway.Testing;
 
-/// <summary>The registers and counters for black-box tests: served only when <c>Testing:Enabled</c> is set.</summary>
+/// <summary>The registers and counters for black-box tests: public only when <c>Testing:Enabled</c> is set.</summary>
 internal static class TestEndpoints
 {
     public static void MapTesting(this IEndpointRouteBuilder endpoints)
@@ -19,11 +19,11 @@ internal static class TestEndpoints
             .Produces<ReplicatedSet>();
         test.MapPost("/set/{key}", ChangeSet).WithName("ChangeTestSet")
             .WithSummary("Adds one element, or removes the additions of one that the site has seen")
-            .Accepts<SetChange>("application/json").Produces<ReplicatedSet>().Replicated();
+            .Accepts<SetChange>("application/json").Produces<ReplicatedSet>();
         test.MapGet("/counter/{key}", GetCounter).WithName("GetTestCounter").WithSummary("A replicated counter; an unknown one is 0")
             .Produces<ReplicatedCounter>();
         test.MapPost("/counter/{key}", ChangeCounter).WithName("ChangeTestCounter").WithSummary("Adds to the counter")
-            .Accepts<CounterChange>("application/json").Produces<ReplicatedCounter>().Replicated();
+            .Accepts<CounterChange>("application/json").Produces<ReplicatedCounter>();
 
         var strong = endpoints.MapGroup("/test/strong/{key}").RouteCalls().WithTags("Testing");
         strong.Shed();
@@ -39,7 +39,7 @@ internal static class TestEndpoints
         transaction.Shed();
         transaction.MapPost("", TransactionEndpoint.Run).WithName("RunTestTransaction")
             .WithSummary("Reads, writes and adds to several registers in one transaction")
-            .Accepts<RegisterTransaction>("application/json").Produces<RegisterValues>();
+            .Accepts<RegisterTransaction>("application/json").Produces<RegisterValues>().RetryInAnySite();
 
         var plain = endpoints.MapGroup("/test/plain/{key}").RouteCalls().WithTags("Testing");
         plain.Shed();

@@ -75,6 +75,18 @@ internal static class ProblemMap
     };
 
     /// <summary>
+    /// The problem of a request whose other calls may have been applied. A 429 or 503 becomes a 504, because callers and proxies repeat
+    /// those without reading the body.
+    /// </summary>
+    public static Problem AfterWrites(Problem problem)
+    {
+        if (problem.Outcome != Text(CallOutcome.NotApplied)) return problem;
+        var detail = $"{problem.Detail} That concerns one step only: other calls of this request may have been applied.".TrimStart();
+        return problem.Status is 429 or 503
+            ? Of(ErrorSlugs.OutcomeUnknown, detail) : problem with { Detail = detail, Outcome = Text(CallOutcome.Unknown) };
+    }
+
+    /// <summary>
     /// Advice for a failure that the contract does not know. Its own message goes only to the log: it may contain anything.
     /// </summary>
     private static string Remedy(Exception error) => error switch

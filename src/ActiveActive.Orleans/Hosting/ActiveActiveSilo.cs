@@ -30,6 +30,7 @@ public static class ActiveActiveSilo
         builder.AddSilo(settings, TimeProvider.System);
         // Several silos of a site may share a machine, so they get no default address.
         OwnAddresses.Keep(builder, otherwise: memory is null ? null : "http://localhost:5000");
+        builder.Services.AddSingleton<IOutgoingGrainCallFilter, RouteCallFilter>();
         builder.Extend(configure);
         // An in-process site needs no shared membership table, and must not join other silos.
         if (memory is not null) builder.Services.AddSingleton<IMembershipTable>(memory.Members);
@@ -39,7 +40,8 @@ public static class ActiveActiveSilo
 
     /// <summary>
     /// Turns failed grain calls into problem documents (RFC 9457). <c>type</c> identifies the failure, and <c>outcome</c> says whether the
-    /// call took effect: <c>not-applied</c>, <c>unknown</c> or <c>applied</c>.
+    /// request took effect: <c>not-applied</c>, <c>unknown</c> or <c>applied</c>. After a call that is not <c>[ReadOnly]</c> has succeeded,
+    /// it is never <c>not-applied</c>.
     /// </summary>
     /// <param name="app">The application.</param>
     public static WebApplication MapActiveActive(this WebApplication app)
@@ -47,6 +49,8 @@ public static class ActiveActiveSilo
         ArgumentNullException.ThrowIfNull(app);
         app.Use(next => async context =>
         {
+            var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
+            var writes = isRead ? null : RouteCallFilter.Begin();
             try
             {
                 await next(context);
@@ -54,8 +58,8 @@ public static class ActiveActiveSilo
             catch (Exception thrown) when (!context.Response.HasStarted
                 && TransactionFailures.Translate(thrown) is ActiveActiveException error)
             {
-                var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-                await ProblemMap.From(error, isRead).WriteAsync(context);
+                var problem = ProblemMap.From(error, isRead);
+                await (writes?.Complete(problem) ?? problem).WriteAsync(context);
             }
         });
         return app;

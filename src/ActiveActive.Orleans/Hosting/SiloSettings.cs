@@ -42,7 +42,7 @@ public sealed record SiloSettings(
     internal bool HasOtherSites => Peers.Count > 0 || (Replication.Enabled && Replication.Hubs.Count > 1);
 
     /// <summary>The stream providers for the application's events, the local site's first.</summary>
-    internal IReadOnlyList<string> StreamProviders => Streams.Hub.Length == 0 ? [] :
+    public IReadOnlyList<string> StreamProviders => Streams.Hub.Length == 0 ? [] :
         [.. Replication.Hubs.Keys.OrderBy(site => site != Site.Value).ThenBy(site => site, StringComparer.Ordinal)
             .Select(StreamsHosting.NameOf)];
 

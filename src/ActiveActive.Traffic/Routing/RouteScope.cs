@@ -1,3 +1,6 @@
+using Orleans.Runtime;
+using Orleans.Serialization.Invocation;
+
 namespace ActiveActive.Traffic;
 
 /// <summary>
@@ -15,6 +18,7 @@ public sealed class RouteScope : IDisposable
     {
         Wish = wish;
         _outer = outer;
+        Writes = outer?.Writes;
     }
 
     /// <summary>The scope's preferences.</summary>
@@ -28,6 +32,9 @@ public sealed class RouteScope : IDisposable
 
     /// <summary>How many times the last call was sent; 0 when it could not be sent at all.</summary>
     public int Attempts { get; private set; }
+
+    /// <summary>Sees every call that may write. Nested scopes keep it: they are part of the same request.</summary>
+    internal IWriteRouting? Writes { get; set; }
 
     internal static RouteScope? Current => Ambient.Value;
 
@@ -81,8 +88,19 @@ public readonly record struct RouteWish
     /// The call does not depend on how fresh its site is, e.g. because it removes what was observed there. It is routed as if there were no
     /// session, but the session still records it.
     /// </summary>
-    internal bool NeedsNothing { get; init; }
+    public bool IgnoresSession { get; init; }
 
     /// <summary>The caller, for policy rules; if null, only rules without caller conditions apply.</summary>
     public ICaller? Caller { get; init; }
+}
+
+/// <summary>Routes the calls of one request that may write. Called concurrently.</summary>
+internal interface IWriteRouting
+{
+    /// <summary>Makes a call.</summary>
+    /// <param name="grain">The called grain.</param>
+    /// <param name="request">The call.</param>
+    /// <param name="isStrong">Whether the grain has strong state.</param>
+    /// <param name="send">Sends it as the current <see cref="RouteScope"/> asks.</param>
+    ValueTask<T?> InvokeAsync<T>(GrainId grain, IInvokable request, bool isStrong, Func<ValueTask<T?>> send);
 }

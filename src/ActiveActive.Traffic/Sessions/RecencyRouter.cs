@@ -19,8 +19,18 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
 
     private readonly SettledSites _settled = new(clusters, time);
 
-    /// <summary>Makes a call. One without a session or a bound goes straight to the router, and so does an enumeration.</summary>
+    /// <summary>Makes a call.</summary>
     public ValueTask<T?> InvokeAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions) =>
+        (methodOptions & InvokeMethodOptions.ReadOnly) == 0 && reference is not IAsyncEnumerableGrainExtension
+        && RouteScope.Current?.Writes is { } writes
+            ? WriteAsync<T>(writes, reference, request, methodOptions) : RouteAsync<T>(reference, request, methodOptions);
+
+    /// <remarks>A method of its own, so that other calls do not allocate its closure.</remarks>
+    private ValueTask<T?> WriteAsync<T>(IWriteRouting writes, GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        writes.InvokeAsync(reference.GrainId, request, router.IsStrong(reference), () => RouteAsync<T>(reference, request, options));
+
+    /// <summary>A call without a session or a bound goes straight to the router, and so does an enumeration.</summary>
+    private ValueTask<T?> RouteAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions) =>
         reference is IAsyncEnumerableGrainExtension ? router.InvokeAsync<T>(reference, request, methodOptions, session: -1)
         : SessionScope.Current is { } session ? InvokeInSessionAsync<T>(session, reference, request, methodOptions)
         : IsBounded(methodOptions) ? InvokeBoundedAsync<T>(reference, request, methodOptions, session: -1)
@@ -36,7 +46,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         var (outer, isWrite) = (RouteScope.Current, (methodOptions & InvokeMethodOptions.ReadOnly) == 0);
         var wish = outer?.Wish ?? default;
         // Strong state has one owner, which is never stale.
-        var lacksNothing = wish.NeedsNothing || router.IsStrong(reference);
+        var lacksNothing = wish.IgnoresSession || router.IsStrong(reference);
         var site = lacksNothing || session.Marks.IsEmpty ? -1 : await ChooseAsync(session, reference, isWrite, wish).ConfigureAwait(false);
         // Read before sending: a write that arrives meanwhile may not be in the answer.
         var known = _settled.Read();

@@ -1,7 +1,6 @@
 using System.Text;
+using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Shop;
-using ActiveActive.Gateway.Testing;
-using ActiveActive.Operations;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using Shop.Contracts;
@@ -76,7 +75,7 @@ internal sealed class ContractDocumentTransformer : IOpenApiDocumentTransformer
         Required = new HashSet<string> { "type", "title", "status", "outcome" },
         Properties = new Dictionary<string, IOpenApiSchema>
         {
-            ["type"] = Text("Stable identifier of the problem type.", [.. ProblemMap.All.Select(k => k.Slug)]),
+            ["type"] = Text("Stable identifier of the problem type.", [.. GatewayProblems.Types.Select(k => k.Slug)]),
             ["title"] = Text("Short summary of the problem type."),
             ["status"] = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32", Description = "HTTP status." },
             ["detail"] = Text("Human-readable explanation of this occurrence."),
@@ -100,12 +99,15 @@ internal sealed class ContractSchemaTransformer : IOpenApiSchemaTransformer
 {
     private static readonly Type[] Bodies =
         [typeof(ProductDetails), typeof(CartLine), typeof(StockQuantity), typeof(ReservationRequest), typeof(OrderRequest),
-            typeof(CreditAmount), typeof(TransferRequest),
-            typeof(SetChange), typeof(CounterChange), typeof(RegisterValue), typeof(RegisterChange)];
+            typeof(CreditAmount), typeof(TransferRequest)];
+
+    /// <summary>Those of the library's <c>/test</c> routes, by the names of their schemas.</summary>
+    private static readonly string[] TestBodies = ["SetChange", "CounterChange", "RegisterValue", "RegisterChange"];
 
     public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
-        if (context.JsonPropertyInfo is not null || !Bodies.Contains(context.JsonTypeInfo.Type)) return Task.CompletedTask;
+        var type = context.JsonTypeInfo.Type;
+        if (context.JsonPropertyInfo is not null || !(Bodies.Contains(type) || TestBodies.Contains(type.Name))) return Task.CompletedTask;
         schema.AdditionalPropertiesAllowed = false;
         foreach (var (name, property) in schema.Properties ?? new Dictionary<string, IOpenApiSchema>())
         {

@@ -1,5 +1,6 @@
+using ActiveActive.Gateway.Callers;
+using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Operations;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using Shop.Contracts;
@@ -64,7 +65,7 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
             "Identifies the change: the same key with the same body takes effect once "
             + "within a site, for 24 h.", Text(OperationId.MaxBytes));
         Add(CallHeaders.AllowDuplicateHeader,
-            "For replicated state with an Idempotency-Key. true: any site may take the write, and a retry may count twice. "
+            "For replicated state. true: any site may take the write, and a retry may count twice. "
             + "false: only the site of Prefer-Site takes it. Omitted: a retry goes to the site that Session remembers for it.",
             new OpenApiSchema { Type = JsonSchemaType.Boolean });
 
@@ -77,7 +78,7 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
     private static void AddScopes(OpenApiOperation operation, OpenApiOperationTransformerContext context)
     {
         const string Scheme = "bearer";
-        var needed = context.Description.ActionDescriptor.EndpointMetadata.OfType<ActiveActiveScopes.NeededScopes>().FirstOrDefault();
+        var needed = context.Description.ActionDescriptor.EndpointMetadata.OfType<CallerScopes>().FirstOrDefault();
         if (needed is null) return;
         context.Document!.AddComponent<IOpenApiSecurityScheme>(
             Scheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = Scheme });
@@ -93,13 +94,13 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
         if (MayBeMissing(operation.OperationId)) slugs = slugs.Append(ErrorSlugs.NotFound);
         if (operation.Security is { Count: > 0 }) slugs = slugs.Concat([ErrorSlugs.Unauthorized, ErrorSlugs.Forbidden]);
         operation.Responses ??= [];
-        foreach (var kinds in ProblemMap.All.Where(k => slugs.Contains(k.Slug)).GroupBy(k => k.Status))
+        foreach (var kinds in GatewayProblems.Types.Where(k => slugs.Contains(k.Slug)).GroupBy(k => k.Status))
         {
             var schema = new OpenApiSchemaReference(ContractDocumentTransformer.ProblemSchema, context.Document);
             operation.Responses[$"{kinds.Key}"] = new OpenApiResponse
             {
                 Description = string.Join("; ", kinds.Select(k => $"{k.Title} (`{k.Slug}`)")),
-                Content = new Dictionary<string, OpenApiMediaType> { [Problem.MediaType] = new() { Schema = schema } },
+                Content = new Dictionary<string, OpenApiMediaType> { [GatewayProblems.MediaType] = new() { Schema = schema } },
             };
         }
     }

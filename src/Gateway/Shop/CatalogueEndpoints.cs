@@ -1,6 +1,6 @@
+using System.Globalization;
+using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Gateway.Routing;
-using ActiveActive.Operations;
 using ActiveActive.Traffic;
 using Shop.Contracts;
 
@@ -23,26 +23,29 @@ internal static class CatalogueEndpoints
         products.MapGet("/{sku}", Get).WithName("GetProduct").WithSummary("One product").Produces<Product>();
         var staff = access.Staff(products);
         staff.MapPut("/{sku}", Put).WithName("PutProduct").WithSummary("Creates the product or replaces its details")
-            .Accepts<ProductDetails>("application/json").Produces<Product>().Replicated();
+            .Accepts<ProductDetails>("application/json").Produces<Product>();
         staff.MapDelete("/{sku}", Remove).WithName("RemoveProduct").WithSummary("Removes the product from the catalogue, in both sites")
             .WithDescription(
                 "Its stock, views and cart lines remain; orders for it are rejected. A concurrent change in another site "
                 + "keeps the product.")
-            .Produces<RemovedProduct>().Replicated();
+            .Produces<RemovedProduct>();
         shop.MapGet("/bestsellers", GetBestSellers).WithTags("Catalogue").WithName("GetBestSellers")
             .WithSummary("Today's (UTC) ten best-selling products, across all sites").Produces<BestSellers>();
         products.MapGet("/{sku}/views", GetViews).WithName("GetViews").WithSummary("How often the product was viewed")
             .Produces<ProductViews>();
-        products.MapPost("/{sku}/views", AddView).WithName("AddView").WithSummary("Counts one view; takes no body").Produces<ProductViews>()
-            .Replicated();
+        products.MapPost("/{sku}/views", AddView).WithName("AddView").WithSummary("Counts one view; takes no body")
+            .Produces<ProductViews>();
     }
 
     private static async Task<IResult> List(string? limit, string? after, CallHeaders call, IMultiClusterClient grains)
     {
-        var size = limit is null ? PageSize : QueryValues.Integer(nameof(limit), limit, 1, PageSize);
-        var from = after is null ? null : KeyRules.Check(nameof(after), after);
+        var size = PageSize;
+        if (limit is not null
+            && !(int.TryParse(limit, NumberStyles.None, CultureInfo.InvariantCulture, out size) && size is >= 1 and <= PageSize))
+            throw new InvalidRequestException(nameof(limit), $"limit must be an integer from 1 to {PageSize}.");
+        if (after is not null) KeyText.Check(nameof(after), string.IsNullOrWhiteSpace(after) ? null : after);
         var listed = await grains.GetGrain<ICatalogueGrain>(ICatalogueGrain.Key).List(call.Aborted);
-        var page = listed.SkipWhile(sku => from is not null && string.CompareOrdinal(sku, from) <= 0).Take(size + 1).ToArray();
+        var page = listed.SkipWhile(sku => after is not null && string.CompareOrdinal(sku, after) <= 0).Take(size + 1).ToArray();
         var shown = page.AsMemory(0, Math.Min(size, page.Length));
         var products = new Product?[shown.Length];
         await Parallel.ForAsync(
@@ -57,7 +60,7 @@ internal static class CatalogueEndpoints
         var key = PathKeys.Read(nameof(sku), sku);
         return await grains.GetGrain<IProductGrain>(key).Get(call.Aborted) is { } product
             ? Results.Ok(product)
-            : ProblemMap.Of(ErrorSlugs.NotFound, $"There is no product '{key}'.").ToResult();
+            : GatewayProblems.Result(ErrorSlugs.NotFound, $"There is no product '{key}'.");
     }
 
     private static async Task<IResult> Put(string sku, HttpRequest request, CallHeaders call, IMultiClusterClient grains)

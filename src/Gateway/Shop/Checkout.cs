@@ -1,5 +1,4 @@
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Gateway.Routing;
 using ActiveActive.Traffic;
 using Shop.Contracts;
 
@@ -10,7 +9,7 @@ namespace ActiveActive.Gateway.Shop;
 /// other site. Before responding, it removes the ordered items from the caller's copy of the cart, so the caller sees them gone; the order
 /// does the same at its own site. A singleton.
 /// </summary>
-internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites sites, ILogger<Checkout> logger)
+internal sealed partial class Checkout(IMultiClusterClient grains, ILogger<Checkout> logger)
 {
     public async Task<PlaceOrderResult> PlaceAsync(OrderRequest wanted, CallHeaders call)
     {
@@ -44,7 +43,7 @@ internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites si
         var here = grains.GetGrain<IProductGrain>(sku);
         if (await here.Get(call.Aborted) is { } known) return (known, false);
         if (await IsRemovedAsync(here, call)) return (null, true);
-        foreach (var site in sites.All)
+        foreach (var site in grains.Traffic.Sites.Select(known => known.Site))
         {
             using var scope = RouteScope.Begin(new RouteWish { PreferSite = site, Idempotent = true });
             var there = grains.GetGrain<IProductGrain>(sku);
@@ -73,7 +72,7 @@ internal sealed partial class Checkout(IMultiClusterClient grains, KnownSites si
     /// </remarks>
     private async Task EmptyAsync(OrderRequest wanted, string observation, SiteId seenAt, CallHeaders call)
     {
-        using var scope = RouteScope.Begin(new RouteWish { PreferSite = seenAt, Idempotent = true, NeedsNothing = true });
+        using var scope = RouteScope.Begin(new RouteWish { PreferSite = seenAt, Idempotent = true, IgnoresSession = true });
         try
         {
             await grains.GetGrain<ICartGrain>(wanted.Cart).RemoveObserved(

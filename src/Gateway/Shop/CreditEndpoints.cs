@@ -1,7 +1,6 @@
 using System.Security.Claims;
+using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Gateway.Routing;
-using ActiveActive.Operations;
 using ActiveActive.Traffic;
 using Shop.Contracts;
 
@@ -14,7 +13,7 @@ internal static class CreditEndpoints
     private const int TransferGrains = 32;
 
     private static readonly IResult NotYourCredit =
-        ProblemMap.Of(ErrorSlugs.Forbidden, "Customers may only use the credit whose id is their token's subject.").ToResult();
+        GatewayProblems.Result(ErrorSlugs.Forbidden, "Customers may only use the credit whose id is their token's subject.");
 
     public static void MapCredit(this RouteGroupBuilder shop, ShopAccess access)
     {
@@ -26,9 +25,11 @@ internal static class CreditEndpoints
         customers.MapPost("/transfers", Transfer).WithName("TransferCredit")
             .WithSummary("Atomically moves credit between two customers; idempotent by transfer id")
             .IdempotentById().Accepts<TransferRequest>("application/json").Produces<CreditTransfer>(StatusCodes.Status201Created)
-            .Produces<CreditTransfer>();
+            .Produces<CreditTransfer>().RetryInAnySite();
         customers.MapGet("/transfers/{transferId}", Settle).WithName("GetTransfer").WithSummary("A transfer from the last 24 hours")
-            .WithDescription("For staff, a 404 is final: no attempt in progress takes effect. Customers retry to be sure.")
+            .WithDescription(
+                "Senders may use the same id; `from` says whose is meant. For staff, a 404 is final: no attempt in progress takes "
+                + "effect. That covers a customer's own attempts only with `from`. Customers retry to be sure.")
             .IdempotentById().Produces<CreditTransfer>();
     }
 
@@ -38,7 +39,7 @@ internal static class CreditEndpoints
         var key = PathKeys.Read(nameof(customer), customer);
         if (!access.MayUse(user, key)) return NotYourCredit;
         return await grains.GetGrain<ICreditGrain>(key).Get(call.Aborted) is { } credit
-            ? Results.Ok(credit) : ProblemMap.Of(ErrorSlugs.NotFound, $"'{key}' never had any credit.").ToResult();
+            ? Results.Ok(credit) : GatewayProblems.Result(ErrorSlugs.NotFound, $"'{key}' never had any credit.");
     }
 
     private static async Task<IResult> Set(string customer, HttpRequest request, CallHeaders call, IMultiClusterClient grains)
@@ -57,19 +58,23 @@ internal static class CreditEndpoints
         var (transfer, isNew) = await GrainOf(grains, wanted.TransferId)
             .Transfer(wanted.TransferId, wanted.From, wanted.To, wanted.Cents, call.Aborted);
         var shown = ShownTo(user, access, transfer);
-        return isNew ? Results.Created($"/shop/credit/transfers/{PathKeys.Escape(wanted.TransferId)}", shown) : Results.Ok(shown);
+        var whose = user.CallerSubject() is { } caller && caller != wanted.From ? $"?from={PathKeys.Escape(wanted.From)}" : "";
+        return isNew ? Results.Created($"/shop/credit/transfers/{PathKeys.Escape(wanted.TransferId)}{whose}", shown) : Results.Ok(shown);
     }
 
     private static async Task<IResult> Settle(
-        string transferId, ClaimsPrincipal user, ShopAccess access, CallHeaders call, IMultiClusterClient grains)
+        string transferId, string? from, ClaimsPrincipal user, ShopAccess access, CallHeaders call, IMultiClusterClient grains)
     {
         var key = PathKeys.Read(nameof(transferId), transferId);
+        if (from is not null) KeyText.Check(nameof(from), from);
+        TransferLookup.Sender = from ?? user.CallerSubject();
         var transfers = GrainOf(grains, key);
-        // Its owner is known only once it has happened, and a customer must not abort someone else's.
-        if (await (access.IsStaff(user) ? transfers.Settle(key, call.Aborted) : transfers.Find(key, call.Aborted)) is not { } transfer)
-            return ProblemMap.Of(ErrorSlugs.NotFound, $"No transfer '{key}' has happened within the last 24 hours.").ToResult();
-        return access.MayUse(user, transfer.From) || access.MayUse(user, transfer.To)
-            ? Results.Ok(ShownTo(user, access, transfer)) : NotYourCredit;
+        // A customer must neither abort someone else's transfer, nor tell it from one that has not happened.
+        var transfer = await (access.IsStaff(user) ? transfers.Settle(key, call.Aborted) : transfers.Find(key, call.Aborted));
+        return transfer is not null && (from ?? transfer.From) == transfer.From
+            && (access.MayUse(user, transfer.From) || access.MayUse(user, transfer.To))
+            ? Results.Ok(ShownTo(user, access, transfer))
+            : GatewayProblems.Result(ErrorSlugs.NotFound, $"No transfer '{key}' has happened within the last 24 hours.");
     }
 
     /// <summary>Sending somebody a cent must not reveal their balance.</summary>

@@ -1,9 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActiveActive.Gateway.Admin.Access;
-using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Operations;
 using ActiveActive.Traffic;
 using Shop.Contracts;
 
@@ -19,29 +16,20 @@ internal static class ReservationDesk
             await grains.GetGrain<IOpenReservationsGrain>(PathKeys.Read(nameof(sku), sku)).List(aborted),
             ReservationJson.Default.OpenReservationArray));
         reservations.MapDelete("/{handle}", (string sku, string handle, HttpContext context) => ReleaseAsync(sku, handle, false, context))
-            .WithMetadata(new NeedsRole(OperatorRole.Operate));
+            .AllowOperateRole();
         reservations.MapDelete(
             "/{handle}/force", (string sku, string handle, HttpContext context) => ReleaseAsync(sku, handle, true, context));
     }
 
     private static async Task<IResult> ReleaseAsync(string sku, string handle, bool force, HttpContext context)
     {
-        var (grains, audit) = (
-            context.RequestServices.GetRequiredService<IMultiClusterClient>(), context.RequestServices.GetRequiredService<AuditTrail>());
         var (key, named, json) =
             (PathKeys.Read(nameof(sku), sku), PathKeys.Read(nameof(handle), handle), ReservationJson.Default.StockLevel);
-        using var act = audit.Begin(AuditTrail.ActorOf(context), "reservation.release", $"{key}/{named}", null, null, json);
-        try
-        {
-            var stock = await grains.GetGrain<IOpenReservationsGrain>(key).ReleaseListed(named, force, context.RequestAborted);
-            act.Done(stock, json);
-            return Results.Json(stock, json);
-        }
-        catch (ActiveActiveException error)
-        {
-            act.Failed(error.Outcome, error.Message);
-            throw;
-        }
+        var grains = context.RequestServices.GetRequiredService<IMultiClusterClient>();
+        var stock = await context.AuditAsync(
+            "reservation.release", $"{key}/{named}",
+            () => grains.GetGrain<IOpenReservationsGrain>(key).ReleaseListed(named, force, context.RequestAborted), json);
+        return Results.Json(stock, json);
     }
 }
 

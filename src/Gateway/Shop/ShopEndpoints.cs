@@ -1,8 +1,6 @@
 using System.Security.Claims;
-using ActiveActive.Gateway.Load;
+using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Gateway.Routing;
-using ActiveActive.Operations;
 using ActiveActive.Traffic;
 using Shop.Contracts;
 
@@ -13,11 +11,9 @@ namespace ActiveActive.Gateway.Shop;
 /// </summary>
 internal static class ShopEndpoints
 {
-    public static void MapShop(this IEndpointRouteBuilder endpoints)
+    public static void MapShop(this RouteGroupBuilder calls, ShopAccess access)
     {
-        var shop = endpoints.MapGroup("/shop").RouteCalls();
-        shop.Shed();
-        var access = endpoints.ServiceProvider.GetRequiredService<ShopAccess>();
+        var shop = calls.MapGroup("/shop");
         access.WarnIfOpen();
         shop.MapCatalogue(access);
         access.Customers(shop).MapCarts(access);
@@ -41,9 +37,9 @@ internal static class CartEndpoints
             .WithDescription(
                 "Any SKU is accepted, even one that is not a product here: another site may have just added it. The order "
                 + "reports whether it is available.")
-            .Accepts<CartLine>("application/json").Produces<Cart>().Replicated();
+            .Accepts<CartLine>("application/json").Produces<Cart>();
         carts.MapDelete("/items/{sku}", Remove).WithName("RemoveFromCart")
-            .WithSummary("Removes one SKU and returns the cart; removing an absent SKU changes nothing").Produces<Cart>().Replicated();
+            .WithSummary("Removes one SKU and returns the cart; removing an absent SKU changes nothing").Produces<Cart>();
     }
 
     private static async Task<IResult> Get(string cart, CallHeaders call, IMultiClusterClient grains) =>
@@ -74,7 +70,8 @@ internal static class OrderEndpoints
             .WithSummary("Checks out a cart, all or nothing; idempotent by order id")
             .WithDescription(
                 "An out-of-stock SKU rejects the order, which names it. A SKU with stock but no product in any site is free.")
-            .IdempotentById().Accepts<OrderRequest>("application/json").Produces<Order>(StatusCodes.Status201Created).Produces<Order>();
+            .Accepts<OrderRequest>("application/json").Produces<Order>(StatusCodes.Status201Created).Produces<Order>()
+            .IdempotentById().RetryInAnySite();
         orders.MapGet("/{orderId}", Get).WithName("GetOrder").WithSummary("One order").Produces<Order>();
     }
 
@@ -95,7 +92,7 @@ internal static class OrderEndpoints
         var key = PathKeys.Read(nameof(orderId), orderId);
         return await grains.GetGrain<IOrderGrain>(key).Get(call.Aborted) is { } order && access.MayUse(user, order.Cart)
             ? Results.Ok(order)
-            : ProblemMap.Of(ErrorSlugs.NotFound, $"There is no order '{key}'.").ToResult();
+            : GatewayProblems.Result(ErrorSlugs.NotFound, $"There is no order '{key}'.");
     }
 }
 

@@ -1,8 +1,7 @@
-using ActiveActive.Gateway.Admin;
 using ActiveActive.Gateway.FrontPage;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.OpenApi;
-using ActiveActive.Gateway.Routing;
+using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Shop;
 
@@ -10,17 +9,17 @@ namespace ActiveActive.Gateway.Shop;
 internal static class ShopHost
 {
     /// <inheritdoc cref="GatewayHost.Build"/>
-    public static GatewayHost Build(string[] args, Action<SiteId, IClientBuilder>? connect = null) =>
-        GatewayHost.Build(args, new ServedApplication(
-            services =>
-            {
-                services.AddSingleton<Checkout>().AddSingleton<ShopAccess>().AddSingleton(new AdminRoutes(ReservationDesk.Map));
-                services.AddContractDocument();
-            },
-            app =>
-            {
-                app.MapFrontPage(app.Services.GetRequiredService<KnownSites>().Home);
-                app.MapContractDocument();
-                app.MapShop();
-            }), connect);
+    public static GatewayHost Build(string[] args, Action<SiteId, IClientBuilder>? connect = null)
+    {
+        var host = GatewayHost.Build(
+            args,
+            builder => builder.Services.AddSingleton<Checkout>().AddSingleton<ShopAccess>()
+                .AddActiveActiveAdminRoutes(ReservationDesk.Map).AddContractDocument(),
+            connect);
+        var services = host.Public.Services;
+        host.Public.MapFrontPage(services.GetRequiredService<IMultiClusterClient>().HomeSite);
+        host.Public.MapContractDocument();
+        host.Calls.MapShop(services.GetRequiredService<ShopAccess>());
+        return host;
+    }
 }

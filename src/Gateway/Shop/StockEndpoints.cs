@@ -1,6 +1,5 @@
+using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Gateway.Routing;
-using ActiveActive.Operations;
 using ActiveActive.Traffic;
 using Shop.Contracts;
 
@@ -59,12 +58,12 @@ internal static class StockEndpoints
         return result switch
         {
             { Stock: null } => NoStock(key),
-            { Known: false } => ProblemMap.Of(ErrorSlugs.NotFound, $"Stock '{key}' never held a reservation '{reservation}'.").ToResult(),
+            { Known: false } => GatewayProblems.Result(ErrorSlugs.NotFound, $"Stock '{key}' never held a reservation '{reservation}'."),
             _ => Results.Ok(result.Stock),
         };
     }
 
-    private static IResult NoStock(string sku) => ProblemMap.Of(ErrorSlugs.NotFound, $"The stock of '{sku}' was never set.").ToResult();
+    private static IResult NoStock(string sku) => GatewayProblems.Result(ErrorSlugs.NotFound, $"The stock of '{sku}' was never set.");
 }
 
 /// <summary>Body of <c>PUT /shop/stock/{sku}</c>.</summary>

@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using ActiveActive.Client.Admin;
 using ActiveActive.Client.Shop;
 using ActiveActive.Drills.Runs;
@@ -23,7 +24,7 @@ internal sealed class WorldClients : IDisposable
     {
         _connections.UseProxy = false;
         (Addresses, _time) = (addresses, time);
-        Http = new HttpClient(_connections, disposeHandler: false);
+        Http = new HttpClient(new TestRouteKey(addresses, _connections), disposeHandler: false);
         Admin = NewAdmin(addresses.Sites);
     }
 
@@ -95,6 +96,19 @@ internal sealed class WorldClients : IDisposable
         {
             TriesEveryListener = true,
         };
+
+    /// <summary>Presents the admin key at the gateways' <c>/test</c> routes, which need a credential where callers do.</summary>
+    private sealed class TestRouteKey(WorldAddresses addresses, HttpMessageHandler connections) : DelegatingHandler(connections)
+    {
+        private readonly string[] _routes = [.. addresses.Gateways.Values.Select(gateway => $"{gateway}/test/")];
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (Array.Exists(_routes, route => request.RequestUri!.OriginalString.StartsWith(route, StringComparison.Ordinal)))
+                request.Headers.Authorization ??= new AuthenticationHeaderValue("Bearer", addresses.Key);
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
 }
 
 /// <summary>All that a caller knows of a world.</summary>

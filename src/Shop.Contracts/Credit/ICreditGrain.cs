@@ -1,5 +1,6 @@
 using ActiveActive;
 using Orleans.Concurrency;
+using Orleans.Runtime;
 
 namespace Shop.Contracts;
 
@@ -29,18 +30,37 @@ public interface ICreditTransfersGrain : IGrainWithIntegerKey
     /// <summary>Debits one customer and credits the other, atomically. A retry within 24 h returns the original result.</summary>
     /// <returns>The transfer, and whether this call made it.</returns>
     /// <exception cref="ConflictException">The sender has too little, the receiver would have too much, or the id was used for another
-    /// transfer.</exception>
+    /// transfer. With a <see cref="CallerContext.Subject"/>, only the same sender's transfers count for that.</exception>
     [Alias("Transfer")]
     Task<(CreditTransfer Transfer, bool IsNew)> Transfer(
         string transferId, string from, string to, long cents, CancellationToken cancellationToken = default);
 
     /// <summary>A transfer from the last 24 h; null if it has not happened, in which case attempts in flight fail.</summary>
+    /// <remarks>A customer's own attempts fail only if <see cref="TransferLookup.Sender"/> names that customer.</remarks>
     [Alias("Settle")]
     Task<CreditTransfer?> Settle(string transferId, CancellationToken cancellationToken = default);
 
     /// <summary>The same lookup, but attempts in flight continue.</summary>
     [ReadOnly, Alias("Find")]
     Task<CreditTransfer?> Find(string transferId, CancellationToken cancellationToken = default);
+}
+
+/// <summary>Whose transfer <see cref="ICreditTransfersGrain"/> looks up: different senders may use the same id.</summary>
+/// <remarks>Passed in the request context, not as an argument, so that older silos accept the call during an update.</remarks>
+public static class TransferLookup
+{
+    private const string Key = "shop.transfer-sender";
+
+    /// <summary>Applies to subsequent calls. If it is null, or has no such transfer, the first one with the id is found.</summary>
+    public static string? Sender
+    {
+        get => RequestContext.Get(Key) as string;
+        set
+        {
+            if (value is null) RequestContext.Remove(Key);
+            else RequestContext.Set(Key, value);
+        }
+    }
 }
 
 /// <summary>Store credit as callers see it.</summary>

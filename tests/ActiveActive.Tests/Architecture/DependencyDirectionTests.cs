@@ -1,3 +1,6 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
 namespace ActiveActive.Tests.Architecture;
 
 public sealed class DependencyDirectionTests
@@ -9,6 +12,21 @@ public sealed class DependencyDirectionTests
 
         Assert.Contains("Silo", projects.Keys);
         Assert.Empty(DependencyRules.Broken(projects));
+    }
+
+    /// <summary>The shop is an application like any other: what it needs is public.</summary>
+    [Fact]
+    public void Libraries_AsBuilt_GrantNoInternalsToTheShop()
+    {
+        string[] shop = ["Silo", "Gateway", "Grains", "Shop.Grains", "Shop.Contracts"];
+        var libraries = Repository.Sources().Keys.Where(name => name.StartsWith("ActiveActive.", StringComparison.Ordinal))
+            .Select(name => Path.Combine(AppContext.BaseDirectory, $"{name}.dll")).Where(File.Exists).Select(Assembly.LoadFrom).ToArray();
+
+        Assert.Contains(libraries, library => library.GetName().Name == "ActiveActive.Gateway");
+        Assert.Empty(from library in libraries
+                     from grant in library.GetCustomAttributes<InternalsVisibleToAttribute>()
+                     where shop.Contains(grant.AssemblyName)
+                     select $"{library.GetName().Name} to {grant.AssemblyName}");
     }
 
     [Theory]

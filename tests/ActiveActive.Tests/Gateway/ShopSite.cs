@@ -41,6 +41,8 @@ internal sealed class ShopSite : IAsyncDisposable
 
     public IGrainFactory Grains => _host!.Services.GetRequiredService<IGrainFactory>();
 
+    public IServiceProvider Services => _host!.Services;
+
     public void Connect(IClientBuilder client) => client.UseLocalhostClustering(_gatewayPort, serviceId: "shop", clusterId: ClusterId);
 
     public async Task StartAsync()

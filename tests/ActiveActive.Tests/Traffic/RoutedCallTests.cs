@@ -48,7 +48,7 @@ public sealed class RoutedCallTests(TwoClusters clusters) : IClassFixture<TwoClu
         using var session = SessionScope.Begin(SessionMarks.None.With(TestClient.B, TimeProvider.System.GetUtcNow()));
 
         Assert.Equal("b", await Trial().Add());
-        using (RouteScope.Begin(new RouteWish { NeedsNothing = true })) Assert.Equal("a", await Trial().Add());
+        using (RouteScope.Begin(new RouteWish { IgnoresSession = true })) Assert.Equal("a", await Trial().Add());
         Assert.Null(session.Behind);
         Assert.Equal([TestClient.A, TestClient.B], session.Marks.Writes.Select(w => w.Site));
     }

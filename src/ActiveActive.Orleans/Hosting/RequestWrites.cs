@@ -1,0 +1,43 @@
+using ActiveActive.Operations;
+using ActiveActive.Transactions;
+using Orleans.Serialization.Invocation;
+using Orleans.Transactions;
+
+namespace ActiveActive.Hosting;
+
+/// <summary>
+/// Knows whether any grain call of one HTTP request may have changed something. A refusal speaks only of its own call, so the request is
+/// <em>not applied</em> only if none did. Safe for concurrent use.
+/// </summary>
+internal sealed class RequestWrites
+{
+    /// <summary>Writes that are in flight, answered, or failed with an unknown outcome.</summary>
+    private int _possible;
+
+    /// <summary>
+    /// Whether a call that is not read-only takes effect by itself. The calls of a transaction do not: only its commit does.
+    /// </summary>
+    public static bool TakesEffect(IInvokable request)
+    {
+        if (request is TransactionRequestBase call)
+            return call.IsAmbientTransactionSuppressed || TransactionContext.GetTransactionInfo() is null;
+        return !IsProtocol(request) || request.GetMethodName() is nameof(ITransactionCoordinator.CommitAsync) or "PrepareAndCommit";
+    }
+
+    /// <summary>Whether a call is a message of the transaction protocol, ours or Orleans'.</summary>
+    public static bool IsProtocol(IInvokable request) => request.GetInterfaceType().Assembly is var of
+        && (of == typeof(ITransactionCoordinator).Assembly || of == typeof(TransactionInfo).Assembly);
+
+    /// <summary>Whether a failed call is known to have changed nothing.</summary>
+    public static bool IsRefusal(Exception error) =>
+        TransactionFailures.Translate(error) is ActiveActiveException { Outcome: CallOutcome.NotApplied };
+
+    /// <summary>A write is about to be sent.</summary>
+    public void Begun() => Interlocked.Increment(ref _possible);
+
+    /// <summary>One of them was refused.</summary>
+    public void Refused() => Interlocked.Decrement(ref _possible);
+
+    /// <summary>The problem, with an outcome that is true for the whole request.</summary>
+    public Problem Complete(Problem problem) => Volatile.Read(ref _possible) > 0 ? ProblemMap.AfterWrites(problem) : problem;
+}
