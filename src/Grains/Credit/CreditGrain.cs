@@ -28,8 +28,6 @@ internal sealed class CreditGrain([StrongState("credit")] IStrongState<CreditSta
     public Task<Credit> Add(long cents) => credit.ChangeAsync(state => (state.Cents + cents) switch
     {
         < 0 => throw new ConflictException($"'{this.GetPrimaryKeyString()}' has {state.Cents} cents, which is less than {-cents}."),
-        > ShopLimits.CreditCents =>
-            throw new ConflictException($"'{this.GetPrimaryKeyString()}' would have more than {ShopLimits.CreditCents} cents."),
         var sum => state.Become(sum),
     });
 }

@@ -80,7 +80,7 @@ public sealed class CreditRouteTests(CreditRouteTests.Shop shop) : IClassFixture
             Assert.Equal(403, (await AsAsync("max", "POST", Transfers, Body)).Status);
             Assert.Equal((true, false), Shown(await AsAsync("eve", "POST", Transfers, Body)));
             Assert.Equal((false, true), Shown(await AsAsync("max", "GET", $"{Transfers}/gift")));
-            Assert.Equal(403, (await AsAsync("kim", "GET", $"{Transfers}/gift")).Status);
+            Assert.Equal(404, (await AsAsync("kim", "GET", $"{Transfers}/gift")).Status);
 
             Task<Answer> AsAsync(string name, string method, string path, string? body = null) =>
                 Answer.SendAsync(closed.Public, method, path, body, $"Authorization: Bearer {new string(name[0], 32)}");
