@@ -23,8 +23,9 @@ internal static class TransactionCalls
     {
         if (request is not TransactionRequestBase call) return error;
         if (error is OrleansTransactionException)
-            return error.GetType() == typeof(OrleansTransactionAbortedException) && error.InnerException is { } cause
-                ? Transient(((OrleansTransactionAbortedException)error).TransactionId, TransactionFailures.OfAborted(cause)) ?? error : error;
+            return error is OrleansTransactionAbortedException { InnerException: { } cause } aborted
+                && aborted.GetType() == typeof(OrleansTransactionAbortedException)
+                ? Transient(aborted.TransactionId, TransactionFailures.OfAborted(cause)) ?? error : error;
         if (Joins(call) && TransactionContext.GetTransactionInfo() is { } attempt)
             return Transient(attempt.Id, TransactionFailures.OfAborted(error)) ?? error;
         if (!call.IsTransactionRequired) return error;

@@ -85,7 +85,7 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
         }
     }
 
-    /// <summary>Records the owner; returns whether it owns the called grain. A redirect for another group comes from a nested call.</summary>
+    /// <summary>Records the owner; returns whether it owns the called grain. Any other redirect comes from a nested call.</summary>
     private bool Concerns(GrainReference called, NotOwnerException owner)
     {
         Runtime.Engine.Locator.Learn(owner);

@@ -70,8 +70,15 @@ internal sealed class StrongCallHandler(
             var options = invokable is RequestBase made ? made.Options : InvokeMethodOptions.None;
             if ((options & InvokeMethodOptions.OneWay) != 0)
             {
-                _orleans.Value.Calls.InvokeMethod(target, invokable, options);
-                return Response.Completed;
+                if (!Runtime.IsStrong(target.GrainId))
+                {
+                    _orleans.Value.Calls.InvokeMethod(target, invokable, options);
+                    return Response.Completed;
+                }
+
+                // If the group has moved, the sender has to follow it: this silo may be stopping.
+                options &= ~InvokeMethodOptions.OneWay;
+                StrongRedirects.SendAwaited();
             }
 
             // A stopping silo could not activate the relay that would say so.

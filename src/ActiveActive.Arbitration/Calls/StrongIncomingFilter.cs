@@ -94,7 +94,7 @@ internal sealed class StrongIncomingFilter(
 /// <param name="Resent">For a one-way call, how often a silo has sent it again.</param>
 internal readonly record struct ArrivedCall(IIncomingGrainCallContext Context, IRequest Request, bool Stays, int Resent)
 {
-    public bool IsOneWay => (Request.Options & InvokeMethodOptions.OneWay) != 0;
+    public bool IsOneWay => (Request.Options & InvokeMethodOptions.OneWay) != 0 && Resent != StrongRedirects.Awaited;
 
     /// <summary>Whether a grain has made it, or other code in a silo: Orleans names that client after the silo that hosts it.</summary>
     public bool IsFromSilo => Context.SourceId is not { } source || !source.IsClient() || source.Key.AsSpan().StartsWith("hosted-"u8);

@@ -12,6 +12,9 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IStrongCallForwarder> forwarders, IServiceProvider services)
 {
+    /// <summary>In place of a count: the method is one-way, but another site waits for this call, to hear of a redirect.</summary>
+    public const int Awaited = -1;
+
     private const string ResentKey = "aa.strong.resent";
 
     /// <summary>With the pauses between them, some ten seconds.</summary>
@@ -21,6 +24,9 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
 
     /// <summary>Takes from the request context how often a one-way call was sent again.</summary>
     public static int ReceiveResent() => RequestContext.Get(ResentKey) is int resent && RequestContext.Remove(ResentKey) ? resent : 0;
+
+    /// <summary>Marks the next call as <see cref="Awaited"/>.</summary>
+    public static void SendAwaited() => RequestContext.Set(ResentKey, Awaited);
 
     /// <summary>Finds where a call that has reached a relay belongs. While its group is leaving this silo, that means waiting.</summary>
     public async Task<ActiveActiveException> AtRelayAsync(ArrivedCall call, GroupActivations group)
@@ -52,9 +58,9 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
         {
             if (owner.OwnerSite == Engine.Site) Leave(context.TargetContext, owner);
             if (owner.OwnerSite == Engine.Site || call.Stays) refusal = owner.BeforeCall();
-            else if (await TryForwardAsync(context, owner)) return;
-            // A gateway may reach that site itself.
-            else if (call.IsFromSilo) refusal = await NotReachedAsync(owner);
+            else if (!await TryForwardAsync(context, owner)) refusal = await NotReachedAsync(call, owner);
+            else if (call.IsOneWay && context.Response?.Exception is NotOwnerException moved) refusal = Learn(moved);
+            else return;
         }
 
         if (refusal is not NotOwnerException) Engine.Metrics.Refused(1);
@@ -70,6 +76,12 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
         context.Response = StrongRefusals.ResponseTo(call.Request, told);
     }
 
+    private NotOwnerException Learn(NotOwnerException redirect)
+    {
+        Engine.Locator.Learn(redirect);
+        return redirect;
+    }
+
     private async ValueTask<bool> TryForwardAsync(IIncomingGrainCallContext context, NotOwnerException owner)
     {
         RequestContext.Set(StrongGroups.NotForwarded, context.TargetId);
@@ -79,8 +91,9 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
     }
 
     /// <summary>The site's last silo may have handed the group over and stopped, a moment before this silo hears of it.</summary>
-    private async Task<ActiveActiveException> NotReachedAsync(NotOwnerException owner)
+    private async Task<ActiveActiveException> NotReachedAsync(ArrivedCall call, NotOwnerException owner)
     {
+        if (!call.IsFromSilo) return owner; // a gateway may reach that site itself
         await Engine.Locator.RefreshAsync();
         return await Engine.Locator.RedirectAsync(owner.Group) is NotOwnerException now && now.Epoch > owner.Epoch
             ? now.BeforeCall()
@@ -94,11 +107,11 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
     {
         // Orleans clears the request once it is answered.
         var request = services.GetRequiredService<DeepCopier>().Copy(call.Request)!;
-        var grain = (GrainReference)services.GetRequiredService<IGrainFactory>().GetGrain(call.Context.TargetId, call.Context.InterfaceType);
+        var grain = services.GetRequiredService<IGrainFactory>().GetGrain(call.Context.TargetId, call.Context.InterfaceType);
         await Task.Delay(RedirectedCalls.PauseAfter(call.Resent), Engine.Clock, CancellationToken.None).ConfigureAwait(false);
         RequestContext.Remove(StrongGroups.NotForwarded);
         RequestContext.Set(ResentKey, call.Resent + 1);
-        services.GetRequiredService<RedirectedCalls>().InvokeMethod(grain, request, request.Options);
+        services.GetRequiredService<RedirectedCalls>().InvokeMethod((GrainReference)grain, request, request.Options);
     }
 
     /// <summary>

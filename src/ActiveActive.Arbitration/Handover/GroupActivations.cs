@@ -99,7 +99,7 @@ internal sealed class Departure(long since)
     /// <summary>Completes when another grain is wanted, or the departure is over.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
-    /// <summary>Lets a grain be activated once more, for work that began earlier. Has no effect once the group is being handed over.</summary>
+    /// <summary>Lets a grain be activated once more, for work that began earlier. Has no effect once it is sealed.</summary>
     public void Want(GrainId grain)
     {
         lock (_gate)

@@ -5,8 +5,8 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// When the work that a call belongs to began: a call of a strong grain, a transaction or a reminder's tick. A leaving group serves the work
-/// that began before its departure, and makes later work wait.
+/// When the work that a call belongs to began: a call of a strong grain, a transaction or a reminder's tick. A leaving group serves the
+/// work that began before its departure, and makes later work wait.
 /// </summary>
 /// <remarks>So a group waits only for groups whose departure began before its own, and no two wait for each other. Wall clocks are compared
 /// here, but no safety rests on it: a wrong one makes a handover take its whole time limit.</remarks>

@@ -84,10 +84,14 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         grain.Type == GroupGrain && grain.TryGetIntegerKey(out var number, out _) && number >= 0 && number < Groups
         ? new((int)number) : StrongGroups.Of(grain, Groups);
 
+    /// <summary>Whether a grain is known to have strong state.</summary>
+    public bool IsStrong(GrainId grain) =>
+        _services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type) && type.HasStrongState();
+
     /// <summary>A redirect to the other site, if this silo is stopping and a grain's group is there by now; else null.</summary>
     public NotOwnerException? FindLeft(GrainId grain) =>
-        _leaving is not null && _services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type)
-        && type.HasStrongState() && Engine.Locator.Redirect(GroupOf(grain)) is NotOwnerException owner && owner.OwnerSite != Site
+        _leaving is not null && IsStrong(grain) && Engine.Locator.Redirect(GroupOf(grain)) is NotOwnerException owner
+        && owner.OwnerSite != Site
             ? owner.BeforeCall() : null;
 
     /// <summary>Hands the groups over if another silo can take them. The very last silo serves them until Orleans stops.</summary>

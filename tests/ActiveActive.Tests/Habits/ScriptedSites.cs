@@ -2,7 +2,7 @@ using ActiveActive.Testing;
 
 namespace ActiveActive.Tests.Habits;
 
-/// <summary>Two sites with one group, which site a owns at first. However busy the machine, no limit is reached unless a test sets it.</summary>
+/// <summary>Two sites with one group, at first in site a. However busy the machine, no limit is reached unless a test sets it.</summary>
 public sealed class ScriptedSites : IAsyncLifetime
 {
     private readonly TwoSitesOptions _options = new()

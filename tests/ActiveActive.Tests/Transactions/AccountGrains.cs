@@ -98,7 +98,7 @@ public interface IMixed : IGrainWithStringKey
     Task Later();
 }
 
-[GrainType("test.mixed")]
+[GrainType("test.mixed"), Reentrant]
 public sealed class Mixed(
     [StrongState("strong")] IStrongState<Balance> strong, [StrongState("persistent")] IPersistentState<Balance> persistent,
     [ReplicatedState("replicated")] IPersistentState<Balance> replicated) : Grain, IMixed
