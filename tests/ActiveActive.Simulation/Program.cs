@@ -1,4 +1,6 @@
 using System.CommandLine;
+using ActiveActive.Simulation.Outcomes;
+using ActiveActive.Simulation.Programs;
 using ActiveActive.Simulation.Replicated;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.Simulation.Strong;
@@ -12,5 +14,7 @@ var root = new RootCommand(
     ReplicatedCommand.Create(),
     TransactionsCommand.Create(),
     SitesCommand.Create(),
+    ProgramJudge.CreateCommand(),
+    OutcomeJudge.CreateCommand(),
 };
 return root.Parse(args).Invoke();

@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using ActiveActive.Arbitration;
+using ActiveActive.Simulation.Sites;
+using ActiveActive.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActiveActive.Simulation.Judging;
+
+/// <summary>What the judges do with <see cref="TwoSites"/> as its operator.</summary>
+internal static class JudgedSites
+{
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Starts both sites.</summary>
+    /// <param name="options">The judge's.</param>
+    /// <param name="groups">Ownership groups.</param>
+    /// <param name="isPatient">No lease or wait ends within the patience, so that a busy machine causes no failure.</param>
+    /// <param name="service">What the judge's grains resolve.</param>
+    public static Task<TwoSites> StartAsync<TService>(JudgeOptions options, int groups, bool isPatient, TService service)
+        where TService : class
+    {
+        var sites = new TwoSitesOptions { Settings = { ["Strong:Groups"] = $"{groups}" }, Log = options.IsTraced ? new SiloLog() : null };
+        var wait = TimeSpan.FromSeconds(Math.Clamp(options.Patience.TotalSeconds, 2, 60));
+        if (isPatient)
+        {
+            sites.Settings["Strong:LeaseDuration"] = $"{3 * wait}";
+            sites.Settings["Strong:PeerSilence"] = sites.Settings["Strong:TransactionTimeout"] = $"{wait}";
+        }
+
+        return TwoSites.StartAsync(
+            silo =>
+            {
+                silo.Services.AddSingleton(service);
+                if (isPatient)
+                    silo.Services.PostConfigure<StrongStateOptions>(strong => strong.ServingWait = strong.HandOverTimeout = wait);
+            },
+            sites);
+    }
+
+    /// <summary>A grain whose key begins with the prefix, and which is in the group.</summary>
+    public static GrainId GrainIn(int group, int groups, string type, string prefix) =>
+        Enumerable.Range(0, int.MaxValue).Select(salt => GrainId.Create(type, $"{prefix}/{salt}"))
+            .First(grain => StrongGroups.Of(grain, groups).Value == group);
+
+    public static bool Serves(this TestSite site, int group) => site.Find(group) is { IsServedHere: true };
+
+    /// <summary>Hands a group over, unless it is there, and waits until it is served there with both stores in sync.</summary>
+    public static async Task MoveAsync(this TwoSites sites, int group, TestSite to, TimeSpan patience)
+    {
+        var (from, watch) = (to == sites.A ? sites.B : sites.A, Stopwatch.StartNew());
+        ActiveActiveException? refusal = null;
+        while (to.Find(group) is not { IsServedHere: true, InSync.Count: 2 })
+        {
+            if (watch.Elapsed > patience)
+                throw new TimeoutException($"moving group {group}: expected it in sync in site {to.Id}, found {to.Find(group)}.", refusal);
+            try
+            {
+                if (from.Find(group) is { IsServedHere: true, InSync.Count: 2 })
+                    await from.Grains.GetGrain<IStrongGroupGrain>(group).HandOverAsync(to.Id);
+            }
+            catch (ActiveActiveException error) when (error.Outcome == CallOutcome.NotApplied)
+            {
+                // A site that has just started is no target until the holder has seen it renew its session.
+                refusal = error;
+            }
+
+            await Task.Delay(Poll);
+        }
+    }
+
+    private static GroupOwnership? Find(this TestSite site, int group) =>
+        site.Services.GetRequiredService<IGroupOwnership>().Find(new GroupId(group));
+}
