@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ActiveActive.Arbitration;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.Testing;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Simulation.Judging;
@@ -10,6 +11,7 @@ namespace ActiveActive.Simulation.Judging;
 internal static class JudgedSites
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+    private static readonly string[] Waits = ["ServingWait", "HandOverTimeout", "DeactivationTimeout"];
 
     /// <summary>Starts both sites.</summary>
     /// <param name="options">The judge's.</param>
@@ -27,12 +29,14 @@ internal static class JudgedSites
             sites.Settings["Strong:PeerSilence"] = sites.Settings["Strong:TransactionTimeout"] = $"{wait}";
         }
 
+        // By name, so that the judge also builds against releases that lack one of them.
+        var waits = new ConfigurationBuilder()
+            .AddInMemoryCollection(Waits.Select(name => KeyValuePair.Create(name, (string?)$"{wait}"))).Build();
         return TwoSites.StartAsync(
             silo =>
             {
                 silo.Services.AddSingleton(service);
-                if (isPatient)
-                    silo.Services.PostConfigure<StrongStateOptions>(strong => strong.ServingWait = strong.HandOverTimeout = wait);
+                if (isPatient) silo.Services.PostConfigure<StrongStateOptions>(waits.Bind);
             },
             sites);
     }

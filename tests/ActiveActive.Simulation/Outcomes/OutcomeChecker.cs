@@ -72,10 +72,11 @@ public sealed record OutcomeChecker(
             if (Graph.Value.Fault == Fault.HandOver && attempt is not { IsAnswered: true, Error: null })
                 return new($"{What(act)} {(attempt.IsAnswered ? "fails" : "hangs")} during a planned handover",
                     $"{name}: expected no failure, got {attempt}");
-            // The client has its own exceptions for a call that it gives up.
+            // The client has its own exceptions for a call that it gives up. An owner that keeps moving may abort a transaction.
             if (act is { IsCall: true, Role: Role.Transactional } && !(Graph.Value.ByClient && name == $"{Tree<Act>.Root}.0")
                 && attempt.Error is not (null or OrleansTransactionTransientFailureException or OrleansTransactionInDoubtException)
-                && (attempt.Error as ActiveActiveException ?? attempt.Error.InnerException) is OwnerUnreachableException)
+                && (attempt.Error as ActiveActiveException ?? attempt.Error.InnerException) is var cause
+                && (cause is OwnerUnreachableException || (cause is NotOwnerException && Graph.Value.Fault == Fault.KillOfSiteA)))
                 return new("a transaction without an owner does not fail as transient",
                     $"{name}: expected {nameof(OrleansTransactionTransientFailureException)}, got {attempt}");
         }

@@ -16,7 +16,7 @@ public sealed class OutcomeJudge(JudgeOptions options, params IReadOnlyCollectio
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(4);
 
     private readonly Fault[] _faults = [.. Enum.GetValues<Fault>().Except(without)];
-    private readonly Dictionary<Fault, FaultySites> _worlds = [];
+    private readonly ConcurrentDictionary<Fault, FaultySites> _worlds = [];
     private readonly GraphRuns _runs = new();
     private readonly ConcurrentDictionary<(Fault Fault, string Outcome), int> _outcomes = new();
     private int _ids;
@@ -40,7 +40,7 @@ public sealed class OutcomeJudge(JudgeOptions options, params IReadOnlyCollectio
         var findings = new Finding?[programs.Count];
         await Task.WhenAll(rounds.Select(async round =>
         {
-            var found = await RoundAsync(_worlds[round.Key], round.Key, [.. round.Select(graph => graph.Item)]);
+            var found = await TryRoundAsync(round.Key, [.. round.Select(graph => graph.Item)]);
             foreach (var (graph, finding) in round.Zip(found)) findings[graph.Index] = finding;
         }));
         return findings;
@@ -59,6 +59,20 @@ public sealed class OutcomeJudge(JudgeOptions options, params IReadOnlyCollectio
         var site = root.InB ? world.Sites.B : world.Sites.A;
         using var scope = RouteScope.Begin(new RouteWish { PreferSite = site.Id, Idempotent = root.IsIdempotent });
         await run.SendAsync(root.ByClient ? world.Client : site.Grains);
+    }
+
+    /// <summary>Sites that do not recover are a finding of the round's first graph, and the next round gets new ones.</summary>
+    private async Task<Finding?[]> TryRoundAsync(Fault fault, Tree<Act>[] graphs)
+    {
+        try
+        {
+            return await RoundAsync(_worlds[fault], fault, graphs);
+        }
+        catch (Exception error) when (error is TimeoutException or ActiveActiveException or OrleansException)
+        {
+            if (_worlds.TryRemove(fault, out var broken)) await broken.DisposeAsync();
+            return [new Finding($"the sites do not recover from {fault}", $"got {error.GetType().Name}: {error.Message}")];
+        }
     }
 
     private async Task<Finding?[]> RoundAsync(FaultySites world, Fault fault, Tree<Act>[] graphs)

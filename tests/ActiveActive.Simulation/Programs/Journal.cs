@@ -8,7 +8,6 @@ internal sealed class Journal
     private readonly Lock _gate = new();
     private readonly List<Entry> _entries = [];
     private readonly List<Sight> _sights = [];
-    private readonly Dictionary<(int Grain, string? Etag), string> _etags = [];
     private readonly List<string> _running = [];
     private bool _isClosed;
 
@@ -61,12 +60,6 @@ internal sealed class Journal
     public void Fail(string what, string name, Exception error) => Write(() => Failure ??= new Finding(
         $"{what} {(error is TimeoutException ? "hangs" : "fails")}{Entry.During(Phase)}",
         $"{name}: expected no failure, got {error.GetType().Name}: {error.Message}"));
-
-    /// <summary>An Etag is opaque: all that can be compared is which earlier one it equals.</summary>
-    public string NameEtag(int grain, string? etag, string step)
-    {
-        lock (_gate) return _etags.TryAdd((grain, etag), step) ? "new" : $"same as at {_etags[(grain, etag)]}";
-    }
 
     /// <summary>Closes it, unless a turn is running.</summary>
     public bool TryClose()

@@ -21,22 +21,28 @@ internal abstract class PersistentGrain(IPersistentState<Sheet> state) : Scripte
         switch (step.Op)
         {
             case Op.RecordExists: return $"{state.RecordExists}";
-            case Op.Etag: return state.RecordExists ? Run.Journal.NameEtag(Number, Etag, name) : "none, without a record";
+            case Op.Etag: return state.RecordExists ? Run.Etags.Name(Number, Etag, name) : "none, without a record";
             case Op.EtagIsNull: return $"{Etag is null}";
             case Op.Mutate: state.State.Apply(step.Edit, Run.Caller); break;
             case Op.Assign: state.State = state.State.Copy().Apply(step.Edit, Run.Caller); break;
             case Op.Keep: _kept = state.State; break;
             case Op.MutateKept: _kept?.Apply(step.Edit, Run.Caller); break;
-            case Op.Write: await WriteAsync(); break;
+            case Op.Write: await SaveAsync(); break;
             case Op.Clear: await state.ClearStateAsync(); break;
             case Op.Read: await state.ReadStateAsync(); break;
             case Op.Save:
                 state.State.Apply(step.Edit, Run.Caller);
-                await WriteAsync();
+                await SaveAsync();
                 break;
         }
 
         return null;
+    }
+
+    private Task SaveAsync()
+    {
+        if (Run.Kind == StateKind.ReplicatedPersistent) Run.Etags.ExcuseIfUnchanged(Number, state.RecordExists, state.State);
+        return WriteAsync();
     }
 }
 

@@ -36,6 +36,8 @@ internal sealed class Run(Tree<Statement> program, GrainId[] grains, Run? origin
 
     public Journal Journal { get; } = new();
 
+    public EtagNames Etags { get; } = new();
+
     /// <summary>Calls by name: only the name is sent.</summary>
     public ConcurrentDictionary<string, Turn> Calls { get; } = new();
 
