@@ -23,7 +23,7 @@ internal sealed class GroupActivations(GroupId id, TimeProvider time)
     /// <returns>False if the group is leaving and nothing needs the grain before that; a relay takes its place.</returns>
     public bool TryAdd(StrongActivation activation)
     {
-        lock (_gate) return _departure?.IsWanted(activation.Context.GrainId) != false && _active.Add(activation);
+        lock (_gate) return _departure?.TryAdmit(activation.Context.GrainId) != false && _active.Add(activation);
     }
 
     public void Remove(StrongActivation activation)
@@ -48,12 +48,13 @@ internal sealed class GroupActivations(GroupId id, TimeProvider time)
     }
 
     /// <summary>Begins a departure, or joins the one under way. Each call needs an <see cref="EndDeparture"/>.</summary>
-    public Departure BeginDeparture()
+    /// <returns>The one under way now.</returns>
+    public Departure BeginDeparture(Departure departure)
     {
         lock (_gate)
         {
             _departing++;
-            return _departure ??= new(time.GetUtcNow().UtcTicks);
+            return _departure ??= departure;
         }
     }
 
@@ -67,34 +68,37 @@ internal sealed class GroupActivations(GroupId id, TimeProvider time)
         }
     }
 
-    /// <summary>Closes the departure to all grains if nothing of the group is left to wait for.</summary>
-    /// <param name="departure">The departure under way.</param>
-    /// <param name="active">The grains that are still active.</param>
-    public bool TrySeal(Departure departure, out StrongActivation[] active)
+    /// <summary>Adds the grains that are still active to a list.</summary>
+    /// <returns>Whether nothing of the group is left to wait for.</returns>
+    public bool IsEmpty(List<StrongActivation> active)
     {
         lock (_gate)
         {
-            active = [.. _active];
-            if (active.Length > 0 || _ticks > 0) return false;
-            departure.Seal();
-            return true;
+            active.AddRange(_active);
+            return _active.Count == 0 && _ticks == 0;
         }
     }
 }
 
-/// <summary>One attempt of a group to leave this silo, from the first deactivation until the handover has ended. Thread-safe.</summary>
+/// <summary>
+/// One attempt to move a group, or all groups of a stopping silo, from the first deactivation until the handover has ended. Thread-safe.
+/// </summary>
 /// <param name="since">When it began, in ticks of UTC.</param>
 internal sealed class Departure(long since)
 {
     private readonly Lock _gate = new();
     private readonly HashSet<GrainId> _wanted = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _admitted;
     private bool _isSealed;
     private volatile bool _isOver;
 
     public long Since => since;
 
     public bool IsOver => _isOver;
+
+    /// <summary>How many grains were activated since it began.</summary>
+    public long Admitted => Interlocked.Read(ref _admitted);
 
     /// <summary>Completes when another grain is wanted, or the departure is over.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
@@ -111,19 +115,27 @@ internal sealed class Departure(long since)
         lock (_gate) return _wanted.Contains(grain);
     }
 
+    /// <summary>Whether a grain may be activated.</summary>
+    public bool TryAdmit(GrainId grain)
+    {
+        lock (_gate) return _wanted.Contains(grain) && Interlocked.Increment(ref _admitted) > 0;
+    }
+
     /// <summary>Earlier work has reached a grain, which may now deactivate again.</summary>
     public void OnServed(GrainId grain)
     {
         lock (_gate) _wanted.Remove(grain);
     }
 
-    /// <summary>From now on no grain of the group is activated here.</summary>
-    public void Seal()
+    /// <summary>From now on no grain is activated here.</summary>
+    /// <param name="admitted">Seals it only if <see cref="Admitted"/> is still that; null for in any case.</param>
+    public bool TrySeal(long? admitted)
     {
         lock (_gate)
         {
-            _isSealed = true;
+            if (admitted is not null && admitted != _admitted) return false;
             _wanted.Clear();
+            return _isSealed = true;
         }
     }
 

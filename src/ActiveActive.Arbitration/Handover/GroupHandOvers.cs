@@ -28,10 +28,10 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
         if (!engine.MayHandOver(held.Group, to)) await engine.Locator.RefreshAsync().ConfigureAwait(false);
         if (!engine.MayHandOver(held.Group, to)) throw Impossible(held.Group, to);
         var group = groups[held.Group.Value];
-        var departure = group.BeginDeparture();
+        var departure = group.BeginDeparture(new(engine.Clock.GetUtcNow().UtcTicks));
         try
         {
-            await DeactivateAsync(group, departure, Moving, engine.Options.DeactivationTimeout, held.OwnershipLost).ConfigureAwait(false);
+            await DeactivateAsync([group], departure, Moving, engine.Options.DeactivationTimeout, held.OwnershipLost).ConfigureAwait(false);
             if (!engine.HandOver(held.Group, to)) throw Impossible(held.Group, to);
             await WhenClosedAsync(held, to).ConfigureAwait(false);
         }
@@ -64,8 +64,10 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
     public Task DeactivateAllAsync(CancellationToken cancellationToken)
     {
         var limit = TimeSpan.FromTicks(Math.Min(engine.Options.DeactivationTimeout.Ticks, engine.Options.HandOverTimeout.Ticks));
-        var departures = groups.Select(group => group.BeginDeparture()).ToArray();
-        return Task.WhenAll(groups.Select((group, i) => DeactivateAsync(group, departures[i], Stopping, limit, cancellationToken)));
+        // One for all: they leave together, so each stays open for as long as another's grains may call it.
+        var departure = new Departure(engine.Clock.GetUtcNow().UtcTicks);
+        foreach (var group in groups) group.BeginDeparture(departure);
+        return DeactivateAsync(groups, departure, Stopping, limit, cancellationToken);
     }
 
     /// <summary>Counts a call of another site in (1) and out (-1).</summary>
@@ -84,28 +86,27 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
         + "known there.");
 
     private async Task DeactivateAsync(
-        GroupActivations group, Departure departure, DeactivationReason reason, TimeSpan limit, CancellationToken cancellationToken)
+        IReadOnlyList<GroupActivations> leaving, Departure departure, DeactivationReason reason, TimeSpan limit, CancellationToken stop)
     {
-        var began = engine.Clock.GetTimestamp();
+        var (began, active) = (engine.Clock.GetTimestamp(), new List<StrongActivation>());
         // Not disposed of: grains that are still deactivating have its token.
         var late = new CancellationTokenSource();
-        while (!group.TrySeal(departure, out var active))
+        while (engine.Clock.GetElapsedTime(began) is var took && !stop.IsCancellationRequested)
         {
-            var took = engine.Clock.GetElapsedTime(began);
-            if (took >= limit || cancellationToken.IsCancellationRequested)
-            {
-                departure.Seal();
-                foreach (var activation in active) activation.Context.Deactivate(reason, late.Token);
-                if (active is [var first, ..] && took >= limit)
-                    LogNotDeactivated(logger, active.Length, group.Id, limit, first.Context.GrainId);
-                late.CancelAsync().Ignore();
-                return;
-            }
-
+            active.Clear();
+            var admitted = departure.Admitted;
+            if (leaving.Count(group => !group.IsEmpty(active)) == 0 && departure.TrySeal(admitted)) return;
+            if (took >= limit) break;
             // A grain that is never quiet gets the second half of the time to end its calls and save.
-            foreach (var activation in active) activation.Deactivate(departure, reason, whenQuiet: took < limit / 2, late.Token);
+            foreach (var activation in active) activation.Deactivate(reason, whenQuiet: took < limit / 2, late.Token);
             await Task.Delay(LookEvery, engine.Clock, CancellationToken.None).ConfigureAwait(false);
         }
+
+        departure.TrySeal(admitted: null);
+        foreach (var activation in active) activation.Context.Deactivate(reason, late.Token);
+        if (active is [var first, ..] && !stop.IsCancellationRequested)
+            LogNotDeactivated(logger, active.Count, limit, first.Context.GrainId);
+        late.CancelAsync().Ignore();
     }
 
     private async Task WhenClosedAsync(HeldGroup held, SiteId to)
@@ -130,9 +131,9 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
     }
 
     [LoggerMessage(EventId = 30, Level = LogLevel.Warning,
-        Message = "{Count} grains of group {Group} did not deactivate within {Limit} (Strong:DeactivationTimeout), {Grain} among them; the "
-            + "group is handed over, and what they still write is refused")]
-    private static partial void LogNotDeactivated(ILogger logger, int count, GroupId group, TimeSpan limit, GrainId grain);
+        Message = "{Count} grains did not deactivate within {Limit} (Strong:DeactivationTimeout), {Grain} among them; their "
+            + "state is handed over, and what they still write is refused")]
+    private static partial void LogNotDeactivated(ILogger logger, int count, TimeSpan limit, GrainId grain);
 
     [LoggerMessage(EventId = 31, Level = LogLevel.Information, Message = "group {Group} was not rebalanced: {Reason}")]
     private static partial void LogNotRebalanced(ILogger logger, GroupId group, string reason);

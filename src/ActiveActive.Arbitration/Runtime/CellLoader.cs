@@ -1,6 +1,7 @@
 using System.Text;
 using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.Logging;
+using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
 
@@ -49,7 +50,15 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         var found = engine.FindHeld(group);
         if (found is null && (await engine.Locator.LocateAsync(group)).Whereabouts == GroupWhereabouts.Here)
             found = engine.FindHeld(group);
-        if (found is not { } held || (!engine.Serves(held) && !await engine.WaitAsync(held))) throw engine.Locator.Refusal(group);
+        if (found is not { } held) throw engine.Locator.Refusal(group);
+        while (!engine.Serves(held) && !await engine.WaitAsync(held))
+        {
+            if (!IsArriving(held)) throw engine.Locator.Refusal(group);
+            // A gateway would take more silence for a lost call; told this, it asks again.
+            if (RequestContext.Get(StrongGroups.NotForwarded) is not null)
+                throw new NotOwnerException(group, engine.Site, engine.Silo, held.Token.Epoch).BeforeCall();
+        }
+
         List<(long, CommitBody)> tail;
         lock (engine.Gate)
         {
@@ -69,6 +78,17 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
             held.AddCell(cell);
             return cell;
         }
+    }
+
+    /// <summary>
+    /// Whether a hold is less than a lease old and worth waiting for. After a site has stopped, recovery takes until its store has left the
+    /// in-sync set.
+    /// </summary>
+    private bool IsArriving(HeldGroup held)
+    {
+        lock (engine.Gate)
+            return held.Holder.Phase <= HolderPhase.Serving && !held.IsClosed && engine.Now - held.Since < engine.Options.Timings.Duration
+                && engine.LeaseRemaining > TimeSpan.Zero && engine.Options.ServingWait > TimeSpan.Zero;
     }
 
     /// <returns>Null if the hold has ended.</returns>

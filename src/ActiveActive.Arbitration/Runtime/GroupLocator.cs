@@ -126,18 +126,6 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     public ActiveActiveException Redirect(GroupId group) => engine.FindHeld(group) is { IsClosed: false } held
         ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value) : Refusal(group);
 
-    /// <summary>
-    /// A redirect to this silo, if it has had a group for less than a lease and is still recovering it; else null. After a site has
-    /// stopped, that takes until its store has left the in-sync set.
-    /// </summary>
-    public NotOwnerException? FindArriving(GroupId group)
-    {
-        lock (engine.Gate)
-            return engine.Held.GetValueOrDefault(group) is { Holder.Phase: < HolderPhase.Serving } held
-                && engine.Now - held.Since < engine.Options.Timings.Duration && engine.LeaseRemaining > TimeSpan.Zero
-                ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value).BeforeCall() : null;
-    }
-
     /// <summary>Why a group is not served here, as the failure its caller gets; known not applied.</summary>
     public ActiveActiveException Refusal(GroupId group)
     {

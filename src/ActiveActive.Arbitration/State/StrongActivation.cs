@@ -67,11 +67,10 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     }
 
     /// <summary>Deactivates it for a handover. Any thread; to be repeated until it is gone.</summary>
-    /// <param name="departure">Its group's departure.</param>
     /// <param name="reason">What the grain is told.</param>
     /// <param name="whenQuiet">Whether to leave it as it is while it has calls or locks.</param>
     /// <param name="late">Cancelled when the group is handed over without it.</param>
-    public void Deactivate(Departure departure, DeactivationReason reason, bool whenQuiet, CancellationToken late)
+    public void Deactivate(DeactivationReason reason, bool whenQuiet, CancellationToken late)
     {
         if (_isLookedAt) return;
         _isLookedAt = true;
@@ -79,7 +78,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
         context.Scheduler.QueueAction(() =>
         {
             _isLookedAt = false;
-            if (departure.IsOver) return;
+            if (group.Departure is not { } departure) return;
             foreach (var facet in _facets) facet.ParticipantIfAny?.RewriteNow();
             if (!HasStarted) Probe();
             else if ((IsQuiet || !whenQuiet) && !departure.IsWanted(context.GrainId)) context.Deactivate(reason, late);

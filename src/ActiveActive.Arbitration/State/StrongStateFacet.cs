@@ -187,7 +187,9 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
             // forwarded to another activation if there is none.
             _context.Deactivate(
                 new DeactivationReason(
-                    DeactivationReasonCode.ApplicationRequested, ToWaiters(refusal), "its strong state is not available here"),
+                    DeactivationReasonCode.ApplicationRequested,
+                    refusal is NotOwnerException { IsBeforeCall: false } ? null : refusal.ForCallers(),
+                    "its strong state is not available here"),
                 CancellationToken.None);
             cancellationToken.ThrowIfCancellationRequested();
             throw;
@@ -202,16 +204,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         if (_cell is { } cell) _engine.Cells.Detach(cell);
         _cell = null;
         return Task.CompletedTask;
-    }
-
-    /// <returns>Null to keep them waiting, at the next activation.</returns>
-    private ActiveActiveException? ToWaiters(ActiveActiveException refusal)
-    {
-        if (refusal is NotOwnerException) return null;
-        if (refusal is not OwnerUnreachableException || _engine.Locator.FindArriving(_group) is not { } arriving)
-            return refusal.ForCallers();
-        // A gateway would take more silence for a lost call.
-        return StrongGroups.IsNotForwarded(_context.GrainId) ? arriving : null;
     }
 
     private async Task AttachAsync()

@@ -51,10 +51,10 @@ public static class ShiftDecision
     /// <param name="share">Largest extra share of the traffic it will get, 0 to 1.</param>
     /// <param name="busy">How busy the site is, 0 to 1.</param>
     /// <param name="others">How busy the others are.</param>
-    /// <param name="limit">How busy it may be.</param>
+    /// <param name="limit">How busy it may be; 1 means that no load is too much.</param>
     public static string? Overload(double share, double? busy, IEnumerable<double?> others, double limit)
     {
-        if (busy is not { } now) return null;
+        if (busy is not { } now || limit >= 1) return null;
         var coming = now + (share * others.Sum(o => o ?? 0));
         return coming <= limit ? null : string.Create(
             CultureInfo.InvariantCulture,

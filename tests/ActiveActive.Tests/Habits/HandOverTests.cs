@@ -32,6 +32,21 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
     }
 
     [Fact]
+    public async Task OnDeactivate_OfAStoppingSilo_ReachesGroupsThatHadNoActiveGrain()
+    {
+        await using var own = await ScriptedSites.StartAsync(settings: [ShortSilence, ("Strong:Groups", "8")]);
+        await own.A.Grains.Script<MovedIn>(_key).ReadAsync(g => g.OnDeactivate = async () =>
+        {
+            for (var other = 0; other < 20; other++) await g.Other<Owned>($"-{other}").AskAsync(called => called.IncrementAsync());
+            await g.IncrementAsync();
+        });
+
+        await own.A.StopAsync();
+
+        Assert.Equal("1", await own.B.Grains.Script<MovedIn>(_key).ReadAsync(g => g.Sheet.State.Count));
+    }
+
+    [Fact]
     public async Task OnDeactivate_OfTheVeryLastSilo_IsSaved()
     {
         await using var own = await ScriptedSites.StartAsync(settings: ShortSilence);

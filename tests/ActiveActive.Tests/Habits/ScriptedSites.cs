@@ -39,15 +39,15 @@ public sealed class ScriptedSites : IAsyncLifetime
 
     public ValueTask DisposeAsync() => Sites.DisposeAsync();
 
-    /// <summary>The owner, once both sites agree on it and both stores have everything.</summary>
+    /// <summary>The owner of the first group, once both sites agree on all groups and both stores have everything.</summary>
     internal async Task<TestSite> OwnerAsync()
     {
-        var groups = await Until.AnswerAsync(
-            "both sites to know a live owner and two stores",
-            () => Task.WhenAll(new[] { A, B }.Select(
-                async site => (await site.Grains.GetGrain<IStrongOwnershipGrain>(0).GetAsync()).Groups is [var group] ? group : null)),
-            known => known is [{ IsOwnerLive: true, InSync.Count: 2 } a, { IsOwnerLive: true, InSync.Count: 2 } b] && a.Epoch == b.Epoch);
-        return groups[0]!.OwnerSite == A.Id ? A : B;
+        var known = await Until.AnswerAsync(
+            "both sites to know live owners and two stores",
+            () => Task.WhenAll(new[] { A, B }.Select(site => site.Grains.GetGrain<IStrongOwnershipGrain>(0).GetAsync())),
+            seen => seen[0].Groups.Count > 0 && seen[0].Groups.Select(g => g.Epoch).SequenceEqual(seen[1].Groups.Select(g => g.Epoch))
+                && seen.SelectMany(site => site.Groups).All(group => group is { IsOwnerLive: true, InSync.Count: 2 }));
+        return known[0].Groups[0].OwnerSite == A.Id ? A : B;
     }
 
     /// <summary>Hands the group to the site that does not own it.</summary>

@@ -127,4 +127,7 @@ public sealed class TrafficShiftTests
     [InlineData(0.1, 0.85, 0.9, false)]
     public void Headroom_BeforeTheFirstStep_IsComparedWithWhatWouldCome(double share, double busy, double other, bool isRoom) =>
         Assert.Equal(isRoom, ShiftDecision.Overload(share, busy, [other], 0.9) is null);
+
+    [Fact]
+    public void Headroom_WithTheLimitThatMeansNever_IsAlwaysThere() => Assert.Null(ShiftDecision.Overload(1, 0.8, [0.8], 1));
 }
