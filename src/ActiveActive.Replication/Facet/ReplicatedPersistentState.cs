@@ -27,6 +27,9 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
     private Task _writing = Task.CompletedTask;
     private ExceptionDispatchInfo? _failure;
 
+    /// <summary>While a write is in flight, an object that equals what was read may have been changed back by another call.</summary>
+    private bool _isInFlight;
+
     /// <inheritdoc/>
     public T State
     {
@@ -34,7 +37,7 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
         {
             var now = state.Value;
             // A caller that has begun to change the object keeps it.
-            if (_current is not { } current || (!ReferenceEquals(now, _of) && !IsChanged(current, _copy!))) Take(now);
+            if (_current is not { } current || (!ReferenceEquals(now, _of) && !_isInFlight && !IsChanged(current, _copy!))) Take(now);
             return _copy!;
         }
         set
@@ -112,8 +115,16 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
     {
         var written = state.Encode(copy);
         if (state.IsThere && written.AsSpan().SequenceEqual(held.Read)) return;
-        await state.WriteAsync(held.Read, written);
-        held.Read = written;
+        _isInFlight = true;
+        try
+        {
+            await state.WriteAsync(held.Read, written);
+            held.Read = written;
+        }
+        finally
+        {
+            _isInFlight = false;
+        }
     }
 
     private bool IsChanged(Held held, T copy) => !state.Encode(copy).AsSpan().SequenceEqual(held.Read);
