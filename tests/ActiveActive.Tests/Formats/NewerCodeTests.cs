@@ -37,6 +37,16 @@ public sealed class NewerCodeTests
     }
 
     [Fact]
+    public void StrongState_Cleared_IsANewObjectInTheFirstFormat()
+    {
+        var cleared = JsonStrongStateCodec.AsCleared(Codec.Encode(new Plain(0)));
+
+        Assert.Equal("\u0001\0\u0001{\"count\":0} ", System.Text.Encoding.UTF8.GetString(cleared));
+        Assert.Equal(new Plain(0), Codec.Decode<Plain>(cleared));
+        Assert.False(JsonStrongStateCodec.IsCleared(Codec.Encode(new Extended(0, " "))));
+    }
+
+    [Fact]
     public void GroupRecord_FieldOfNewerCode_IsKeptByEveryChange()
     {
         var record = new GroupRecord(new Epoch(7), null, [new(SiteId.Parse("a"), "a0")], 3, SiteId.Parse("b"));
