@@ -67,6 +67,14 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     /// <inheritdoc/>
     public async Task<(TransactionalStatus Status, Exception? exception)> Resolve(TransactionInfo transactionInfo)
     {
+        var (status, error) = await ResolveAsync(transactionInfo);
+        // To the call that has run it through ITransactionClient, a commit is one write.
+        if (!status.DefinitelyAborted() && !transactionInfo.IsReadOnly) CallEffects.Current?.BeginStep();
+        return (status, error);
+    }
+
+    private async Task<(TransactionalStatus, Exception?)> ResolveAsync(TransactionInfo transactionInfo)
+    {
         if (!transactionInfo.Participants.Keys.Any(Enlistment.IsStrong)) return await _orleans.Value.Resolve(transactionInfo);
         try
         {

@@ -11,6 +11,10 @@ internal static class TransactionCalls
         request is IRequest && request.GetInterfaceType() is var of
         && (of == typeof(ITransactionParticipant) || of == typeof(ITransactionCoordinator));
 
+    /// <summary>Whether it is a message of a transaction protocol, ours or Orleans'.</summary>
+    public static bool IsOfAnyProtocol(IInvokable request) => request.GetInterfaceType().Assembly is var of
+        && (of == typeof(ITransactionCoordinator).Assembly || of == typeof(TransactionInfo).Assembly);
+
     /// <summary>Whether it becomes part of its caller's transaction, if there is one.</summary>
     public static bool Joins(IInvokable request) => request is TransactionRequestBase { IsAmbientTransactionSuppressed: false };
 

@@ -24,6 +24,9 @@ internal sealed class CallEffects
         set => Ambient.Value = value;
     }
 
+    /// <summary>Whether a step has been applied, may have been, or is still in flight.</summary>
+    public bool MayBeApplied => Volatile.Read(ref _steps) > 0;
+
     /// <summary>Whether a refusal tells its caller to try again, here or in another site.</summary>
     public static bool InvitesRetry(Exception error) => error is ActiveActiveException
     {
@@ -78,7 +81,7 @@ internal sealed class CallEffects
     public ActiveActiveException? Correct(Exception thrown, Exception meant)
     {
         if (meant is not ActiveActiveException { Outcome: CallOutcome.NotApplied } refusal) return null;
-        var (mayBeApplied, isWhole) = (Volatile.Read(ref _steps) > 0, IsWhole(thrown));
+        var (mayBeApplied, isWhole) = (MayBeApplied, IsWhole(thrown));
         if (InvitesRetry(refusal)) return mayBeApplied || isWhole == false ? Unknown(refusal) : null;
         // What the method throws itself is its author's answer. A step's answer keeps its type, which callers catch.
         if (!mayBeApplied || isWhole is null) return null;

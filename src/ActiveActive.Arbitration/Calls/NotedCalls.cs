@@ -43,7 +43,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        CallEffects.Current?.BeginStep();
+        if (!TransactionCalls.IsOfAnyProtocol(request)) CallEffects.Current?.BeginStep();
         // Nobody waits for it, so it is work of its own.
         using var own = CapturedContext.Capture();
         CallCycles.Forget();
@@ -58,7 +58,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     /// <returns>Null if there is nothing to note.</returns>
     private Sender? SenderOf(GrainReference reference, IInvokable request)
     {
-        if (reference.GrainId.IsSystemTarget() || TransactionCalls.IsOfProtocol(request)) return null;
+        if (reference.GrainId.IsSystemTarget() || TransactionCalls.IsOfAnyProtocol(request)) return null;
         var turn = CallCycles.Turn.Current;
         var sender = new Sender(
             CallEffects.Current, turn, turn?.Activation ?? activations.Running, TransactionContext.GetTransactionInfo());

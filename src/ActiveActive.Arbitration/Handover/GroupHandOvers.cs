@@ -94,8 +94,9 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
         while (engine.Clock.GetElapsedTime(began) is var took && !stop.IsCancellationRequested)
         {
             active.Clear();
-            var admitted = departure.Admitted;
-            if (leaving.Count(group => !group.IsEmpty(active)) == 0 && departure.TrySeal(admitted)) return;
+            var (admitted, isEmpty) = (departure.Admitted, true);
+            foreach (var group in leaving) isEmpty &= group.IsEmpty(active);
+            if (isEmpty && departure.TrySeal(admitted)) return;
             if (took >= limit) break;
             // A grain that is never quiet gets the second half of the time to end its calls and save.
             foreach (var activation in active) activation.Deactivate(reason, whenQuiet: took < limit / 2, late.Token);

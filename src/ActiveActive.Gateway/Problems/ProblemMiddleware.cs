@@ -1,5 +1,5 @@
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Hosting;
+using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations;
 using ActiveActive.Transactions;
 

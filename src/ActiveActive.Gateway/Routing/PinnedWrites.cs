@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using ActiveActive.Gateway.Requests;
-using ActiveActive.Hosting;
 using ActiveActive.Traffic;
+using ActiveActive.Transactions;
 using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Gateway.Routing;
@@ -47,7 +47,7 @@ internal sealed class PinnedWrites : IWriteRouting
     {
         if (!RequestWrites.TakesEffect(request)) return await send();
         var (outer, id) = (RouteScope.Current!, IdOf(request));
-        var isPinnable = _pins && !isStrong && outer.Wish.Pin.IsNone && !RequestWrites.IsProtocol(request);
+        var isPinnable = _pins && !isStrong && outer.Wish.Pin.IsNone && !TransactionCalls.IsOfAnyProtocol(request);
         var name = isPinnable ? NameOf(grain, request, id) : null;
         var pin = isPinnable ? PinOf(name) : default;
         using var scope = RouteScope.Begin(outer.Wish with

@@ -3,7 +3,7 @@ using ActiveActive.Transactions;
 using Orleans.Serialization.Invocation;
 using Orleans.Transactions;
 
-namespace ActiveActive.Hosting;
+namespace ActiveActive.Gateway.Routing;
 
 /// <summary>
 /// Knows whether any grain call of one HTTP request may have changed something. A refusal speaks only of its own call, so the request is
@@ -21,12 +21,9 @@ internal sealed class RequestWrites
     {
         if (request is TransactionRequestBase call)
             return call.IsAmbientTransactionSuppressed || TransactionContext.GetTransactionInfo() is null;
-        return !IsProtocol(request) || request.GetMethodName() is nameof(ITransactionCoordinator.CommitAsync) or "PrepareAndCommit";
+        return !TransactionCalls.IsOfAnyProtocol(request)
+            || request.GetMethodName() is nameof(ITransactionCoordinator.CommitAsync) or "PrepareAndCommit";
     }
-
-    /// <summary>Whether a call is a message of the transaction protocol, ours or Orleans'.</summary>
-    public static bool IsProtocol(IInvokable request) => request.GetInterfaceType().Assembly is var of
-        && (of == typeof(ITransactionCoordinator).Assembly || of == typeof(TransactionInfo).Assembly);
 
     /// <summary>Whether a failed call is known to have changed nothing.</summary>
     public static bool IsRefusal(Exception error) =>

@@ -30,7 +30,6 @@ public static class ActiveActiveSilo
         builder.AddSilo(settings, TimeProvider.System);
         // Several silos of a site may share a machine, so they get no default address.
         OwnAddresses.Keep(builder, otherwise: memory is null ? null : "http://localhost:5000");
-        builder.Services.AddSingleton<IOutgoingGrainCallFilter, RouteCallFilter>();
         builder.Extend(configure);
         // An in-process site needs no shared membership table, and must not join other silos.
         if (memory is not null) builder.Services.AddSingleton<IMembershipTable>(memory.Members);
@@ -50,7 +49,7 @@ public static class ActiveActiveSilo
         app.Use(next => async context =>
         {
             var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-            var writes = isRead ? null : RouteCallFilter.Begin();
+            var effects = CallEffects.Current = isRead ? null : new();
             try
             {
                 await next(context);
@@ -59,7 +58,7 @@ public static class ActiveActiveSilo
                 && TransactionFailures.Translate(thrown) is ActiveActiveException error)
             {
                 var problem = ProblemMap.From(error, isRead);
-                await (writes?.Complete(problem) ?? problem).WriteAsync(context);
+                await (effects is { MayBeApplied: true } ? ProblemMap.AfterWrites(problem) : problem).WriteAsync(context);
             }
         });
         return app;

@@ -57,6 +57,15 @@ public sealed class WholeOutcomeTests(ScriptedSites sites) : IClassFixture<Scrip
         Assert.Equal((outcome, "not enough."), (conflict.Outcome, conflict.Message));
     }
 
+    [Fact]
+    public async Task Transaction_CommittedThroughOrleansClient_CountsAsAWrite() =>
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => sites.B.Grains.Script<Bare>(_key).DoAsync(async g =>
+        {
+            await g.Services.GetRequiredService<ITransactionClient>().RunTransaction(
+                TransactionOption.Create, () => g.Other<Owned>().TransactAsync(other => other.IncrementAsync()));
+            throw new SiteUnavailableException("as asked for");
+        }));
+
     /// <summary>S10: it would wait for its own lock, and run again.</summary>
     [Fact]
     public async Task Transaction_MakesAnOrdinaryWriteToAStateItHasLocked_IsRefusedByName()
