@@ -69,7 +69,9 @@ internal sealed class StrongIncomingFilter(
             return true;
         }
 
-        return call.IsRepeated ? throw runtime.Engine.Locator.Redirect(activation.Group.Id) : false;
+        // A running call may be waiting for one that interleaves, as a long poll does for its event.
+        var mayRelease = activation.Running > 0 && (call.Request.Options & InvokeMethodOptions.AlwaysInterleave) != 0;
+        return call.IsRepeated && !mayRelease ? throw runtime.Engine.Locator.Redirect(activation.Group.Id) : false;
     }
 
     private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, bool isAwaited)

@@ -89,6 +89,22 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
         await handOver;
     }
 
+    [Fact]
+    public async Task LongPoll_EndedByACallThatAlwaysInterleaves_LetsTheHandOverGoOn()
+    {
+        var (grain, goOn) = (sites.B.Grains.Script<MovedIn>(_key), new Signal());
+        var (poll, handOver) = await BeginHandOverDuringAsync(wait => grain.AskAsync(async g =>
+        {
+            await wait();
+            return await g.IncrementAsync();
+        }), goOn);
+
+        await grain.InterleaveAsync(_ => Task.FromResult(goOn.TrySetResult()));
+
+        Assert.Equal("1", await poll);
+        await handOver;
+    }
+
     /// <summary>It is started by an attribute, so nothing would run it again.</summary>
     [Fact]
     public async Task Transaction_HoldsALockWhenTheHandOverBegins_Commits()
