@@ -75,9 +75,13 @@ public sealed class NotOwnerException(GroupId group, SiteId ownerSite, string ow
 
     /// <summary>Whether none of the grain's code has run, so that the call can be sent again for as long as its group is moving.</summary>
     [Id(4)]
-    internal bool IsBeforeCall { get; private set; }
+    internal bool IsBeforeCall { get; init; }
 
-    /// <summary>The same redirect, with <see cref="IsBeforeCall"/>.</summary>
+    /// <summary>Whether Orleans has answered with it because the grain did not activate, so that no call filter has run.</summary>
+    [Id(5)]
+    internal bool IsRejection { get; init; }
+
+    /// <summary>The same redirect, with <see cref="IsBeforeCall"/> and without <see cref="IsRejection"/>.</summary>
     internal NotOwnerException BeforeCall() => new(Group, OwnerSite, OwnerSilo, Epoch) { IsBeforeCall = true };
 }
 

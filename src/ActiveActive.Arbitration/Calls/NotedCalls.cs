@@ -77,6 +77,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         var isRead = (options & InvokeMethodOptions.ReadOnly) != 0;
         if (!isRead) effects?.BeginStep();
         using var link = sender.Turn?.Link(request);
+        sender.Activation?.OnCalling(1);
         try
         {
             return await calls.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
@@ -93,6 +94,10 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
 
             if (error != thrown) throw error;
             throw;
+        }
+        finally
+        {
+            sender.Activation?.OnCalling(-1);
         }
     }
 

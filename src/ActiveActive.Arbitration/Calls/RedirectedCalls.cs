@@ -1,11 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.CodeGeneration;
 using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
+using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
 
@@ -17,7 +19,9 @@ namespace ActiveActive.Arbitration;
 /// values. The arguments are therefore saved and restored. A call without arguments allocates nothing here.</remarks>
 internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
-    // Resolved late: both depend on the services that make references.
+    // Resolved late: they depend on the services that make references.
+    private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
+
     private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
 
     private DirectCalls Direct => field ??= services.GetRequiredService<DirectCalls>();
@@ -31,6 +35,7 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        if (!WorkAge.IsNoted && Contexts.GrainContext?.GrainId.IsClient() == false) WorkAge.NoteGrain();
         if (DirectCalls.MayTake(request) && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer)
             return (T?)answer.Result;
         var arguments = Arguments(request);
@@ -67,6 +72,7 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
         CallCycles.GiveUp(reference.GrainId);
         for (var followed = 0; ; followed++)
         {
+            if (redirect.IsRejection) redirect = CountAsAnswered(request, redirect);
             var isHere = redirect.OwnerSite == Runtime.Site;
             if (redirect.IsBeforeCall ? !isHere && stays : !isHere || hasRunTwice) ExceptionDispatchInfo.Throw(redirect);
             hasRunTwice |= !redirect.IsBeforeCall;
@@ -83,6 +89,13 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
                 redirect = next;
             }
         }
+    }
+
+    /// <summary>A rejection does not carry the call's transaction, so Orleans would count the call as still running, and abort.</summary>
+    private static NotOwnerException CountAsAnswered(IInvokable request, NotOwnerException rejection)
+    {
+        if (TransactionCalls.Joins(request) && TransactionContext.GetTransactionInfo() is { } attempt) attempt.Join(new(attempt));
+        return rejection.BeforeCall();
     }
 
     /// <summary>Records the owner; returns whether it owns the called grain. Any other redirect comes from a nested call.</summary>

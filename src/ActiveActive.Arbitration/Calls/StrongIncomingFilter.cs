@@ -63,7 +63,7 @@ internal sealed class StrongIncomingFilter(
     /// <returns>Whether the activation has to stay open for the calls that this one makes.</returns>
     private bool AdmitDuring(Departure departure, ArrivedCall call, StrongActivation activation)
     {
-        if (TransactionCalls.IsOfProtocol(call.Request) || WorkAge.BeganBefore(call.Request, departure.Since))
+        if (departure.Serves(call))
         {
             departure.OnServed(call.Context.TargetId);
             return true;
@@ -87,20 +87,4 @@ internal sealed class StrongIncomingFilter(
             if (isAwaited) activation.Running--;
         }
     }
-}
-
-/// <summary>A call that has reached a grain with strong state, or its relay.</summary>
-/// <param name="Context">The call.</param>
-/// <param name="Request">Its request.</param>
-/// <param name="Stays">Whether it must not be forwarded to another site.</param>
-/// <param name="Resent">For a one-way call, how often a silo has sent it again.</param>
-internal readonly record struct ArrivedCall(IIncomingGrainCallContext Context, IRequest Request, bool Stays, int Resent)
-{
-    public bool IsOneWay => (Request.Options & InvokeMethodOptions.OneWay) != 0 && Resent != StrongRedirects.Awaited;
-
-    /// <summary>Whether a grain has made it, or other code in a silo: Orleans names that client after the silo that hosts it.</summary>
-    public bool IsFromSilo => Context.SourceId is not { } source || !source.IsClient() || source.Key.AsSpan().StartsWith("hosted-"u8);
-
-    /// <summary>Whether its sender follows redirects, as silos and gateways do; Orleans' plain client does not.</summary>
-    public bool IsRepeated => !IsOneWay && (Stays || IsFromSilo);
 }

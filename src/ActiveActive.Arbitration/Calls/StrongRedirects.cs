@@ -36,9 +36,7 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
         {
             var changed = Task.WhenAny(departure.Changed, held.Changed);
             // What the handover waits for may be waiting for this call. A participant has no locks here, or it would not be a relay.
-            if (call.Request.GetTarget() is not ITransactionParticipant
-                && (TransactionCalls.IsOfProtocol(call.Request) || WorkAge.BeganBefore(call.Request, departure.Since)))
-                departure.Want(grain);
+            if (call.Request.GetTarget() is not ITransactionParticipant && departure.Serves(call)) departure.Want(grain);
             if (held.IsClosed || departure.IsOver || departure.IsWanted(grain)) break;
             // Answered before a gateway takes the silence for a lost call.
             var left = call.IsRepeated ? (Engine.Options.ServingWait / 2) - Engine.Clock.GetElapsedTime(began) : Timeout.InfiniteTimeSpan;

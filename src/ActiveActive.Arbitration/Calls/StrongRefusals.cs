@@ -15,6 +15,15 @@ internal static class StrongRefusals
         refusal.GetType().Assembly != typeof(ActiveActiveException).Assembly && refusal.Outcome == CallOutcome.NotApplied
         ? new SiteUnavailableException(refusal.Message) : refusal;
 
+    /// <summary>What the calls are told that wait for a grain which cannot activate; null sends them to its next activation.</summary>
+    public static Exception? RejectionFor(ActiveActiveException refusal) => refusal switch
+    {
+        NotOwnerException { IsBeforeCall: true } to =>
+            new NotOwnerException(to.Group, to.OwnerSite, to.OwnerSilo, to.Epoch) { IsBeforeCall = true, IsRejection = true },
+        NotOwnerException => null,
+        _ => refusal.ForCallers(),
+    };
+
     /// <summary>
     /// A refusal as the response to a request. Within a transaction it carries the transaction: otherwise Orleans would count the call as
     /// still running, and abort even on a redirect.

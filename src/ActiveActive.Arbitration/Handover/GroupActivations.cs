@@ -1,3 +1,4 @@
+using ActiveActive.Transactions;
 using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
@@ -92,6 +93,7 @@ internal sealed class Departure(long since)
     private long _admitted;
     private bool _isSealed;
     private volatile bool _isOver;
+    private volatile HashSet<GrainId>? _openExcept;
 
     public long Since => since;
 
@@ -100,8 +102,23 @@ internal sealed class Departure(long since)
     /// <summary>How many grains were activated since it began.</summary>
     public long Admitted => Interlocked.Read(ref _admitted);
 
-    /// <summary>Completes when another grain is wanted, or the departure is over.</summary>
+    /// <summary>Completes when another grain is wanted, or the departure opens or is over.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
+
+    /// <summary>Whether a call is served before the group leaves, because the departure may be waiting for it.</summary>
+    public bool Serves(ArrivedCall call) =>
+        TransactionCalls.IsOfProtocol(call.Request) || WorkAge.BeganBefore(call.Request, since)
+        || (call.KeepsOthersBusy && (_openExcept?.Contains(call.Context.TargetId) == false || IsWanted(call.Context.TargetId)));
+
+    /// <summary>Serves later calls that keep others busy (<see cref="StuckGrains"/>).</summary>
+    /// <param name="except">The grains whose calls still wait. It is not changed afterwards.</param>
+    public void Open(HashSet<GrainId> except)
+    {
+        _openExcept = except;
+        Pulse();
+    }
+
+    public void Close() => _openExcept = null;
 
     /// <summary>Lets a grain be activated once more, for work that began earlier. Has no effect once it is sealed.</summary>
     public void Want(GrainId grain)

@@ -88,7 +88,7 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
     private async Task DeactivateAsync(
         IReadOnlyList<GroupActivations> leaving, Departure departure, DeactivationReason reason, TimeSpan limit, CancellationToken stop)
     {
-        var (began, active) = (engine.Clock.GetTimestamp(), new List<StrongActivation>());
+        var (began, active, stuck) = (engine.Clock.GetTimestamp(), new List<StrongActivation>(), new StuckGrains(departure));
         // Not disposed of: grains that are still deactivating have its token.
         var late = new CancellationTokenSource();
         while (engine.Clock.GetElapsedTime(began) is var took && !stop.IsCancellationRequested)
@@ -98,6 +98,9 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
             foreach (var group in leaving) isEmpty &= group.IsEmpty(active);
             if (isEmpty && departure.TrySeal(admitted)) return;
             if (took >= limit) break;
+            // What is let in needs time to leave again.
+            if (took < limit / 2) stuck.Look(active, took);
+            else stuck.Close();
             // A grain that is never quiet gets the second half of the time to end its calls and save.
             foreach (var activation in active) activation.Deactivate(reason, whenQuiet: took < limit / 2, late.Token);
             await Task.Delay(LookEvery, engine.Clock, CancellationToken.None).ConfigureAwait(false);

@@ -8,8 +8,8 @@ namespace ActiveActive.Arbitration;
 /// When the work that a call belongs to began: a call of a strong grain, a transaction or a reminder's tick. A leaving group serves the
 /// work that began before its departure, and makes later work wait.
 /// </summary>
-/// <remarks>So a group waits only for groups whose departure began before its own, and no two wait for each other. Wall clocks are compared
-/// here, but no safety rests on it: a wrong one makes a handover take its whole time limit.</remarks>
+/// <remarks>So a group waits only for groups whose departure began before its own, or for a busy grain (<see cref="StuckGrains"/>). Wall
+/// clocks are compared here, but no safety rests on it: a wrong one makes a handover take its whole time limit.</remarks>
 internal static class WorkAge
 {
     private const string Key = "aa.strong.began";
@@ -20,6 +20,12 @@ internal static class WorkAge
     {
         if (RequestContext.Get(Key) is not long known || began < known) RequestContext.Set(Key, began);
     }
+
+    /// <summary>Says that a grain waits for the calls that follow, which their sender does not show after a redirect.</summary>
+    public static void NoteGrain() => Note(long.MaxValue);
+
+    /// <summary>Whether a grain, a transaction or a tick is known to wait for the running call.</summary>
+    public static bool IsNoted => RequestContext.Get(Key) is long;
 
     public static void Forget() => RequestContext.Remove(Key);
 

@@ -95,12 +95,17 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
             ? owner.BeforeCall() : null;
 
     /// <summary>Hands the groups over if another silo can take them. The very last silo serves them until Orleans stops.</summary>
-    public Task LeaveEarlyAsync(CancellationToken cancellationToken)
+    public async Task LeaveEarlyAsync(CancellationToken cancellationToken)
     {
-        lock (Engine.Gate)
-            if (_loops is null || cancellationToken.IsCancellationRequested || !Engine.Machine.HasOtherSilos(Engine.Now))
-                return Task.CompletedTask;
-        return _leaving ??= LeaveAsync(cancellationToken);
+        if (_loops is null || cancellationToken.IsCancellationRequested) return;
+        // A silo that has just joined is not known until the arbiter is read.
+        if (!HasOtherSilos()) await Engine.Locator.RefreshAsync().ConfigureAwait(false);
+        if (HasOtherSilos()) await (_leaving ??= LeaveAsync(cancellationToken)).ConfigureAwait(false);
+
+        bool HasOtherSilos()
+        {
+            lock (Engine.Gate) return Engine.Machine.HasOtherSilos(Engine.Now);
+        }
     }
 
     /// <inheritdoc/>

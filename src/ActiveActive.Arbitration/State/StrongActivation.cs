@@ -14,7 +14,9 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
 {
     private readonly List<IStrongFacet> _facets = [];
     private volatile bool _isLookedAt;
+    private volatile bool _isLocked;
     private bool _isProbed;
+    private int _calling;
 
     /// <summary>Any thread.</summary>
     public IGrainContext Context => context;
@@ -47,8 +49,13 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
 
     public bool IsWriting => _facets.Exists(static facet => facet.IsWriting);
 
-    private bool IsQuiet =>
-        Running == 0 && !IsWriting && !_facets.Exists(static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
+    /// <summary>Whether it waits for another grain's answer, or had a transaction's lock when a handover last looked. Any thread.</summary>
+    public bool WaitsForOthers => _isLocked || Volatile.Read(ref _calling) > 0;
+
+    private bool IsQuiet => Running == 0 && !IsWriting && !_isLocked;
+
+    /// <summary>Counts a call that it makes out (1) and back (-1). Any thread.</summary>
+    public void OnCalling(int change) => Interlocked.Add(ref _calling, change);
 
     public void Add(IStrongFacet facet) => _facets.Add(facet);
 
@@ -80,6 +87,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
             _isLookedAt = false;
             if (group.Departure is not { } departure) return;
             foreach (var facet in _facets) facet.ParticipantIfAny?.RewriteNow();
+            _isLocked = _facets.Exists(static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
             if (!HasStarted) Probe();
             else if ((IsQuiet || !whenQuiet) && !departure.IsWanted(context.GrainId)) context.Deactivate(reason, late);
         });

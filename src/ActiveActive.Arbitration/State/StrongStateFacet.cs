@@ -187,8 +187,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
             // forwarded to another activation if there is none.
             _context.Deactivate(
                 new DeactivationReason(
-                    DeactivationReasonCode.ApplicationRequested,
-                    refusal is NotOwnerException { IsBeforeCall: false } ? null : refusal.ForCallers(),
+                    DeactivationReasonCode.ApplicationRequested, StrongRefusals.RejectionFor(refusal),
                     "its strong state is not available here"),
                 CancellationToken.None);
             cancellationToken.ThrowIfCancellationRequested();

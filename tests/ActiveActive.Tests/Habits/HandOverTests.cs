@@ -71,6 +71,36 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
         Assert.Equal("1", await own.A.Grains.Script<MovedIn>(_key).AskAsync(g => g.IncrementAsync()));
     }
 
+    /// <summary>The later call would wait for the new owner, and the handover for the grain that the later call keeps busy.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task OnDeactivate_CallsAGrainThatWaitsForTheLeavingGroup_IsSaved(bool isCalledActive)
+    {
+        var (owner, busy, begun) = (await sites.OwnerAsync(), new Signal(), new Signal());
+        await owner.Grains.Script<MovedIn>(_key).ReadAsync(g => g.OnDeactivate = async () =>
+        {
+            begun.SetResult();
+            await g.Other<Bare>().ReadAsync(_ => "");
+            await g.IncrementAsync();
+        });
+        var served = new Signal();
+        var running = isCalledActive ? owner.Grains.Script<Owned>(_key).DoAsync(_ => served.Task) : Task.CompletedTask;
+        var later = owner.Grains.Script<Bare>(_key).DoAsync(async g =>
+        {
+            busy.SetResult();
+            await begun.Task;
+            await g.Other<Owned>().AskAsync(called => called.IncrementAsync());
+            served.SetResult();
+        });
+        await busy.WaitAsync();
+
+        await Task.WhenAll(sites.HandOverAsync(), later, running);
+
+        Assert.Equal("1", await owner.Grains.Script<MovedIn>(_key).ReadAsync(g => g.Sheet.State.Count));
+        Assert.Equal("1", await owner.Grains.Script<Owned>(_key).ReadAsync(g => g.Sheet.Value.Count));
+    }
+
     [Fact]
     public async Task RunningCall_CallsItsGroupAndItselfAfterTheHandOverBegan_Finishes()
     {
