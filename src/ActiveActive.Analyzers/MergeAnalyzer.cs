@@ -42,10 +42,9 @@ public sealed class MergeAnalyzer : DiagnosticAnalyzer
         foreach (var parameter in constructor.Parameters)
         {
             if (parameter.Type is not INamedTypeSymbol { TypeArguments.Length: 1 } asked
-                || asked.TypeArguments[0] is not INamedTypeSymbol type
-                || !SymbolEqualityComparer.Default.Equals(asked.OriginalDefinition, state)
+                || !(SymbolEqualityComparer.Default.Equals(asked.OriginalDefinition, state) || asked.Name == "IPersistentState")
                 || !parameter.GetAttributes().Any(a => SymbolEqualityComparer.Default.Equals(a.AttributeClass, attribute))) continue;
-            foreach (var problem in MergeRules.Problems(type))
+            foreach (var problem in MergeRules.Problems(asked.TypeArguments[0], StateSymbols.Has(parameter, "AddsUpAttribute")))
                 context.ReportDiagnostic(Diagnostic.Create(Rule, parameter.Locations.FirstOrDefault(), problem));
         }
     }

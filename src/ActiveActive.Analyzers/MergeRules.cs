@@ -1,115 +1,160 @@
 using System.Collections.Generic;
 using System.Linq;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using static ActiveActive.Analyzers.StateSymbols;
 
 namespace ActiveActive.Analyzers;
 
 /// <summary>
-/// Finds the parts of a class that cannot be merged. The silo's check at startup is authoritative: this one sees only compile-time types
-/// and stays silent when unsure.
+/// Finds the parts of a class that cannot be stored or merged, as the silo does at startup. A test holds the two together.
 /// </summary>
 internal static class MergeRules
 {
-    private static readonly HashSet<string> Sets =
-    [
-        "System.Collections.Generic.ISet<T>", "System.Collections.Generic.IReadOnlySet<T>",
-        "System.Collections.Immutable.IImmutableSet<T>"
-    ];
-
-    private static readonly HashSet<string> Dictionaries =
-        ["System.Collections.Generic.IDictionary<TKey, TValue>", "System.Collections.Generic.IReadOnlyDictionary<TKey, TValue>"];
-
-    private static readonly HashSet<string> Lists = ["System.Collections.Generic.IEnumerable<T>"];
+    private const string AddsUp = "AddsUpAttribute";
+    private const string OneValue = "OneValueAttribute";
+    private const string Converter = "JsonConverterAttribute";
 
     /// <summary>Each with member and remedy.</summary>
-    public static IReadOnlyList<string> Problems(INamedTypeSymbol type)
+    /// <param name="type">The state.</param>
+    /// <param name="addsUp">Whether its parameter has the attribute.</param>
+    public static IReadOnlyList<string> Problems(ITypeSymbol type, bool addsUp)
     {
-        var problems = new List<string>();
-        if (type.AllInterfaces.Any(i => i.OriginalDefinition.ToDisplayString() == "ActiveActive.Crdts.IDotStore<TSelf>")) return problems;
-        if (IsValue(type) && !Has(type, "OneValueAttribute"))
-            problems.Add($"{type.Name} is a single value: make it a member of a class, and that the state");
-        Look(type, type.Name, new HashSet<ISymbol>(SymbolEqualityComparer.Default), problems);
+        var (problems, name) = (new List<string>(), Name(type));
+        if (type.TypeKind is TypeKind.TypeParameter or TypeKind.Error) return problems;
+        if (type.AllInterfaces.Any(i => i.OriginalDefinition.ToDisplayString() == "ActiveActive.Crdts.IDotStore<TSelf>"))
+            return addsUp ? [$"{name} merges by itself: remove [AddsUp]"] : problems;
+        LookAtStorage(type, name, new(SymbolEqualityComparer.Default), problems);
+        if (problems.Count > 0) return problems;
+        if (addsUp) return Counts(type) ? problems : [NotCounting(name, type)];
+        if (IsWhole(type) && (Inherits(type, OneValue) || CounterIn(type) is null))
+            return [$"{name} is a single value: make it a member of a class, and that the state"];
+        if (NeededBy(type) is { } parameter)
+            problems.Add(
+                $"{name} cannot be constructed without '{parameter}', but a grain starts with an empty state: give the parameter a default "
+                + "value, or the class a constructor without parameters");
+        Look(type, name, new(SymbolEqualityComparer.Default), problems);
         return problems;
     }
 
+    private static void LookAtStorage(ITypeSymbol type, string at, HashSet<ISymbol> seen, List<string> problems)
+    {
+        type = WithoutNull(type);
+        if (type.TypeKind == TypeKind.Interface && NamespaceOf(type) is "Orleans" or "Orleans.Runtime"
+            && (type.Name is "IAddressable" || type.Name.StartsWith("IGrain", System.StringComparison.Ordinal)))
+            problems.Add($"{at} cannot be stored: an {type.Name} may be any grain. Declare the member as the grain's own interface");
+        if (IsLeaf(type) || Has(type, Converter) || !seen.Add(type)) return;
+        if (NotStored(type) is { } reason) problems.Add($"{at} cannot be stored: {reason}");
+        else if (EntryOf(type) is { } entry) LookAtStorage(entry, $"{at}[]", seen, problems);
+        else if (!NamespaceOf(type).StartsWith("System", System.StringComparison.Ordinal) || type.IsTupleType)
+            foreach (var member in MembersOf(type).Where(member => !member.Has(Converter) && !member.Has("JsonExtensionDataAttribute")))
+                LookAtStorage(member.Type, $"{at}.{member.Name}", seen, problems);
+        foreach (var derived in DerivedFrom(type)) LookAtStorage(derived, $"{at}({derived.Name})", seen, problems);
+    }
+
+    private static string? NotStored(ITypeSymbol type)
+    {
+        if (type.SpecialType == SpecialType.System_Object || (NamespaceOf(type) is "System.Collections" && type.Name != "BitArray"))
+            return "an object may be anything, and what is stored does not name types. Declare the type it is";
+        if (type.TypeKind == TypeKind.Delegate)
+            return "code cannot be stored. Put [JsonIgnore] on the member, and set it when the grain is activated";
+        if (IsBehaviour(type))
+            return $"a {Name(type)} has no value that could be stored. Put [JsonIgnore] on the member, or keep what it is made from";
+        if (DictionaryOf(type)?.TypeArguments[0] is { } key && !IsLeaf(key) && !Has(key, Converter)
+            && !NamespaceOf(key).StartsWith("ActiveActive", System.StringComparison.Ordinal))
+            return $"a {Name(key)} cannot be a key. Use a string, a number or an enum as the key, or keep a list of pairs";
+        return type.IsAbstract && EntryOf(type) is null && !DerivedFrom(type).Any()
+            ? $"what is stored does not name types. Put [JsonDerivedType(typeof(…), \"a name\")] on {Name(type)} for each class it may be"
+            : null;
+    }
+
+    private static bool IsBehaviour(ITypeSymbol? type) => type is not null
+        && ((NamespaceOf(type), type.Name) is ("System", "Exception" or "Lazy" or "Type") or ("System.IO", "Stream")
+            or ("System.Threading.Tasks", "Task") || IsBehaviour(type.BaseType));
+
     private static void Look(ITypeSymbol type, string at, HashSet<ISymbol> seen, List<string> problems)
     {
-        if (IsValue(type) || type is not INamedTypeSymbol and not IArrayTypeSymbol || !seen.Add(type)) return;
-        if (EntryOf(type, Dictionaries) is { } value)
+        type = WithoutNull(type);
+        if (IsLeaf(type) || Inherits(type, OneValue)) return;
+        if (IsWhole(type) || IsSet(type))
         {
-            Look(value, $"{at}[]", seen, problems);
-            return;
+            if (CounterIn(type) is { } counter) problems.Add(NotInside(at, counter));
         }
-
-        if (EntryOf(type, Sets) is not null) return;
-        var entry = type is IArrayTypeSymbol array ? array.ElementType : EntryOf(type, Lists);
-        if (entry is null) LookAtMembers((INamedTypeSymbol)type, at, seen, problems);
-        else if (!IsValue(entry) && MembersOf(entry).Any(member => Has(member.Named, "KeyAttribute")))
-            Look(entry, $"{at}[]", seen, problems);
-        else
-            problems.Add(
-                $"{at}: nothing tells which entries of a {Name(type)} are the same in two sites. Make it a set or a dictionary, "
-                + $"put [Key] on the member of {Name(entry)} that identifies it, or put [OneValue] on the member that holds it "
-                + $"to keep the later one as a whole");
+        else if (EntryOf(type) is { } entry)
+        {
+            if (seen.Add(type)) Look(entry, $"{at}[]", seen, problems);
+        }
+        else if ((!type.IsValueType || CounterIn(type) is not null) && seen.Add(type))
+        {
+            LookAtMembers(type, at, seen, problems);
+        }
     }
 
-    private static void LookAtMembers(INamedTypeSymbol type, string at, HashSet<ISymbol> seen, List<string> problems)
+    private static void LookAtMembers(ITypeSymbol type, string at, HashSet<ISymbol> seen, List<string> problems)
     {
-        foreach (var (named, of) in MembersOf(type))
+        var members = MembersOf(type).ToList();
+        problems.AddRange(PlacesIn(type)
+            .Where(place => Has(place, AddsUp) && !members.Exists(member => member.Places.Contains(place, SymbolEqualityComparer.Default))
+                && !(place is IParameterSymbol && IsKeptByCompiler(type, place)))
+            .Select(place => $"{at}.{place.Name}: it has [AddsUp], but is not stored. Put it on the member that holds the number"));
+        foreach (var member in members)
         {
-            if (Has(named, "OneValueAttribute") || Has(named, "JsonConverterAttribute")) continue;
-            if (!Has(named, "AddsUpAttribute")) Look(of, $"{at}.{named.Name}", seen, problems);
-            else if (!AddsUp(of) && (EntryOf(of, Dictionaries) is not { } entry || !AddsUp(entry)))
+            var path = $"{at}.{member.Name}";
+            if (member.Has("JsonExtensionDataAttribute"))
                 problems.Add(
-                    $"{at}.{named.Name}: a {Name(of)} does not add up. "
-                    + $"[AddsUp] is for whole numbers and decimal, which are not null, and for dictionaries of them");
+                    $"{path}: [JsonExtensionData] has no declared members to merge by. Make it a dictionary without the attribute");
+            else if (member.Has(AddsUp) && (member.Has(OneValue) || member.Has(Converter)))
+                problems.Add($"{path}: [AddsUp] contradicts [{(member.Has(OneValue) ? "OneValue" : "JsonConverter")}]. Remove one of them");
+            else if (member.Has(AddsUp) && !Counts(member.Type)) problems.Add(NotCounting(path, member.Type));
+            else if (member.Has(AddsUp) || member.Has(OneValue)) continue;
+            else if (!member.Has(Converter)) Look(member.Type, path, seen, problems);
+            else if (CounterIn(member.Type) is { } counter) problems.Add(NotInside(path, counter));
         }
     }
 
-    /// <summary>The stored members of a class: its fields, named after the properties that expose them.</summary>
-    private static IEnumerable<(ISymbol Named, ITypeSymbol Type)> MembersOf(ITypeSymbol type)
+    /// <summary>A primary constructor's parameter may be kept in a field that symbols do not show.</summary>
+    private static bool IsKeptByCompiler(ITypeSymbol type, ISymbol parameter) => !type.IsRecord
+        && parameter.ContainingSymbol.DeclaringSyntaxReferences.Any(at => at.GetSyntax() is TypeDeclarationSyntax);
+
+    /// <summary>A counter anywhere in a type, other than within <c>[OneValue]</c>; null if there is none.</summary>
+    private static string? CounterIn(ITypeSymbol type, HashSet<ISymbol>? seen = null)
     {
-        for (var level = type; level is not null && level.SpecialType != SpecialType.System_Object; level = level.BaseType)
-        {
-            var ofCompiled = !level.DeclaringSyntaxReferences.Any();
-            foreach (var member in level.GetMembers())
-            {
-                var named = member switch
-                {
-                    _ when member.IsStatic => null,
-                    // Private fields of a compiled class may not be visible.
-                    IPropertySymbol { IsIndexer: false, SetMethod: not null } property when ofCompiled => property,
-                    IFieldSymbol field => field.AssociatedSymbol ?? field,
-                    _ => null,
-                };
-                if (named is null || IsLeftOut(named)) continue;
-                yield return (named, member is IFieldSymbol { Type: var type1 } ? type1 : ((IPropertySymbol)member).Type);
-            }
-        }
+        type = WithoutNull(type);
+        if (IsLeaf(type) || Inherits(type, OneValue) || !(seen ??= new(SymbolEqualityComparer.Default)).Add(type)) return null;
+        if (EntryOf(type) is { } entry) return CounterIn(entry, seen);
+        if (PlacesIn(type).FirstOrDefault(place => Has(place, AddsUp)) is { } mark) return $"{Name(type)}.{mark.Name}";
+        return DerivedFrom(type).Concat(MembersOf(type).Where(member => !member.Has(OneValue)).Select(member => member.Type))
+            .Select(part => CounterIn(part, seen)).FirstOrDefault(found => found is not null);
     }
 
-    private static bool IsLeftOut(ISymbol member) =>
-        member is IEventSymbol || Has(member, "JsonIgnoreAttribute") || Has(member, "NonSerializedAttribute")
-        || (member.DeclaredAccessibility != Accessibility.Public
-            && Has(member.ContainingType, "GenerateSerializerAttribute") && !Has(member, "IdAttribute"));
+    private static bool IsWhole(ITypeSymbol type) =>
+        IsLeaf(type) || Inherits(type, OneValue) || Has(type, Converter) || DerivedFrom(type).Any();
 
-    /// <summary>Whether a type is kept whole.</summary>
-    private static bool IsValue(ITypeSymbol type) =>
-        type.IsValueType || type.SpecialType is SpecialType.System_String or SpecialType.System_Object || type.TypeKind == TypeKind.Delegate
-        || type is IArrayTypeSymbol { ElementType.SpecialType: SpecialType.System_Byte }
-        || (type.TypeKind == TypeKind.Interface && EntryOf(type, Lists) is null)
-        || (type is INamedTypeSymbol
-            && type.ContainingNamespace?.ToDisplayString() is "System" or "System.Text.Json" or "System.Text.Json.Nodes")
-        || Has(type, "OneValueAttribute") || Has(type, "JsonConverterAttribute") || Has(type, "JsonDerivedTypeAttribute");
+    private static bool Counts(ITypeSymbol type) => type.TypeKind == TypeKind.TypeParameter
+        || (type.TypeKind != TypeKind.Enum && type.SpecialType is >= SpecialType.System_SByte and <= SpecialType.System_Decimal)
+        || (DictionaryOf(type)?.TypeArguments[1] is { } entry && !SymbolEqualityComparer.Default.Equals(entry, type) && Counts(entry));
 
-    private static ITypeSymbol? EntryOf(ITypeSymbol type, HashSet<string> kinds) =>
-        (type is INamedTypeSymbol self ? type.AllInterfaces.Insert(0, self) : type.AllInterfaces)
-            .FirstOrDefault(i => kinds.Contains(i.OriginalDefinition.ToDisplayString()))?.TypeArguments.Last();
+    /// <summary>A parameter that the serializer's choice of constructor requires.</summary>
+    private static string? NeededBy(ITypeSymbol type)
+    {
+        if (type is not INamedTypeSymbol named || EntryOf(type) is not null) return null;
+        var visible = named.InstanceConstructors.Where(made => made.DeclaredAccessibility == Accessibility.Public).ToList();
+        var chosen = named.InstanceConstructors.FirstOrDefault(made => Has(made, "JsonConstructorAttribute"))
+            ?? (visible.Count == 1 ? visible[0] : null);
+        // One that does not match the properties is not called at all.
+        return chosen is null
+            || !chosen.Parameters.All(p => PlacesIn(type).OfType<IPropertySymbol>().Any(property => SameName(property, p)))
+            ? null
+            : chosen.Parameters.FirstOrDefault(p => !p.HasExplicitDefaultValue && (p.Type.IsValueType
+                ? SymbolEqualityComparer.Default.Equals(WithoutNull(p.Type), p.Type)
+                : p.NullableAnnotation == NullableAnnotation.NotAnnotated))?.Name;
+    }
 
-    private static bool AddsUp(ITypeSymbol type) =>
-        type.TypeKind != TypeKind.Enum && type.SpecialType is >= SpecialType.System_SByte and <= SpecialType.System_Decimal;
+    private static string NotCounting(string at, ITypeSymbol type) =>
+        $"{at}: a {Name(type)} does not add up. [AddsUp] is for whole numbers and decimal, which are not null, and for dictionaries "
+        + "of them";
 
-    private static bool Has(ISymbol symbol, string attribute) => symbol.GetAttributes().Any(a => a.AttributeClass?.Name == attribute);
-
-    private static string Name(ITypeSymbol type) => type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
+    private static string NotInside(string at, string counter) =>
+        $"{at}: {counter} cannot add up, because it is inside something that merges as a whole. Use a dictionary or a list of one "
+        + "class, or put [OneValue] on the member to keep the later value";
 }

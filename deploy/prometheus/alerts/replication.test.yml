@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               runbook: docs/alerts.md#replicationeventsparked
               summary: 'Site b could not apply 3 events'
-              description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. Quarantined events (FarFuture) are retried automatically and mean that a clock is wrong.
+              description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
       - { eval_time: 3m, alertname: ReplicationConflictsLost, exp_alerts: [] }
       - eval_time: 10m
         alertname: ReplicationConflictsLost

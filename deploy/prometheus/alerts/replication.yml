@@ -26,7 +26,7 @@ groups:
         annotations:
           runbook: docs/alerts.md#replicationeventsparked
           summary: 'Site {{ $labels.site }} could not apply {{ $value | printf "%.0f" }} event{{ if ge $value 1.5 }}s{{ end }}'
-          description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. Quarantined events (FarFuture) are retried automatically and mean that a clock is wrong.
+          description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
 
       - alert: ReplicationConflictsLost
         expr: sum by (site) (increase(activeactive_replication_conflicts_lost_total[10m])) > 0

@@ -34,8 +34,10 @@ public sealed class StateUnreadableException(string message) : ActiveActiveExcep
 /// Marks a number, or a dictionary of numbers, in a replicated state class as a counter: concurrent increments and decrements in two sites
 /// add up. Without it, the later value wins.
 /// </summary>
-/// <remarks>For whole numbers and <see cref="decimal"/>.</remarks>
-[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field)]
+/// <remarks>
+/// For whole numbers and <see cref="decimal"/>. If the state itself is such a dictionary, put it on the grain's parameter.
+/// </remarks>
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Parameter)]
 public sealed class AddsUpAttribute : Attribute;
 
 /// <summary>

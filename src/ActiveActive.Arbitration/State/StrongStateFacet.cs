@@ -207,6 +207,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 
     private async Task AttachAsync()
     {
+        _context.ActivationServices?.GetService<IStateKinds>()?.Require(_context.GrainId, Name);
         var cell = await _engine.Cells.AttachAsync<T>(_group, $"{_context.GrainId}|{_state.Name}", _codec);
         try
         {

@@ -9,7 +9,7 @@ namespace ActiveActive.Crdts;
 /// not converge.</remarks>
 public sealed class Causal<T> where T : class, IDotStore<T>
 {
-    /// <summary>First byte of every encoding.</summary>
+    /// <summary>First byte of an encoding. That of a state class may be 2.</summary>
     public const byte Format = 1;
 
     private Causal(T value, CausalContext context) => (Value, Context) = (value, context);
@@ -63,7 +63,7 @@ public sealed class Causal<T> where T : class, IDotStore<T>
         if (mutation.IsEmpty) return new Mutation<T>(this, Empty);
         if (!mutation.HasMinted) mutation.Mint();
         var delta = new Causal<T>(value, mutation.Context);
-        return new Mutation<T>(Merge(delta), delta);
+        return new Mutation<T>(Merge(delta), delta) { Findings = mutation.Findings };
     }
 
     /// <summary>The state without the given ended lives: their values and their dots are dropped.</summary>
@@ -79,7 +79,7 @@ public sealed class Causal<T> where T : class, IDotStore<T>
     public byte[] Encode()
     {
         var writer = new CrdtWriter(Context);
-        writer.WriteByte(Format);
+        writer.WriteByte(FormatOf(Value));
         Context.Write(writer);
         Value.Write(writer);
         return writer.Finish();
@@ -95,12 +95,17 @@ public sealed class Causal<T> where T : class, IDotStore<T>
     {
         var reader = new CrdtReader(bytes, limits ?? CrdtLimits.Default, isOlder);
         var format = reader.ReadByte();
-        if (format != Format) throw new CrdtFormatException($"format {format} is not known; this version reads {Format}.");
+        var newest = typeof(T) == typeof(MergedValue) ? MergedEncoding.Format : Format;
+        if (format < Format || format > newest)
+            throw new CrdtFormatException($"format {format} is not known; this version reads {newest}.");
         reader.Context = CausalContext.Read(reader);
-        var value = T.Read(reader);
+        var value = format == Format ? T.Read(reader) : (T)(object)MergedEncoding.Read(reader);
         reader.End();
-        return new Causal<T>(value, reader.Context);
+        return format == FormatOf(value)
+            ? new Causal<T>(value, reader.Context) : throw new CrdtFormatException($"this value is not written in format {format}.");
     }
+
+    private static byte FormatOf(T value) => value is MergedValue { HasNew: true } ? MergedEncoding.Format : Format;
 }
 
 /// <summary>Outcome of a mutation.</summary>
@@ -109,6 +114,9 @@ public sealed class Causal<T> where T : class, IDotStore<T>
 /// <param name="Delta">What to merge elsewhere for the same effect; an empty delta when the mutation changed nothing.</param>
 public sealed record Mutation<T>(Causal<T> State, Causal<T> Delta) where T : class, IDotStore<T>
 {
+    /// <inheritdoc cref="MutationContext.Findings"/>
+    internal MergeFindings? Findings { get; init; }
+
     /// <summary>Applies another mutation; the delta covers both.</summary>
     /// <inheritdoc cref="Causal{T}.Mutate"/>
     public Mutation<T> Then(GrainLife life, Func<T, MutationContext, T> mutate)
@@ -138,6 +146,12 @@ public sealed class MutationContext
 
     /// <summary>True while nothing was minted, replaced or removed; such a mutation is not a write.</summary>
     public bool IsEmpty => _touched.Count == 0;
+
+    /// <summary>What the write itself has found to be discarded; null if nothing.</summary>
+    internal MergeFindings? Findings { get; set; }
+
+    /// <summary>The counter of the life's latest dot.</summary>
+    internal ulong Last => _last;
 
     internal bool HasMinted { get; private set; }
     internal CausalContext Context => CausalContext.Of(_touched);

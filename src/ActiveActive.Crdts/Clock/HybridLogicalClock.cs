@@ -37,7 +37,7 @@ public sealed class HybridLogicalClock
     /// <summary>Observes a remote stamp, so that later local stamps are higher.</summary>
     /// <param name="stamp">The latest stamp of what is about to be merged.</param>
     /// <param name="now">Wall time now.</param>
-    /// <returns>False if it is too far in the future: nothing changed, and its data should be quarantined, not merged.</returns>
+    /// <returns>False if it is too far in the future: nothing changed, and later stamps may be lower.</returns>
     public bool TryObserve(HlcTimestamp stamp, DateTimeOffset now)
     {
         var wall = Wall(now);

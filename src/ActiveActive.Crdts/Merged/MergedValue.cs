@@ -1,4 +1,7 @@
+using Additions = ActiveActive.Crdts.DotValues<decimal, ActiveActive.Crdts.DecimalCodec>;
+using Assignments = ActiveActive.Crdts.DotValues<ActiveActive.Crdts.Assignment, ActiveActive.Crdts.AssignmentCodec>;
 using Parts = ActiveActive.Crdts.ObservedRemoveMap<string, ActiveActive.Crdts.MergedValue, ActiveActive.Crdts.TextCodec>;
+using Shares = ActiveActive.Crdts.DotValues<ActiveActive.Crdts.Share, ActiveActive.Crdts.ShareCodec>;
 
 namespace ActiveActive.Crdts;
 
@@ -6,33 +9,59 @@ namespace ActiveActive.Crdts;
 /// A value of any shape: an assigned value, additions to it, and named parts of the same kind. The encoding is self-describing, so sites
 /// whose code differs in a member still merge, and unknown members are preserved.
 /// </summary>
-/// <remarks>Immutable. The later of concurrent assignments wins; additions add up; a changed part survives a concurrent removal.</remarks>
+/// <remarks>Immutable. It only holds dots: <see cref="MergedView"/> says what they mean, and <see cref="MergedEdits"/> changes them. The
+/// methods here that return a delta write format 1.</remarks>
 internal sealed class MergedValue : IDotStore<MergedValue>
 {
+    /// <summary>The part that records which sites a state was imported from. No member has this name.</summary>
+    public const string Former = "\0former";
+
+    /// <summary>The part that marks a state of format 1 as written, whatever its content.</summary>
+    public const string There = "\0there";
+
     /// <summary>Maximum additions per life kept separately, so that a removal takes exactly those it saw.</summary>
     private const int MostApart = 128;
 
     private readonly DotValues<Assignment, AssignmentCodec> _assigned;
     private readonly DotValues<decimal, DecimalCodec> _added;
 
-    private MergedValue(DotValues<Assignment, AssignmentCodec> assigned, DotValues<decimal, DecimalCodec> added, Parts parts) =>
-        (_assigned, _added, Parts) = (assigned, added, parts);
-
-    private enum Place
+    private MergedValue(Assignments assigned, Additions added, Parts parts, Shares shares = default)
     {
-        Assigned = 0,
-        Added = 1,
-        Part = 2,
+        (_assigned, _added, Parts, Shares) = (assigned, added, parts, shares);
+        for (var i = 0; i < parts.Count; i++)
+        {
+            HasNew |= parts.ValueSpan[i].HasNew;
+            HasOldParts |= parts.ValueSpan[i].HasOld && parts.KeySpan[i] != Former;
+        }
+
+        (HasOld, HasNew) = (HasOldParts || !added.IsEmpty, HasNew || !shares.IsEmpty);
+        foreach (var (_, assignment) in assigned.Entries) (HasOld, HasNew) = (HasOld || assignment.IsOld, HasNew || !assignment.IsOld);
     }
 
     /// <inheritdoc/>
     public static MergedValue Empty { get; } = new(default, default, Parts.Empty);
 
     /// <inheritdoc/>
-    public bool IsEmpty => _assigned.IsEmpty && _added.IsEmpty && Parts.IsEmpty;
+    public bool IsEmpty => _assigned.IsEmpty && _added.IsEmpty && Shares.IsEmpty && Parts.IsEmpty;
 
     /// <summary>Members, entries or items.</summary>
     public Parts Parts { get; }
+
+    public Assignments Assignments => _assigned;
+
+    /// <summary>The additions of format 1, each under a dot of its own.</summary>
+    public Additions Additions => _added;
+
+    public Shares Shares { get; }
+
+    /// <summary>Whether anything in it was written in format 1.</summary>
+    public bool HasOld { get; }
+
+    /// <summary>Whether a member or entry was.</summary>
+    public bool HasOldParts { get; }
+
+    /// <summary>Whether anything in it needs format 2.</summary>
+    public bool HasNew { get; }
 
     /// <summary>The latest assignment; null if none.</summary>
     public Assignment? Assigned => Shown is >= 0 and var shown ? _assigned.Entries[shown].Value : null;
@@ -54,6 +83,40 @@ internal sealed class MergedValue : IDotStore<MergedValue>
 
     private int Shown => _assigned.Latest(static value => value.Stamp);
 
+    public static MergedValue Of(Assignments assigned, Additions added, Shares shares, Parts parts) =>
+        assigned.IsEmpty && added.IsEmpty && shares.IsEmpty && parts.IsEmpty ? Empty : new(assigned, added, parts, shares);
+
+    /// <summary>A part; empty if there is none.</summary>
+    public MergedValue Part(string name) => Parts.TryGet(name, out var part) ? part : Empty;
+
+    /// <summary>With other pieces; itself if they are the same.</summary>
+    public MergedValue With(Assignments? assigned = null, Additions? added = null, Shares? shares = null, Parts? parts = null) =>
+        assigned?.IsSame(_assigned) != false && added?.IsSame(_added) != false && shares?.IsSame(Shares) != false
+        && ReferenceEquals(parts ?? Parts, Parts)
+            ? this : Of(assigned ?? _assigned, added ?? _added, shares ?? Shares, parts ?? Parts);
+
+    /// <summary>With other values for some parts.</summary>
+    /// <param name="changes">Any order, no duplicates; null for none.</param>
+    public MergedValue WithParts(List<KeyValuePair<string, MergedValue>>? changes) =>
+        changes is { Count: > 0 } ? With(parts: Parts.With(changes)) : this;
+
+    /// <summary>With the dots of both.</summary>
+    public MergedValue Union(MergedValue other) => Join(other, CausalContext.Empty, CausalContext.Empty);
+
+    /// <summary>After the delta of a mutation that is under way.</summary>
+    public MergedValue After(MergedValue delta, MutationContext mutation) => Join(delta, CausalContext.Empty, mutation.Context);
+
+    /// <summary>Whether two values of one state are equal.</summary>
+    public bool HoldsSameDots(MergedValue other)
+    {
+        if (ReferenceEquals(this, other)) return true;
+        if (!_assigned.HoldsSameDots(other._assigned) || !_added.HoldsSameDots(other._added) || !Shares.HoldsSameDots(other.Shares)
+            || !Parts.KeySpan.SequenceEqual(other.Parts.KeySpan)) return false;
+        for (var i = 0; i < Parts.Count; i++)
+            if (!Parts.ValueSpan[i].HoldsSameDots(other.Parts.ValueSpan[i])) return false;
+        return true;
+    }
+
     /// <summary>The delta of changes of parts.</summary>
     /// <param name="deltas">By name; any order, no duplicates.</param>
     public static MergedValue OfParts(IReadOnlyCollection<KeyValuePair<string, MergedValue>> deltas) =>
@@ -68,7 +131,7 @@ internal sealed class MergedValue : IDotStore<MergedValue>
         foreach (var (name, part) in Named(this)) parts[name] = parts.TryGetValue(name, out var twin) ? part.And(twin) : part;
         return new(
             _assigned.IsEmpty ? other._assigned : _assigned, _added.IsEmpty ? other._added : _added,
-            parts.Count == 0 ? Parts : Parts.Of(parts));
+            parts.Count == 0 ? Parts : Parts.Of(parts), Shares.IsEmpty ? other.Shares : Shares);
     }
 
     /// <summary>The delta of an assignment. It replaces the whole current value.</summary>
@@ -78,7 +141,7 @@ internal sealed class MergedValue : IDotStore<MergedValue>
     {
         var over = Over(mutation);
         Replace(mutation);
-        return Of(mutation, new Assignment(mutation.Stamp, mutation.Life.Site, over, IsMark: false, text));
+        return Of(mutation, new Assignment(mutation.Stamp, mutation.Life.Site, over, isMark: false, text));
     }
 
     /// <summary>The delta that marks the value as present, whatever parts it has.</summary>
@@ -88,7 +151,7 @@ internal sealed class MergedValue : IDotStore<MergedValue>
     {
         var over = Over(mutation);
         _assigned.Replace(mutation);
-        return Of(mutation, new Assignment(mutation.Stamp, mutation.Life.Site, over, IsMark: true, place));
+        return Of(mutation, new Assignment(mutation.Stamp, mutation.Life.Site, over, isMark: true, place));
     }
 
     /// <summary>The delta of an assignment older than any other, so any other wins.</summary>
@@ -134,61 +197,35 @@ internal sealed class MergedValue : IDotStore<MergedValue>
     }
 
     /// <inheritdoc/>
-    public MergedValue Join(MergedValue other, CausalContext seen, CausalContext otherSeen)
-    {
-        var joined = new MergedValue(
-            _assigned.Join(other._assigned, seen, otherSeen), _added.Join(other._added, seen, otherSeen),
-            Parts.IsEmpty && other.Parts.IsEmpty ? Parts : Parts.Join(other.Parts, seen, otherSeen));
-        return joined.IsEmpty ? Empty
-            : joined._assigned.IsSame(_assigned) && joined._added.IsSame(_added) && ReferenceEquals(joined.Parts, Parts) ? this
-            : joined;
-    }
+    public MergedValue Join(MergedValue other, CausalContext seen, CausalContext otherSeen) => With(
+        _assigned.Join(other._assigned, seen, otherSeen), _added.Join(other._added, seen, otherSeen),
+        Shares.Join(other.Shares, seen, otherSeen), Parts.Join(other.Parts, seen, otherSeen));
 
     /// <inheritdoc/>
-    public void Compare(MergedValue before, MergedValue arrived, MergeFindings findings)
-    {
-        if (ReferenceEquals(this, before)) return;
-        var from = findings.Count;
-        if (_assigned.Entries.Length > 1)
-            _assigned.Compare(
-                before._assigned, MergeRule.LatestWins, Shown, before.Shown, static value => value.Stamp,
-                static (other, shown) => other.IsSettledBy(shown), findings);
-        findings.InMember(from, (int)Place.Assigned, 0);
-        from = findings.Count;
-        CounterSums.Compare(_added, before._added, arrived._added, findings);
-        findings.InMember(from, (int)Place.Added, 0);
-        from = findings.Count;
-        Parts.Compare(before.Parts, arrived.Parts, findings);
-        findings.InMember(from, (int)Place.Part, 0);
-    }
+    public void Compare(MergedValue before, MergedValue arrived, MergeFindings findings) =>
+        new MergedConflicts(findings).Find(before, this, arrived);
 
     /// <inheritdoc/>
-    public MergedValue Restore(MutationContext mutation, CrdtReader place)
-    {
-        switch ((Place)place.ReadVarint())
-        {
-            case Place.Assigned:
-                var discarded = AssignmentCodec.Read(place);
-                if (Assigned is { } now && now.IsMark == discarded.IsMark && now.Text == discarded.Text) return Empty;
-                return discarded.IsMark ? Mark(mutation, discarded.Text) : Assign(mutation, discarded.Text);
-            case Place.Part:
-                return new(default, default, Parts.Restore(mutation, place));
-            default:
-                throw new CrdtFormatException("nothing is discarded there.");
-        }
-    }
+    public MergedValue Restore(MutationContext mutation, CrdtReader place) => DiscardedPart.Restore(this, mutation, place);
 
     /// <inheritdoc/>
     public void Replace(MutationContext mutation)
     {
         _assigned.Replace(mutation);
         _added.Replace(mutation);
+        Shares.Replace(mutation);
         Parts.Replace(mutation);
     }
 
     /// <inheritdoc/>
     public void Write(CrdtWriter writer)
     {
+        if (HasNew)
+        {
+            MergedEncoding.Write(writer, this);
+            return;
+        }
+
         _assigned.Write(writer);
         _added.Write(writer);
         Parts.Write(writer);

@@ -36,6 +36,8 @@ internal readonly struct DotValues<TValue, TCodec> where TCodec : IValueCodec<TV
     {
         var mine = Entries;
         var theirs = other.Entries;
+        // Nearly all of a large state is untouched by a delta.
+        if (theirs.IsEmpty && !IsAnyIn(otherSeen)) return this;
         var joined = new List<KeyValuePair<Dot, TValue>>(mine.Length + theirs.Length);
         var (fromMine, fromTheirs) = (0, 0);
         for (int i = 0, j = 0; i < mine.Length || j < theirs.Length;)
@@ -98,7 +100,50 @@ internal readonly struct DotValues<TValue, TCodec> where TCodec : IValueCodec<TV
         return null;
     }
 
-    private bool Holds(Dot dot)
+    /// <summary>With a value under a dot that it does not hold.</summary>
+    public DotValues<TValue, TCodec> With(Dot dot, TValue value)
+    {
+        var entries = Entries;
+        var at = entries.Length;
+        while (at > 0 && entries[at - 1].Key.CompareTo(dot) > 0) at--;
+        return new([.. entries[..at], KeyValuePair.Create(dot, value), .. entries[at..]]);
+    }
+
+    /// <summary>The entries that meet a condition; itself if all do.</summary>
+    public DotValues<TValue, TCodec> Where(Predicate<KeyValuePair<Dot, TValue>> isKept) =>
+        IsEmpty || Array.TrueForAll(_entries!, isKept) ? this : new(Array.FindAll(_entries!, isKept));
+
+    /// <summary>Without the entries that meet a condition, which the mutation replaces.</summary>
+    public DotValues<TValue, TCodec> Without(MutationContext mutation, Predicate<KeyValuePair<Dot, TValue>> isReplaced)
+    {
+        var count = 0;
+        foreach (var entry in Entries)
+        {
+            if (!isReplaced(entry)) continue;
+            mutation.Replace(entry.Key);
+            count++;
+        }
+
+        return count == 0 ? this : count == Entries.Length ? default : Where(entry => !isReplaced(entry));
+    }
+
+    public bool HoldsSameDots(DotValues<TValue, TCodec> other)
+    {
+        if (IsSame(other)) return true;
+        if (Entries.Length != other.Entries.Length) return false;
+        for (var i = 0; i < Entries.Length; i++)
+            if (Entries[i].Key != other.Entries[i].Key) return false;
+        return true;
+    }
+
+    private bool IsAnyIn(CausalContext context)
+    {
+        foreach (var (dot, _) in Entries)
+            if (context.Contains(dot)) return true;
+        return false;
+    }
+
+    public bool Holds(Dot dot)
     {
         foreach (var (held, _) in Entries)
             if (held == dot) return true;

@@ -73,6 +73,37 @@ public sealed class ObservedRemoveMap<TKey, TValue, TKeyCodec> : IDotStore<Obser
         return sorted.Length == 0 ? Empty : new([.. sorted.Select(delta => delta.Key)], [.. sorted.Select(delta => delta.Value)]);
     }
 
+    /// <summary>A map of keys in order, and values that are not empty.</summary>
+    internal static ObservedRemoveMap<TKey, TValue, TKeyCodec> OfSorted(TKey[] keys, TValue[] values) =>
+        keys.Length == 0 ? Empty : new(keys, values);
+
+    /// <summary>The keys, in order.</summary>
+    internal ReadOnlySpan<TKey> KeySpan => _keys;
+
+    /// <summary>The values, in the order of their keys.</summary>
+    internal ReadOnlySpan<TValue> ValueSpan => _values;
+
+    /// <summary>With other values under some keys; an empty one takes its key out.</summary>
+    /// <param name="changes">Any order, no duplicates. It is sorted.</param>
+    internal ObservedRemoveMap<TKey, TValue, TKeyCodec> With(List<KeyValuePair<TKey, TValue>> changes)
+    {
+        changes.Sort(static (x, y) => TKeyCodec.Compare(x.Key, y.Key));
+        var (keys, values, from) = (new List<TKey>(_keys.Length + changes.Count), new List<TValue>(_keys.Length + changes.Count), 0);
+        foreach (var (key, value) in changes)
+        {
+            var found = Find(key, from);
+            keys.AddRange(_keys.AsSpan(from..(found >= 0 ? found : ~found)));
+            values.AddRange(_values.AsSpan(from..(found >= 0 ? found : ~found)));
+            from = found >= 0 ? found + 1 : ~found;
+            if (value.IsEmpty) continue;
+            keys.Add(key);
+            values.Add(value);
+        }
+
+        return keys.Count == 0 && from == _keys.Length
+            ? Empty : new([.. keys, .. _keys.AsSpan(from)], [.. values, .. _values.AsSpan(from)]);
+    }
+
     /// <summary>The delta of a removal; nothing when the key is not present.</summary>
     public ObservedRemoveMap<TKey, TValue, TKeyCodec> Remove(MutationContext mutation, TKey key)
     {
@@ -91,24 +122,31 @@ public sealed class ObservedRemoveMap<TKey, TValue, TKeyCodec> : IDotStore<Obser
     public ObservedRemoveMap<TKey, TValue, TKeyCodec> Join(
         ObservedRemoveMap<TKey, TValue, TKeyCodec> other, CausalContext seen, CausalContext otherSeen)
     {
-        var keys = new List<TKey>(_keys.Length + other._keys.Length);
-        var values = new List<TValue>(keys.Capacity);
+        // Made at the first difference: a map that the other side leaves alone stays the same object.
+        var (keys, values) = ((List<TKey>?)null, (List<TValue>?)null);
         for (int i = 0, j = 0; i < _keys.Length || j < other._keys.Length;)
         {
             var order = i == _keys.Length ? 1 : j == other._keys.Length ? -1 : TKeyCodec.Compare(_keys[i], other._keys[j]);
             var mine = order <= 0 ? _values[i] : TValue.Empty;
             var joined = mine.Join(order >= 0 ? other._values[j] : TValue.Empty, seen, otherSeen);
-            if (!joined.IsEmpty)
+            if (keys is null && !ReferenceEquals(joined, mine))
+            {
+                (keys, values) = (new(_keys.Length + other._keys.Length), new(_keys.Length + other._keys.Length));
+                keys.AddRange(_keys.AsSpan(0, i));
+                values.AddRange(_values.AsSpan(0, i));
+            }
+
+            if (keys is not null && !joined.IsEmpty)
             {
                 keys.Add(order <= 0 ? _keys[i] : other._keys[j]);
-                values.Add(joined);
+                values!.Add(joined);
             }
 
             if (order <= 0) i++;
             if (order >= 0) j++;
         }
 
-        return keys.Count == 0 ? Empty : new ObservedRemoveMap<TKey, TValue, TKeyCodec>([.. keys], [.. values]);
+        return keys is null ? this : keys.Count == 0 ? Empty : new ObservedRemoveMap<TKey, TValue, TKeyCodec>([.. keys], [.. values!]);
     }
 
     /// <inheritdoc/>

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using Orleans.Metadata;
+using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 using Orleans.Transactions;
 
@@ -66,7 +68,10 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
     private async Task<T?> ReadStoredAsync<T>(IImportedState from, GrainId grain) where T : class
     {
         if (services.GetKeyedService<IGrainStorage>(from.ImportFrom) is not { } storage) return null;
-        var held = new GrainState<T>();
+        // As Orleans does, since a provider may fill the object that it is given.
+        var activator = services.GetRequiredService<IActivatorProvider>().GetActivator<T>();
+        var held = new GrainState<T>(activator.Create());
+        var (given, before) = (held.State, PictureOf(held.State));
         try
         {
             await storage.ReadStateAsync(from.ImportState ?? from.Name, grain, held).WaitAsync(Patience);
@@ -78,7 +83,31 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
                 + $"{error.Message} Nothing was changed.");
         }
 
-        return held.RecordExists ? held.State : null;
+        if (held.RecordExists || held.State is null) return held.State;
+        // A provider need not set RecordExists: Orleans shows the grain whatever it has put there. For no record, many put a new object.
+        var after = PictureOf(held.State);
+        var isNew = ReferenceEquals(held.State, given) ? after?.ToJsonString() == before?.ToJsonString()
+            : HasOnlyInitial(after, before, PictureOf(activator.Create()));
+        return isNew ? null : held.State;
+    }
+
+    /// <summary>Whether an object is like two new ones wherever those are like each other: an initial Guid differs every time.</summary>
+    private static bool HasOnlyInitial(JsonNode? found, JsonNode? one, JsonNode? other) =>
+        (found, one, other) is (JsonObject members, JsonObject first, JsonObject second)
+            ? members.Concat(first).All(member => HasOnlyInitial(members[member.Key], first[member.Key], second[member.Key]))
+            : JsonNode.DeepEquals(found, one) || !JsonNode.DeepEquals(one, other);
+
+    /// <returns>Null if it cannot be stored.</returns>
+    private JsonNode? PictureOf<T>(T? state)
+    {
+        try
+        {
+            return JsonNode.Parse(states.WithoutComputed.Picture(state).AsSpan(StateCodec.HeaderBytes));
+        }
+        catch (StateNotKeptException)
+        {
+            return null;
+        }
     }
 }
 

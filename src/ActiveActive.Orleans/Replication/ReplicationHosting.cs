@@ -33,6 +33,7 @@ internal static class ReplicationHosting
             options.Keys = keys;
             options.MaxStateBytes = section.MaxStateBytes;
             options.MaxClockAhead = section.MaxClockAhead;
+            options.StateClassFormat = section.StateClassFormat;
             options.ShipInterval = section.ShipInterval;
             options.TombstoneAge = section.TombstoneAge;
             options.MaxMemoryAge = section.MaxMemoryAge;

@@ -24,9 +24,13 @@ public sealed class ReplicationSection
     [Description("maximum replicated state per grain, in bytes")]
     public int MaxStateBytes { get; set; } = 512 << 10;
 
-    /// <summary>How far the other site's timestamp may be ahead of the local clock before its event is quarantined; 1 s to 1 h.</summary>
-    [Description("how far the other site's timestamps may be ahead of this clock before an event is quarantined")]
+    /// <summary>How far the other site's timestamp may be ahead of the local clock before the silo warns; 1 s to 1 h.</summary>
+    [Description("how far the other site's timestamps may be ahead of this clock before the silo warns")]
     public TimeSpan MaxClockAhead { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The newest format that state classes are written in, once every silo reads it; 1 or 2.</summary>
+    [Description("the newest format of replicated state classes; 1 keeps the way back to a release that reads only that")]
+    public int StateClassFormat { get; set; } = 2;
 
     /// <summary>Shortest time between two shipments to one partition of the hub; 0 to 10 s.</summary>
     [Description("minimum time between shipments to a hub partition; longer means larger batches and more lag")]
@@ -114,6 +118,7 @@ internal static class ReplicationSectionValidator
         Within("MaxGrainsKeptRecent", section.MaxGrainsKeptRecent, ReplicationBounds.GrainsKeptRecent);
         Within("RepairGrainsPerSecond", section.RepairGrainsPerSecond, ReplicationBounds.GrainsPerSecond);
         Within("RepairBytesPerSecond", section.RepairBytesPerSecond, ReplicationBounds.BytesPerSecond);
+        Within("StateClassFormat", section.StateClassFormat, ReplicationBounds.ClassFormats);
         Lasts("MaxClockAhead", section.MaxClockAhead, ReplicationBounds.ClockAhead);
         Lasts("ShipInterval", section.ShipInterval, ReplicationBounds.ShipInterval);
         Lasts("TombstoneAge", section.TombstoneAge, ReplicationBounds.TombstoneAge);

@@ -1,93 +1,207 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Replication;
 
 /// <summary>Builds the JSON from which a state class is deserialized.</summary>
-internal static class MergeReading
+/// <remarks>A part is read in the form that it was stored in, whatever the class says of it now. Only format 1 needs the class.</remarks>
+internal sealed class MergeReading(Utf8JsonWriter json)
 {
-    private const string Null = "null";
+    private bool _isInWhole;
 
-    /// <summary>Writes a whole state.</summary>
-    public static void Write(Utf8JsonWriter json, MergeShape shape, MergedValue value)
+    /// <summary>Whether a counter of format 1 has started from the class's initial value, which is not stored yet.</summary>
+    public bool HasUsedInitial { get; private set; }
+
+    /// <summary>Whether the state may hold changes that a removal has hidden.</summary>
+    public bool HasHidden { get; private set; }
+
+    /// <summary>The stored name of a key. Those that begin with U+0000 get another, because the state's own notes begin with one.</summary>
+    public static string NameOf(string key) => key.StartsWith('\0') ? $"\0{key}" : key;
+
+    /// <summary>Whether there is a value for a member or entry. Format 1 has left behind what no longer fitted its class.</summary>
+    public static bool Says(MergeShape shape, MergedView at) => at.Form switch
     {
-        switch (shape.Kind)
+        Form.None => false,
+        Form.Old => shape.Inside.Form != Form.Value || shape.Kind == MergeKind.Sum || at.Assigned is not null,
+        Form.Value when at.Assigned is not { Value.IsOld: false } => shape.Kind switch
         {
-            case MergeKind.Value when value.Assigned is { IsMark: false } assigned:
-                json.WriteRawValue(assigned.Text);
-                break;
-            case MergeKind.Value or MergeKind.Sum:
-                json.WriteNumberValue(Sum(shape, value));
-                break;
-            case not MergeKind.Refused when value.Parts.IsEmpty && value.Assigned is { IsMark: false, Text: Null }:
-                json.WriteNullValue();
-                break;
-            case MergeKind.Members:
-                json.WriteStartObject();
-                foreach (var (name, member) in shape.Members)
-                {
-                    if (!value.Parts.TryGet(name, out var part) || !Says(member, part)) continue;
-                    json.WritePropertyName(name);
-                    Write(json, member, part);
-                }
+            MergeKind.Value => true,
+            MergeKind.Sum => at.SumFrom(0) is not null,
+            _ => at.Text is Json.Null || at.Text.StartsWith(shape.Form == Form.List ? '[' : '{'),
+        },
+        _ => true,
+    };
 
-                json.WriteEndObject();
-                break;
-            case MergeKind.Entries:
-                json.WriteStartObject();
-                foreach (var (key, entry) in Entries(shape, value))
-                {
-                    json.WritePropertyName(key);
-                    Write(json, shape.Entry, entry);
-                }
+    /// <summary>The entries of a collection that show, in order.</summary>
+    public static List<StoredEntry> Entries(MergeShape shape, MergedView at)
+    {
+        var (parts, isList) = (at.Value.Parts, at.Form == Form.List || (at.Form == Form.Old && shape.Form == Form.List));
+        var (entries, isSorted, last) = (new List<StoredEntry>(parts.Count), true, "");
+        var spellings = shape.Comparer is null ? null : new Dictionary<string, int>(shape.Comparer);
+        for (var i = 0; i < parts.Count; i++)
+        {
+            var (name, view) = (parts.KeySpan[i], at.Inside(parts.ValueSpan[i]));
+            if (!view.IsEntry || (name.StartsWith('\0') && !view.IsMarkedEntry) || !((isList && view.IsItem) || Says(shape.Entry, view)))
+                continue;
+            if (spellings?.TryAdd(name, entries.Count) == false)
+            {
+                // Two sites have spelled one key differently, such as "Tea" and "tea".
+                var first = entries[spellings[name]];
+                view = at.Inside(first.View.Value.Union(view.Value));
+                entries[spellings[name]] = first with { View = view, Spellings = [.. first.Spellings ?? [], name] };
+                continue;
+            }
 
-                json.WriteEndObject();
-                break;
-            case MergeKind.Items:
-                json.WriteStartArray();
-                foreach (var item in value.Parts.Keys)
-                    if (!MergedClass.IsNote(item)) json.WriteRawValue(item);
-                json.WriteEndArray();
-                break;
-            case MergeKind.List:
-                json.WriteStartArray();
-                // The sort is stable, so ties stay in key order.
-                foreach (var (_, entry) in Entries(shape, value).OrderBy(entry => PlaceOf(entry.Value) ?? decimal.MaxValue))
-                    Write(json, shape.Entry, entry);
-                json.WriteEndArray();
-                break;
+            var place = view.Place;
+            if (place is "" && shape.KeepsOrder) place = Places.OfName(name, isInList: isList && !view.IsItem);
+            entries.Add(new(name, view, place));
+            (isSorted, last) = (isSorted && string.CompareOrdinal(last, place) <= 0, place);
+        }
+
+        if (!isSorted) Sort(CollectionsMarshal.AsSpan(entries));
+        return entries;
+    }
+
+    /// <summary>A number as the class shows it: a sum beyond the member's range stays at its end.</summary>
+    public static decimal? Sum(MergeShape shape, MergedView at) =>
+        at.SumFrom(shape.Initial) is { } sum ? Math.Clamp(sum, shape.Least, shape.Most) : null;
+
+    public void Write(MergeShape shape, MergedView at)
+    {
+        var (inside, wasInWhole) = (shape.Inside, _isInWhole);
+        _isInWhole |= shape.Form == Form.Value;
+        if (at.Form == Form.Value || (at.Form == Form.Old && shape.Form == Form.Value && (at.Assigned is not null || inside == shape)))
+            WriteValue(shape, at);
+        else if ((at.Form == Form.Old ? inside.Form : at.Form) == Form.List) WriteList(inside, at);
+        else if ((at.Form == Form.Old ? inside.Form : at.Form) == Form.Map) WriteMap(inside, at);
+        else WriteObject(inside, at);
+        _isInWhole = wasInWhole;
+    }
+
+    public void WriteEntry(MergeShape list, StoredEntry entry)
+    {
+        if (entry.View.IsItem) WriteRaw(entry.Name);
+        else Write(list.Entry, entry.View);
+    }
+
+    /// <summary>Sorts by place, and equal places stay in the order of their names. Entries are too large to be swapped often.</summary>
+    private static void Sort(Span<StoredEntry> entries)
+    {
+        var order = new SortKey[entries.Length];
+        for (var at = 0; at < order.Length; at++) order[at] = new(entries[at].Place, at);
+        Array.Sort(order);
+        for (var start = 0; start < order.Length; start++)
+        {
+            var (first, at) = (entries[start], start);
+            while (order[at].From >= 0)
+            {
+                var from = order[at].From;
+                (entries[at], order[at]) = (from == start ? first : entries[from], new("", -1));
+                at = from;
+            }
         }
     }
 
-    /// <summary>The value of a number: the assigned value, or that of a new object, plus all additions.</summary>
-    public static decimal Sum(MergeShape shape, MergedValue value)
+    /// <summary>The deserializer checks it.</summary>
+    private void WriteRaw(string text) => json.WriteRawValue(text, skipInputValidation: true);
+
+    private List<StoredEntry> Shown(MergeShape shape, MergedView at)
     {
-        var begins = value.Assigned is { IsMark: false } assigned && TryNumber(assigned.Text, out var number) ? number : shape.Initial;
-        return Math.Clamp(CounterSums.Sum(begins, value.Added ?? 0), shape.Least, shape.Most);
+        var entries = Entries(shape, at);
+        HasHidden |= entries.Count < at.Value.Parts.Count;
+        return entries;
     }
 
-    /// <summary>An entry's position in its list; null if it has none.</summary>
-    public static decimal? PlaceOf(MergedValue entry) =>
-        entry.Assigned is { IsMark: true } mark && TryNumber(mark.Text, out var place) ? place : null;
-
-    /// <summary>Whether there is a value of this shape. A member whose shape changed starts over, like a new one.</summary>
-    private static bool Says(MergeShape shape, MergedValue value) => shape.Kind switch
+    private void WriteValue(MergeShape shape, MergedView at)
     {
-        MergeKind.Value => value.Assigned is { IsMark: false } || value.Added is not null,
-        MergeKind.Sum =>
-            value.Added is not null || value.Assigned is { IsMark: true } || (value.Assigned is { } a && TryNumber(a.Text, out _)),
-        MergeKind.Refused => false,
-        _ => !value.Parts.IsEmpty || value.Assigned is { IsMark: true } or { Text: Null },
-    };
-
-    private static IEnumerable<KeyValuePair<string, MergedValue>> Entries(MergeShape shape, MergedValue value)
-    {
-        foreach (var key in value.Parts.Keys)
-            if (!MergedClass.IsNote(key) && value.Parts.TryGet(key, out var entry) && Says(shape.Entry, entry))
-                yield return new(key, entry);
+        HasHidden |= !at.Value.Parts.IsEmpty || Share.HasEndedSeries(at.Value.Shares);
+        if ((at.IsCounter || at.Assigned is null) && Sum(shape, at) is { } sum)
+        {
+            HasUsedInitial |= at.Assigned is null;
+            // A class that has a whole number could not read the scale that another has given it.
+            json.WriteRawValue((shape.Most < decimal.MaxValue && decimal.IsInteger(sum) ? decimal.Truncate(sum) : sum)
+                .ToString(CultureInfo.InvariantCulture));
+        }
+        else
+        {
+            WriteRaw(at.Assigned?.Value.Text ?? Json.Null);
+        }
     }
 
-    private static bool TryNumber(string text, out decimal number) =>
-        decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number);
+    private void WriteList(MergeShape shape, MergedView at)
+    {
+        json.WriteStartArray();
+        foreach (var entry in Shown(shape, at)) WriteEntry(shape, entry);
+        json.WriteEndArray();
+    }
+
+    private void WriteMap(MergeShape shape, MergedView at)
+    {
+        json.WriteStartObject();
+        foreach (var entry in Shown(shape, at))
+        {
+            json.WritePropertyName(entry.Key);
+            Write(shape.Entry, entry.View);
+        }
+
+        json.WriteEndObject();
+    }
+
+    private void WriteObject(MergeShape shape, MergedView at)
+    {
+        json.WriteStartObject();
+        var known = 0;
+        foreach (var member in shape.Members)
+        {
+            var part = at.Part(member.Name);
+            if (part.Form != Form.None) known++;
+            if (!Says(member.Shape, part)) continue;
+            json.WritePropertyName(member.Name);
+            Write(member.Shape, part);
+        }
+
+        HasHidden |= known < at.Value.Parts.Count;
+        for (var i = 0; known < at.Value.Parts.Count && i < at.Value.Parts.Count; i++)
+        {
+            var (name, part) = (at.Value.Parts.KeySpan[i], at.Inside(at.Value.Parts.ValueSpan[i]));
+            var member = shape.Find(name);
+            var of = member?.Shape ?? shape.Entry;
+            // What only other code knows stays where it is stored, unless the object is written as a whole.
+            var isRead = member is not null ? at.Value.Part(member.Name).IsEmpty : _isInWhole || shape.HasProperty(name);
+            if (!isRead || name.StartsWith('\0') || !Says(of, part)) continue;
+            json.WritePropertyName(name);
+            Write(of, part);
+        }
+
+        json.WriteEndObject();
+    }
+
+    private readonly record struct SortKey(string Place, int From) : IComparable<SortKey>
+    {
+        /// <summary>The first characters of its place, which has seven bits in each. They decide nearly every comparison.</summary>
+        private readonly ulong _start = StartOf(Place);
+
+        public int CompareTo(SortKey other) => _start != other._start ? _start.CompareTo(other._start)
+            : string.CompareOrdinal(Place, other.Place) is not 0 and var order ? order : From.CompareTo(other.From);
+
+        private static ulong StartOf(string place)
+        {
+            var start = 0UL;
+            for (var at = 0; at < sizeof(ulong); at++) start = (start << 8) | (at < place.Length ? Math.Min(place[at], 0xFFUL) : 0);
+            return start;
+        }
+    }
+}
+
+/// <summary>An entry of a collection, as it is stored.</summary>
+/// <param name="Name">Its name in the state.</param>
+/// <param name="View">Its value.</param>
+/// <param name="Place">Its place.</param>
+/// <param name="Spellings">Other names that the dictionary takes for the same; null if there are none.</param>
+internal readonly record struct StoredEntry(string Name, MergedView View, string Place, string[]? Spellings = null)
+{
+    /// <summary>Its key in a dictionary.</summary>
+    public string Key => Name.StartsWith('\0') ? Name[1..] : Name;
 }

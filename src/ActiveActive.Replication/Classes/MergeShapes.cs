@@ -1,141 +1,39 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
+using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
 
 /// <summary>Derives how state classes merge from their storage contract. Thread-safe.</summary>
-internal sealed class MergeShapes(JsonSerializerOptions json)
+/// <param name="json">The contract.</param>
+/// <param name="isFormatOne">Whether to keep whole what format 1 cannot merge.</param>
+internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne = false)
 {
+    private static readonly string[] Unordered = ["Sorted", "Immutable", "IImmutable", "Concurrent", "Frozen"];
+
     private readonly ConcurrentDictionary<Type, MergeShape> _known = new();
+    private readonly ConcurrentDictionary<Type, MergeShape> _counters = new();
 
     /// <summary>How a class merges.</summary>
-    public MergeShape Of(Type type) => _known.GetOrAdd(type, Find);
+    public MergeShape Of(Type type) => _known.GetOrAdd(Nullable.GetUnderlyingType(type) ?? type, Find);
 
-    /// <summary>The members of a state class that cannot merge, each with reason and remedy.</summary>
-    public IReadOnlyList<string> Problems(Type type)
-    {
-        var problems = new List<string>();
-        var shape = Of(type);
-        var name = StateTypeCheck.NameOf(type);
-        if (shape.Kind is MergeKind.Value or MergeKind.Sum)
-            problems.Add($"{name} is a single value: make it a member of a class, and use that class as the state.");
-        else if (ConstructedOf(type) is { } parameter)
-            problems.Add(
-                $"{name} cannot be constructed without '{parameter}', but a grain starts with an empty state: give the parameter a "
-                + "default value, or the class a constructor without parameters.");
-        Look(shape, name, [], problems);
-        if (problems.Count == 0)
-            LookAtBeginning(shape, JsonSerializer.SerializeToElement(Initial(json.GetTypeInfo(type)), type, json), name, problems);
-        return problems;
-    }
+    /// <summary>How a state merges whose parameter may have <see cref="AddsUpAttribute"/>.</summary>
+    public MergeShape Of(Type type, bool addsUp) => addsUp ? _counters.GetOrAdd(type, of => AddingUp(of, null)) : Of(type);
 
-    /// <summary>Each site would add a new object's initial entries again, resurrecting what the other removed.</summary>
-    private static void LookAtBeginning(MergeShape shape, JsonElement initial, string at, List<string> problems)
-    {
-        if (shape.Kind == MergeKind.Members && initial.ValueKind == JsonValueKind.Object)
-            foreach (var (name, member) in shape.Members)
-                LookAtBeginning(member, initial.TryGetProperty(name, out var of) ? of : default, $"{at}.{name}", problems);
-        else if (shape.Kind is MergeKind.Entries or MergeKind.Items or MergeKind.List && MergePart.IsThere(initial)
-            && (initial.ValueKind == JsonValueKind.Object ? initial.GetPropertyCount() : initial.GetArrayLength()) > 0)
-            problems.Add(
-                $"{at} begins with entries, which each site would add by itself. Begin with an empty one and add them in a change, or put "
-                + $"[OneValue] on it.");
-    }
-
-    private static void Look(MergeShape shape, string at, HashSet<MergeShape> seen, List<string> problems)
-    {
-        if (shape.Kind == MergeKind.Refused) problems.Add($"{at}: {shape.Reason}");
-        if (!seen.Add(shape)) return;
-        if (shape.Kind == MergeKind.List && shape.Entry.Kind != MergeKind.Members)
-            problems.Add(
-                $"{at}: its entries are one value each, and those of a list with [Key] merge member by member. "
-                + "Put [OneValue] on the list.");
-        foreach (var (name, member) in shape.Members) Look(member, $"{at}.{name}", seen, problems);
-        if (shape.Kind is MergeKind.Entries or MergeKind.List) Look(shape.Entry, $"{at}[]", seen, problems);
-    }
-
-    /// <summary>A parameter required to construct the object.</summary>
-    private string? ConstructedOf(Type type) =>
-        json.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } info
-            ? info.Properties.Select(p => p.AssociatedParameter)
-                .FirstOrDefault(p => p is { HasDefaultValue: false, IsNullable: false })?.Name
-            : null;
-
-    private MergeShape Find(Type type)
-    {
-        if (StateTypeCheck.IsLeaf(type) || type.IsDefined(typeof(OneValueAttribute), inherit: true)) return MergeShape.Value;
-        var info = json.GetTypeInfo(type);
-        if (info.Kind == JsonTypeInfoKind.None)
-            return info.Converter is IRebuilt rebuilt ? Collection(type, json.GetTypeInfo(rebuilt.Stored)) : MergeShape.Value;
-        // A polymorphic member or a struct merges as one value, like a number.
-        if (info.PolymorphismOptions is not null || (info.Kind == JsonTypeInfoKind.Object && type.IsValueType)) return MergeShape.Value;
-        return info.Kind == JsonTypeInfoKind.Object
-            ? new MergeShape(new Lazy<IReadOnlyList<KeyValuePair<string, MergeShape>>>(() => MembersOf(info)))
-            : Collection(type, info);
-    }
-
-    private MergeShape Collection(Type type, JsonTypeInfo info)
-    {
-        if (info.ElementType is not { } element) return MergeShape.Value;
-        if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(OrderedDictionary<,>))
-            return Refused("the order of its entries would be lost. Make it a dictionary or a list with [Key], or put [OneValue] on it.");
-        if (info.Kind == JsonTypeInfoKind.Dictionary) return new MergeShape(MergeKind.Entries, new Lazy<MergeShape>(() => Of(element)));
-        if (IsSet(type) || IsSet(info.Type)) return new MergeShape(MergeKind.Items);
-        var key = StateTypeCheck.IsLeaf(element) || json.GetTypeInfo(element) is not { Kind: JsonTypeInfoKind.Object } entry
-            ? null : entry.Properties.FirstOrDefault(p => p.AttributeProvider?.IsDefined(typeof(KeyAttribute), inherit: true) == true);
-        return key is not null && !element.IsValueType
-            ? new MergeShape(MergeKind.List, new Lazy<MergeShape>(() => Of(element))) { Key = key.Name }
-            : Refused(
-                $"nothing tells which entries of a {StateTypeCheck.NameOf(type)} are the same in two sites. Make it a set or a "
-                + $"dictionary, put [Key] on the member of {StateTypeCheck.NameOf(element)} that identifies it, or put [OneValue] on "
-                + "the member that holds it to keep the later one as a whole.");
-    }
-
-    private List<KeyValuePair<string, MergeShape>> MembersOf(JsonTypeInfo info)
-    {
-        var initial = new Lazy<object?>(() => Initial(info));
-        var members = new List<KeyValuePair<string, MergeShape>>();
-        foreach (var member in info.Properties)
-        {
-            if (member.IsExtensionData && member.AttributeProvider is not null)
-                members.Add(new(StateTypeCheck.NameOf(member), Refused(
-                    "[JsonExtensionData] has no declared members to merge by. Make it a dictionary without the attribute.")));
-            // Computed members are not read either.
-            if (member.IsExtensionData || member.Get is null || (member.Set is null && member.AssociatedParameter is null)) continue;
-            members.Add(new(member.Name, OfMember(member, initial)));
-        }
-
-        return members;
-    }
-
-    private MergeShape OfMember(JsonPropertyInfo member, Lazy<object?> initial)
-    {
-        var (type, attributes) = (member.PropertyType, member.AttributeProvider);
-        if (attributes?.IsDefined(typeof(AddsUpAttribute), inherit: true) == true)
-        {
-            if (SumOf(type, initial.Value is { } of ? member.Get!(of) : null) is { } sum) return sum;
-            var info = StateTypeCheck.IsLeaf(type) ? null : json.GetTypeInfo(type);
-            if (info is { Kind: JsonTypeInfoKind.Dictionary, ElementType: { } element } && SumOf(element, null) is { } entry)
-                return new MergeShape(MergeKind.Entries, new Lazy<MergeShape>(entry));
-            return Refused(
-                $"a {StateTypeCheck.NameOf(type)} does not add up. [AddsUp] is for whole numbers and decimal, which are not null, and for "
-                + $"dictionaries of them.");
-        }
-
-        return member.CustomConverter is not null || attributes?.IsDefined(typeof(OneValueAttribute), inherit: true) == true
-            ? MergeShape.Value : Of(type);
-    }
-
-    private static object? Initial(JsonTypeInfo info)
+    /// <summary>A new object, which no callback has taken for a stored one; null if it cannot be made.</summary>
+    public static object? NewOf(JsonTypeInfo info)
     {
         try
         {
-            return JsonSerializer.Deserialize(info.Kind == JsonTypeInfoKind.Enumerable ? "[]" : "{}", info);
+            return info.Kind == JsonTypeInfoKind.Object && info.CreateObject is { } create
+                ? create() : JsonSerializer.Deserialize(info.Kind == JsonTypeInfoKind.Enumerable ? "[]" : "{}", info);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -143,32 +41,148 @@ internal sealed class MergeShapes(JsonSerializerOptions json)
         }
     }
 
-    private static MergeShape? SumOf(Type type, object? initial)
-    {
-        (decimal Least, decimal Most)? range = Type.GetTypeCode(type) switch
-        {
-            _ when type.IsEnum => null,
-            TypeCode.SByte => (sbyte.MinValue, sbyte.MaxValue),
-            TypeCode.Byte => (byte.MinValue, byte.MaxValue),
-            TypeCode.Int16 => (short.MinValue, short.MaxValue),
-            TypeCode.UInt16 => (ushort.MinValue, ushort.MaxValue),
-            TypeCode.Int32 => (int.MinValue, int.MaxValue),
-            TypeCode.UInt32 => (uint.MinValue, uint.MaxValue),
-            TypeCode.Int64 => (long.MinValue, long.MaxValue),
-            TypeCode.UInt64 => (ulong.MinValue, ulong.MaxValue),
-            TypeCode.Decimal => (decimal.MinValue, decimal.MaxValue),
-            _ => null,
-        };
-        return range is not { } bounds ? null : new MergeShape(MergeKind.Sum)
-        {
-            Least = bounds.Least, Most = bounds.Most,
-            Initial = initial is null ? 0 : Convert.ToDecimal(initial, System.Globalization.CultureInfo.InvariantCulture),
-        };
-    }
+    private static MergeShape Whole(Func<MergeShape> inside) => new(MergeKind.Value) { FindInside = new(() => inside().Inside) };
+
+    private static MergeShape Refused(string reason) => new(MergeKind.Refused) { Reason = reason };
 
     private static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(
         i => i.IsGenericType && i.GetGenericTypeDefinition() is var known
             && (known == typeof(ISet<>) || known == typeof(IReadOnlySet<>) || known == typeof(IImmutableSet<>)));
 
-    private static MergeShape Refused(string reason) => new(MergeKind.Refused) { Reason = reason };
+    private static bool KeepsOrder(Type? type) => type is null
+        || (!(StateTypeCheck.IsFramework(type) && Unordered.Any(kind => type.Name.StartsWith(kind, StringComparison.Ordinal)))
+            && KeepsOrder(type.BaseType));
+
+    private static IEqualityComparer<string>? ComparerOf(object? initial) =>
+        initial is null ? null : StateCollections.ComparerOf(initial) as IEqualityComparer<string>;
+
+    private static (decimal Least, decimal Most)? RangeOf(Type type) => Type.GetTypeCode(type) switch
+    {
+        _ when type.IsEnum => null,
+        TypeCode.SByte => (sbyte.MinValue, sbyte.MaxValue),
+        TypeCode.Byte => (byte.MinValue, byte.MaxValue),
+        TypeCode.Int16 => (short.MinValue, short.MaxValue),
+        TypeCode.UInt16 => (ushort.MinValue, ushort.MaxValue),
+        TypeCode.Int32 => (int.MinValue, int.MaxValue),
+        TypeCode.UInt32 => (uint.MinValue, uint.MaxValue),
+        TypeCode.Int64 => (long.MinValue, long.MaxValue),
+        TypeCode.UInt64 => (ulong.MinValue, ulong.MaxValue),
+        TypeCode.Decimal => (decimal.MinValue, decimal.MaxValue),
+        _ => null,
+    };
+
+    private MergeShape Find(Type type)
+    {
+        // It may have been a counter, whose sum has to fit.
+        if (RangeOf(type) is var (least, most)) return new(MergeKind.Value) { Least = least, Most = most };
+        if (StateTypeCheck.IsLeaf(type)) return MergeShape.Value;
+        if (type.IsDefined(typeof(OneValueAttribute), inherit: true)) return Whole(() => PartsOf(type, null));
+        var info = json.GetTypeInfo(type);
+        if (info.PolymorphismOptions is not null)
+            return RefusedInside(type, "has [JsonDerivedType]") ?? Whole(() => PartsOf(type, null));
+        if (info is { Kind: JsonTypeInfoKind.None, Converter: not IRebuilt })
+            return RefusedInside(type, "has a [JsonConverter]") ?? MergeShape.Value;
+        return info.Kind == JsonTypeInfoKind.Object && type.IsValueType && (isFormatOne || AddsUpMarks.FindIn(type, json) is null)
+            ? Whole(() => PartsOf(type, null)) : PartsOf(type, null);
+    }
+
+    /// <summary>How a type merges part by part.</summary>
+    /// <param name="type">The type.</param>
+    /// <param name="comparer">Of a dictionary.</param>
+    /// <param name="entry">How a dictionary's values merge; null for as their type does.</param>
+    private MergeShape PartsOf(Type type, IEqualityComparer<string>? comparer, MergeShape? entry = null)
+    {
+        var info = json.GetTypeInfo(type);
+        if (info.Kind == JsonTypeInfoKind.Object)
+            return new(MergeKind.Members) { Contract = info, FindMembers = new(() => MembersOf(info)) };
+        if (info.Converter is IRebuilt rebuilt) info = json.GetTypeInfo(rebuilt.Stored);
+        if (info.ElementType is not { } element || CollectionAccess.To(type, info.KeyType, element) is not { } access)
+            return MergeShape.Value;
+        var kind = info.Kind == JsonTypeInfoKind.Dictionary ? MergeKind.Entries : IsSet(type) ? MergeKind.Items : MergeKind.List;
+        var keys = kind == MergeKind.List ? KeysOf(element) : [];
+        if (kind == MergeKind.Items && RefusedInside(element, "is an item of a set") is { } refused) return refused;
+        var shape = new MergeShape(kind)
+        {
+            Contract = json.GetTypeInfo(element), Collection = access, Keys = keys, Comparer = comparer,
+            KeepsOrder = kind == MergeKind.List || KeepsOrder(type),
+            FindEntry = new(() => entry ?? (kind == MergeKind.Items ? Whole(() => Of(element)) : Of(element))),
+        };
+        var isOld = kind == MergeKind.List
+            ? keys is [_, ..] && shape.Entry.Kind == MergeKind.Members
+            : !type.IsGenericType || type.GetGenericTypeDefinition() != typeof(OrderedDictionary<,>);
+        return isOld || !isFormatOne ? shape : MergeShape.Value;
+    }
+
+    private string[] KeysOf(Type element) =>
+        StateTypeCheck.IsLeaf(element) || json.GetTypeInfo(element) is not { Kind: JsonTypeInfoKind.Object } entry ? []
+        : [.. entry.Properties.Where(p => p.Get is not null && Marked<KeyAttribute>(p)).Select(p => p.Name)
+            .Take(isFormatOne ? 1 : int.MaxValue)];
+
+    private bool Marked<TAttribute>(JsonPropertyInfo member) => isFormatOne
+        ? member.AttributeProvider?.IsDefined(typeof(TAttribute), inherit: true) == true
+        : AddsUpMarks.PlacesOf(member).Any(AddsUpMarks.Has<TAttribute>);
+
+    private MergeShape? RefusedInside(Type type, string why) => !isFormatOne && AddsUpMarks.FindIn(type, json) is { } counter
+        ? Refused(
+            $"{counter} cannot add up, because {StateTypeCheck.NameOf(type)} {why} and merges as a whole. Use a dictionary or a list "
+            + "of one class, or put [OneValue] on the member to keep the later value.")
+        : null;
+
+    private List<MergeMember> MembersOf(JsonTypeInfo info)
+    {
+        var initial = new Lazy<object?>(() => NewOf(info));
+        var members = new List<MergeMember>();
+        foreach (var member in info.Properties)
+        {
+            var type = member.PropertyType;
+            if (member is { IsExtensionData: true, AttributeProvider: not null })
+                members.Add(new(member, Refused(
+                    "[JsonExtensionData] has no declared members to merge by. Make it a dictionary without the attribute."), 0, default));
+            if (!AddsUpMarks.IsStored(member)) continue;
+            var mayBeLeftOut = member.ShouldSerialize is not null
+                || member.AttributeProvider?.IsDefined(typeof(JsonIgnoreAttribute), true) == true;
+            var omitted = mayBeLeftOut && type.IsValueType && Nullable.GetUnderlyingType(type) is null ? Omitted(member) : default;
+            members.Add(new(member, OfMember(member, initial.Value is { } of ? member.Get!(of) : null), members.Count, omitted));
+        }
+
+        return members;
+    }
+
+    private JsonElement Omitted(JsonPropertyInfo member) => JsonSerializer.SerializeToElement(
+        RuntimeHelpers.GetUninitializedObject(member.PropertyType), OptionsOf(member).GetTypeInfo(member.PropertyType));
+
+    private JsonSerializerOptions OptionsOf(JsonPropertyInfo member)
+    {
+        if (member.CustomConverter is null) return json;
+        var options = new JsonSerializerOptions(json);
+        options.Converters.Insert(0, member.CustomConverter);
+        return options;
+    }
+
+    private MergeShape OfMember(JsonPropertyInfo member, object? initial)
+    {
+        var type = Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType;
+        var (isWhole, isConverted) = (Marked<OneValueAttribute>(member), member.CustomConverter is not null);
+        if (isFormatOne && initial is System.Collections.IEnumerable entries and not string && entries.Cast<object>().Any())
+            return MergeShape.Value;
+        if (Marked<AddsUpAttribute>(member))
+            return isWhole || isConverted
+                ? Refused($"[AddsUp] contradicts [{(isWhole ? "OneValue" : "JsonConverter")}]. Remove one of them.")
+                : AddingUp(member.PropertyType, initial);
+        if (isConverted) return (isWhole ? null : RefusedInside(type, "has a [JsonConverter] here")) ?? MergeShape.Value;
+        if (isWhole) return StateTypeCheck.IsLeaf(type) ? Of(type) : Whole(() => PartsOf(type, null));
+        return ComparerOf(initial) is { } comparer && Of(type).Kind == MergeKind.Entries ? PartsOf(type, comparer) : Of(type);
+    }
+
+    private MergeShape AddingUp(Type type, object? initial, int depth = 0)
+    {
+        if (RangeOf(type) is var (least, most))
+            return new(MergeKind.Sum) { Least = least, Most = most, Initial = Convert.ToDecimal(initial, CultureInfo.InvariantCulture) };
+        if (depth < StateCodec.MaxDepth && Of(type) is { Kind: MergeKind.Entries, Contract.Type: var element }
+            && AddingUp(element, null, depth + 1) is { Kind: not MergeKind.Refused } entry)
+            return PartsOf(type, ComparerOf(initial), entry);
+        return isFormatOne ? MergeShape.Value : Refused(
+            $"a {StateTypeCheck.NameOf(type)} does not add up. [AddsUp] is for whole numbers and decimal, which are not null, and for "
+            + "dictionaries of them.");
+    }
 }

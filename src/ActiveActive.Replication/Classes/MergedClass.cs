@@ -1,137 +1,82 @@
-using System.Buffers;
-using System.Text.Json;
+using System.Collections.Concurrent;
 using ActiveActive.Crdts;
 using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Makes an ordinary class mergeable: it is stored and sent as a <see cref="MergedValue"/>, and a change is the difference it made.
+/// Makes ordinary classes mergeable: each is stored and sent as a <see cref="MergedValue"/>, and a change is the difference it made.
 /// </summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class MergedClass(StateCodec states)
 {
-    /// <summary>The part that records which sites a state was imported from. No member has this name.</summary>
-    public const string Former = "\0former";
+    private readonly ConcurrentDictionary<(Type, bool), object> _known = new();
 
-    /// <summary>The part that marks a state as written, whatever its content.</summary>
-    private const string There = "\0there";
+    public StateCodec Codec { get; } = states.WithoutComputed;
 
-    private readonly MergeShapes _shapes = new(states.Json);
+    public MergeShapes Shapes { get; } = new(states.WithoutComputed.Json);
 
-    /// <summary>Whether a part is state metadata rather than a member or entry.</summary>
-    public static bool IsNote(string part) => part.StartsWith('\0');
+    public MergeShapes FormatOneShapes { get; } = new(states.WithoutComputed.Json, isFormatOne: true);
 
     /// <summary>Whether a state was written since it was cleared.</summary>
-    public static bool IsThere(MergedValue now) => now.Parts.Keys.Any(name => name != Former);
+    public static bool IsThere(MergedValue now) => new MergedView(now).Form != Form.None;
 
     /// <summary>Whether a type merges by itself, and is not turned into a <see cref="MergedValue"/>.</summary>
     public static bool MergesItself(Type type) =>
         type.GetInterfaces().Any(i => i.IsGenericType && i.GetGenericTypeDefinition() == typeof(IDotStore<>));
 
-    /// <summary>Each member that cannot be stored or merged, with the remedy.</summary>
-    public IReadOnlyList<string> Problems(Type type) =>
-        type.ContainsGenericParameters ? [] : states.Problems(type) is { Count: > 0 } problems ? problems : _shapes.Problems(type);
+    /// <summary>Whether a state includes a site's data from before the migration.</summary>
+    public static bool IsImported(MergedValue now, SiteId from) => now.Part(MergedValue.Former).Parts.ContainsKey(from.Value);
 
-    /// <summary>Builds the object from a state.</summary>
-    /// <exception cref="StateUnreadableException">The stored data does not fit the class.</exception>
-    public T Read<T>(MergedValue value) where T : class
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        bytes.Write<byte>([StateCodec.Format, 0, 1]);
-        try
-        {
-            using (var json = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = states.Json.Encoder }))
-                MergeReading.Write(json, _shapes.Of(typeof(T)), value);
-            return states.Read<T>(bytes.WrittenSpan) ?? throw new FormatException("there is no object in it.");
-        }
-        catch (Exception error) when (error is FormatException or JsonException or ArgumentException or InvalidOperationException)
-        {
-            throw new StateUnreadableException($"{StateTypeCheck.NameOf(typeof(T))}: {error.Message} Nothing was changed.");
-        }
-    }
-
-    /// <summary>The delta of a change of the object.</summary>
-    /// <param name="now">The state.</param>
-    /// <param name="change">Gets a private copy and returns the new value: that copy changed, or another object.</param>
-    /// <param name="mutation">Names the write.</param>
-    /// <exception cref="StateNotKeptException">The new object cannot be stored.</exception>
-    public MergedValue Change<T>(MergedValue now, Func<T, T> change, MutationContext mutation) where T : class
-    {
-        var value = Read<T>(now);
-        var before = Encode(value);
-        var after = Encode(
-            change(value)
-                ?? throw new StateNotKeptException($"a change of {StateTypeCheck.NameOf(typeof(T))} returned null. Nothing was changed."));
-        return before.AsSpan().SequenceEqual(after) ? MergedValue.Empty : Difference<T>(now, before, before, after, mutation);
-    }
-
-    /// <summary>The delta between the stored forms of two objects.</summary>
-    /// <param name="now">The state, which may have changed since.</param>
-    /// <param name="before">The object before.</param>
-    /// <param name="after">The object afterwards.</param>
-    /// <param name="mutation">Names the write.</param>
-    public MergedValue Change<T>(MergedValue now, byte[] before, byte[] after, MutationContext mutation) where T : class =>
-        before.AsSpan().SequenceEqual(after) ? MergedValue.Empty : Difference<T>(now, Encode(Read<T>(now)), before, after, mutation);
-
-    /// <summary>Like <see cref="Change{T}(MergedValue, byte[], byte[], MutationContext)"/>, and marks the state as existing.</summary>
-    public MergedValue Write<T>(MergedValue now, byte[] before, byte[] after, MutationContext mutation) where T : class
-    {
-        var delta = Change<T>(now, before, after, mutation);
-        return now.Parts.ContainsKey(There) ? delta : delta.And(Note(There, mutation));
-    }
+    /// <summary>The delta that records an import from each of some sites, so that none is asked again.</summary>
+    public static MergedValue NoteImports(MergedValue now, IEnumerable<SiteId> sites, MutationContext mutation) => MergedValue.OfParts([new(
+        MergedValue.Former,
+        MergedValue.OfParts([.. sites.Where(site => !IsImported(now, site))
+            .Select(site => KeyValuePair.Create(site.Value, MergedValue.Begin(mutation, "", isMark: true)))]))]);
 
     /// <summary>The delta that resets the state. Import marks are kept, or the data would be imported again.</summary>
-    public static MergedValue Clear(MergedValue now, MutationContext mutation)
+    public static MergedValue Clear(MergedValue now, MutationContext mutation) => Clear(now, mutation, ClassFormat.Two);
+
+    /// <inheritdoc cref="Clear(MergedValue, MutationContext)"/>
+    public static MergedValue Clear(MergedValue now, MutationContext mutation, ClassFormat format)
     {
+        var edits = new MergedEdits(mutation);
+        if (format == ClassFormat.Two || now.HasNew) return edits.DeltaOf(now, edits.Remove(new(now)));
         foreach (var name in now.Parts.Keys)
-            if (name != Former && now.Parts.TryGet(name, out var part)) part.Replace(mutation);
+            if (name != MergedValue.Former) now.Part(name).Replace(mutation);
         return MergedValue.Empty;
     }
 
-    /// <summary>The objects that an object has as members.</summary>
-    public IEnumerable<object> MembersOf<T>(T value) where T : class =>
-        states.Json.GetTypeInfo(typeof(T)).Properties
-            .Where(member => member is { IsExtensionData: false, Get: not null, PropertyType.IsValueType: false })
-            .Select(member => member.Get!(value)).Where(member => member is not null and not string)!;
+    /// <summary>Each member that cannot be stored or merged, with the remedy.</summary>
+    /// <param name="type">The state class.</param>
+    /// <param name="addsUp">Whether its parameter has <see cref="AddsUpAttribute"/>.</param>
+    public IReadOnlyList<string> Problems(Type type, bool addsUp = false) =>
+        type.ContainsGenericParameters ? []
+        : Codec.Problems(type) is { Count: > 0 } problems ? problems
+        : MergeProblems.Of(type, Shapes.Of(type, addsUp), Codec.Json);
 
-    /// <summary>An object's stored form.</summary>
-    /// <exception cref="StateNotKeptException">It cannot be stored.</exception>
-    public byte[] Encode<T>(T value) where T : class => states.Write(value);
+    /// <summary>What reads and writes one class.</summary>
+    /// <param name="addsUp">Whether its parameter has <see cref="AddsUpAttribute"/>.</param>
+    public MergedClass<T> Of<T>(bool addsUp = false) where T : class =>
+        (MergedClass<T>)_known.GetOrAdd((typeof(T), addsUp), static (key, all) => new MergedClass<T>(all, key.Item2), this);
 
-    /// <summary>Decodes a stored form.</summary>
-    public T Decode<T>(byte[] bytes) where T : class => states.Read<T>(bytes)!;
+    /// <inheritdoc cref="MergedClass{T}.Read"/>
+    public T Read<T>(MergedValue value) where T : class => Of<T>().Read(value);
 
-    /// <summary>Whether a state includes a site's data from before the migration.</summary>
-    public static bool IsImported(MergedValue now, SiteId from) =>
-        now.Parts.TryGet(Former, out var sites) && sites.Parts.ContainsKey(from.Value);
+    /// <inheritdoc cref="MergedClass{T}.Change"/>
+    public MergedValue Change<T>(MergedValue now, Func<T, T> change, MutationContext mutation) where T : class =>
+        Of<T>().Change(now, change, mutation, ClassFormat.Two);
 
-    /// <summary>The delta that imports a site's former state: everything not written since.</summary>
-    /// <param name="now">The state.</param>
-    /// <param name="from">The site.</param>
-    /// <param name="former">What it had; null when it had nothing.</param>
-    /// <param name="mutation">Names the write.</param>
-    public MergedValue Import<T>(MergedValue now, SiteId from, T? former, MutationContext mutation) where T : class
-    {
-        if (IsImported(now, from)) return MergedValue.Empty;
-        var mark = MergedValue.OfParts([new(Former, Note(from.Value, mutation))]);
-        if (former is null) return mark;
-        if (!now.Parts.ContainsKey(There)) mark = mark.And(Note(There, mutation));
-        using var state = Parse(Encode(former));
-        return MergeImport.WriteState(_shapes.Of(typeof(T)), now, state.RootElement, mutation).And(mark);
-    }
+    /// <summary>The delta that imports a site's former state, which is null if it had none.</summary>
+    public MergedValue Import<T>(MergedValue now, SiteId from, T? former, MutationContext mutation) where T : class =>
+        Of<T>().Import(now, [(from, former)], mutation, ClassFormat.Two);
+}
 
-    private MergedValue Difference<T>(MergedValue now, byte[] shown, byte[] before, byte[] after, MutationContext mutation) where T : class
-    {
-        using var current = Parse(shown);
-        using var was = ReferenceEquals(before, shown) ? current : Parse(before);
-        using var next = Parse(after);
-        return new MergeWriting(mutation)
-            .Write(_shapes.Of(typeof(T)), new MergePart(now, current.RootElement, was.RootElement, next.RootElement));
-    }
+/// <summary>The formats of state classes.</summary>
+internal enum ClassFormat
+{
+    /// <summary>For as long as a silo may run that reads no other.</summary>
+    One = 1,
 
-    private static MergedValue Note(string name, MutationContext mutation) =>
-        MergedValue.OfParts([new(name, MergedValue.Begin(mutation, "", isMark: true))]);
-
-    private static JsonDocument Parse(byte[] stored) => JsonDocument.Parse(stored.AsMemory(StateCodec.HeaderBytes));
+    Two = 2,
 }

@@ -61,3 +61,9 @@ internal interface IReplica
     /// <returns>The outcome of each; null if the grain is not active and must be called instead.</returns>
     Task<MergeAnswer[]>? TryMergeAsync(EncodedDelta[] deltas);
 }
+
+/// <summary>A replica as the one who makes it for a grain sees it.</summary>
+internal interface IActivatedReplica : IReplica, ILifecycleParticipant<IGrainLifecycle>
+{
+    IRememberedState Memory { get; }
+}

@@ -171,6 +171,18 @@ public static class ReplicatedStateChanges
             operation, ack, cancellationToken);
     }
 
+    /// <summary>Removes a state class's state, as <c>ClearStateAsync</c> does; its record then leaves the store. It wins over concurrent
+    /// changes.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="operation">Idempotency key: a retry has no effect in this site for 24 h.</param>
+    /// <param name="ack">When it is acknowledged.</param>
+    /// <returns>False if the operation was already applied.</returns>
+    /// <exception cref="ArgumentException">The state merges by itself, and has its own methods.</exception>
+    public static Task<bool> ClearAsync<T>(this IReplicatedState<T> state, Operation operation = default, Ack ack = Ack.Local)
+        where T : class => state is ReplicatedClassState<T> ofClass
+        ? ofClass.ClearAsync(new ReplicatedWrite(operation.Id, operation.Digest, ack))
+        : throw new ArgumentException($"a {typeof(T).Name} is not a state class of a grain: empty it in a change.", nameof(state));
+
     /// <summary>Do not use: an async change would be written before it has finished.</summary>
     [Obsolete("A change cannot be asynchronous: await first, then change the state with the result.", error: true)]
     [EditorBrowsable(EditorBrowsableState.Never)]

@@ -40,6 +40,9 @@ internal interface IRememberedState
     /// <summary>The next state of the same activation; null after the last.</summary>
     IRememberedState? Next { get; set; }
 
+    /// <summary>The activation's; null if the grain neither holds a state's object nor hears of merges.</summary>
+    MergeTurns? Turns { get; set; }
+
     /// <summary>A call that may read it begins: the grain is in use.</summary>
     void OnCalled();
 
@@ -59,7 +62,7 @@ internal interface IRememberedState
 /// Before a call to a grain with replicated state, makes sure that its memory is not too old (G8), so that
 /// <see cref="IReplicatedState{T}.Value"/> never waits. After the call, turns failures into types that every caller knows.
 /// </summary>
-internal sealed class RememberedStateFilter(RememberedStates states) : IIncomingGrainCallFilter
+internal sealed class RememberedStateFilter(RememberedStates states, BothSitesWarnings warnings) : IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
@@ -69,20 +72,31 @@ internal sealed class RememberedStateFilter(RememberedStates states) : IIncoming
         // Merges and similar calls expose no state, and their results are confirmed anyway.
         if (context.Request.GetTarget() is ReplicaExtension) return Told(context.Invoke());
         var bound = RequestContext.Get(ReplicatedCalls.MaxMemoryAge) as TimeSpan?;
-        var isRecent = true;
+        var (isRecent, turns) = (true, first.Turns);
         for (var state = first; state is not null; state = state.Next)
         {
             state.OnCalled();
+            turns ??= state.Turns;
             isRecent &= state.IsRecent && (bound is not { } age || state.IsWithin(age));
         }
 
-        if (!isRecent) return InvokeAsync(context, first, bound);
-        return Told(context.Invoke());
+        if (!isRecent) return InvokeAsync(context, first, turns, bound);
+        return Told(RunAsync(context, turns));
     }
 
     private static Task Told(Task call) => call.IsCompletedSuccessfully ? call : ToldFailures.TellAsync(call);
 
-    private static async Task InvokeAsync(IIncomingGrainCallContext context, IRememberedState first, TimeSpan? bound)
+    private Task RunAsync(IIncomingGrainCallContext context, MergeTurns? turns) =>
+        context.Request is not IRequest ? TickAsync(context, turns) : turns?.RunAsync(context) ?? context.Invoke();
+
+    private async Task TickAsync(IIncomingGrainCallContext context, MergeTurns? turns)
+    {
+        await (turns?.RunAsync(context) ?? context.Invoke());
+        if (turns is { HasWoken: true }) turns.HasWoken = false;
+        else warnings.OnTick(context.TargetContext.GrainInstance);
+    }
+
+    private async Task InvokeAsync(IIncomingGrainCallContext context, IRememberedState first, MergeTurns? turns, TimeSpan? bound)
     {
         for (var state = first; state is not null; state = state.Next)
         {
@@ -96,7 +110,7 @@ internal sealed class RememberedStateFilter(RememberedStates states) : IIncoming
             }
         }
 
-        await ToldFailures.TellAsync(context.Invoke());
+        await ToldFailures.TellAsync(RunAsync(context, turns));
     }
 }
 

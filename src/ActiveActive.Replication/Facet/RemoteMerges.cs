@@ -28,12 +28,8 @@ internal static partial class RemoteMerges
             LogUndecodable(facet.Logger, facet.Context.GrainId, facet.Name, error.Message);
             return MergeAnswer.Undecodable;
         }
-        catch (SiteUnavailableException error) when (error.InnerException is FarFutureException)
-        {
-            return MergeAnswer.FarFuture;
-        }
 
-        if (!facet.Replica.Accepts(decoded.Value.LatestStamp, facet.Runtime.Time.GetUtcNow())) return MergeAnswer.FarFuture;
+        Observe(facet, decoded);
         var change = new AwaitedMerge<T>(decoded, facet.Loader);
         try
         {
@@ -51,6 +47,16 @@ internal static partial class RemoteMerges
             LogMergeFailed(facet.Logger, error, facet.Context.GrainId, facet.Name);
             return MergeAnswer.MergeFailed;
         }
+    }
+
+    /// <summary>
+    /// Shows the grain's clock what is about to be merged. A stamp that is too far ahead is merged all the same: it wins only over
+    /// concurrent writes, as it would if it were held back, and later writes may depend on it.
+    /// </summary>
+    public static void Observe<T>(ReplicatedStateFacet<T> facet, Causal<T> delta) where T : class, IDotStore<T>
+    {
+        if (!facet.Replica.Accepts(delta.Value.LatestStamp, facet.Runtime.Time.GetUtcNow()) && facet.Runtime.IsClockWarningDue())
+            LogClockAhead(facet.Logger, facet.Context.GrainId, facet.Name, facet.Runtime.Options.MaxClockAhead);
     }
 
     public static bool TryDecode<T>(
@@ -75,6 +81,11 @@ internal static partial class RemoteMerges
     [LoggerMessage(2, LogLevel.Error, "{Grain}/{State}: a delta of another site cannot be decoded: {Reason}")]
     private static partial void LogUndecodable(ILogger logger, GrainId grain, string state, string reason);
 
+    [LoggerMessage(5, LogLevel.Warning,
+        "{Grain}/{State}: another site's write is stamped more than {Limit} ahead of this clock (Replication:MaxClockAhead). One of the "
+        + "clocks is wrong, or was; until they agree, the one ahead wins every conflict")]
+    private static partial void LogClockAhead(ILogger logger, GrainId grain, string state, TimeSpan limit);
+
     [LoggerMessage(3, LogLevel.Error, "{Grain}/{State}: merging a delta of another site threw")]
     private static partial void LogMergeFailed(ILogger logger, Exception error, GrainId grain, string state);
 }
@@ -94,7 +105,7 @@ public enum MergeAnswer
     /// <summary>Its bytes are not a delta of this state.</summary>
     Undecodable = 2,
 
-    /// <summary>Its stamp is too far ahead of this site's clock; it can be retried once the clock catches up.</summary>
+    /// <summary>A silo of an earlier release found its stamp too far ahead of its clock.</summary>
     FarFuture = 3,
 
     /// <summary>It was written by newer code.</summary>

@@ -4,14 +4,22 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Replication;
 
 /// <summary>Replicated state of a class that does not merge by itself.</summary>
+/// <param name="context">The activation.</param>
+/// <param name="merged">The state as it is stored.</param>
+/// <param name="of">Its class.</param>
+/// <param name="formats">Tells which format may be written.</param>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
 internal sealed class ReplicatedClassState<T>(
-    IGrainContext context, IReplicatedState<MergedValue> merged, MergedClass classes) : IReplicatedState<T>, IImportingState where T : class
+    IGrainContext context, IReplicatedState<MergedValue> merged, MergedClass<T> of, IClassFormats formats)
+    : IReplicatedState<T> where T : class
 {
     private MergedValue? _of;
     private T? _value;
     private Action<StateMerged<T>>? _handlers;
     private ActiveActiveException? _refusal;
+
+    /// <summary>The sites that had nothing to import. The first write records that, so that they are not asked again.</summary>
+    private SiteId[]? _asked;
 
     /// <inheritdoc/>
     public event Action<StateMerged<T>>? Merged
@@ -34,9 +42,8 @@ internal sealed class ReplicatedClassState<T>(
     {
         get
         {
-            RequireImported();
-            var now = merged.Value;
-            if (!ReferenceEquals(now, _of) || _value is null) (_value, _of) = (classes.Read<T>(now), now);
+            var now = Stored;
+            if (!ReferenceEquals(now, _of) || _value is null) (_value, _of) = (of.Read(now), now);
             return _value;
         }
     }
@@ -44,47 +51,65 @@ internal sealed class ReplicatedClassState<T>(
     /// <inheritdoc/>
     public ulong Version => merged.Version;
 
+    public MergedClass<T> Class => of;
+
+    /// <summary>The state as it is stored now.</summary>
+    /// <exception cref="ActiveActiveException">It could not be read; not applied.</exception>
+    public MergedValue Stored
+    {
+        get
+        {
+            RequireImported();
+            return merged.Value;
+        }
+    }
+
+    /// <summary>Whether it was written since it was cleared.</summary>
+    /// <inheritdoc cref="Stored" path="/exception"/>
+    public bool IsThere => MergedClass.IsThere(Stored);
+
     /// <inheritdoc/>
     public Task<bool> ApplyAsync(
         Func<T, MutationContext, T> mutation, ReplicatedWrite write = default, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(mutation);
-        RequireImported();
-        return merged.ApplyAsync((now, m) => classes.Change<T>(now, value => mutation(value, m), m), write, cancellationToken);
+        // Initial values such as a new Guid are the ones that the grain has seen.
+        return ApplyAsync(
+            (now, m) => of.Change(now, value => mutation(value, m), m, formats.Format, ReferenceEquals(now, _of) ? _value : null), write,
+            cancellationToken);
     }
 
-    /// <inheritdoc cref="IImportingState.IsThere"/>
-    public bool IsThere
+    /// <summary>Writes an object, regardless of what was merged since it was read.</summary>
+    /// <returns>The basis of its next write.</returns>
+    public async Task<ClassBasis> WriteAsync(ClassBasis basis, ClassSnapshot after)
     {
-        get
-        {
-            RequireImported();
-            return MergedClass.IsThere(merged.Value);
-        }
+        var next = basis;
+        await ToldFailures.TellAsync(ApplyAsync(
+            (now, m) =>
+            {
+                (var delta, next) = of.Write(now, basis, after, m, formats.Format);
+                return delta;
+            },
+            default, CancellationToken.None));
+        return next;
     }
-
-    /// <summary>The objects that a value has as members.</summary>
-    public IEnumerable<object> MembersOf(T value) => classes.MembersOf(value);
-
-    /// <summary>A value's stored form.</summary>
-    public byte[] Encode(T value) => classes.Encode(value);
-
-    /// <summary>Decodes a stored form.</summary>
-    public T Decode(byte[] bytes) => classes.Decode<T>(bytes);
-
-    /// <summary>Writes the difference between two stored values, regardless of the current state.</summary>
-    /// <param name="before">What was read.</param>
-    /// <param name="after">The changed value.</param>
-    public Task WriteAsync(byte[] before, byte[] after) => ApplyAsync((now, m) => classes.Write<T>(now, before, after, m));
 
     /// <summary>Resets the state.</summary>
-    public Task ClearAsync() => ApplyAsync(MergedClass.Clear);
+    public Task<bool> ClearAsync(ReplicatedWrite write = default) => ToldFailures.TellAsync(ApplyAsync(
+        (now, m) =>
+        {
+            var delta = MergedClass.Clear(now, m, formats.Format);
+            // Remembered even though nothing changed: a retry must not undo later writes.
+            if (m.IsEmpty && !write.Operation.IsNone) m.Mint();
+            return delta;
+        },
+        write, CancellationToken.None));
 
     /// <summary>Deactivates once the current calls finish, so that later calls start from the stored state.</summary>
     public void End() =>
         context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "a write of its state has failed"));
 
-    /// <inheritdoc/>
+    /// <summary>Imports it, unless already done. Runs before the grain takes calls.</summary>
     public async Task ImportAsync(IFormerStates former, IImportedState from)
     {
         try
@@ -104,17 +129,25 @@ internal sealed class ReplicatedClassState<T>(
     private async Task SeedAsync(IFormerStates former, IImportedState from)
     {
         var missing = former.Sites.Where(site => !MergedClass.IsImported(merged.Value, site)).ToArray();
+        if (missing.Length == 0) return;
         var found = new List<(SiteId Site, T? State)>();
         foreach (var site in missing) found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId)));
-        // Nothing is stored for a grain that never existed.
-        if (missing.Length == former.Sites.Count && found.TrueForAll(f => f.State is null)) return;
-        foreach (var (site, had) in found) await merged.ApplyAsync((now, m) => classes.Import(now, site, had, m));
+        // Nothing is stored for a grain that was only read.
+        if (merged.Value.IsEmpty && found.TrueForAll(f => f.State is null)) _asked = missing;
+        else await merged.ApplyAsync((now, m) => of.Import(now, found, m, formats.Format));
     }
 
-    private Task<bool> ApplyAsync(Func<MergedValue, MutationContext, MergedValue> change)
+    private Task<bool> ApplyAsync(
+        Func<MergedValue, MutationContext, MergedValue> change, ReplicatedWrite write, CancellationToken cancellationToken)
     {
         RequireImported();
-        return ToldFailures.TellAsync(merged.ApplyAsync(change));
+        return merged.ApplyAsync(_asked is null ? change : NotingImports, write, cancellationToken);
+
+        MergedValue NotingImports(MergedValue now, MutationContext mutation)
+        {
+            var delta = change(now, mutation);
+            return mutation.IsEmpty ? delta : delta.Union(MergedClass.NoteImports(now, _asked, mutation));
+        }
     }
 
     private void RequireImported()
@@ -127,17 +160,5 @@ internal sealed class ReplicatedClassState<T>(
             ? new StateUnreadableException(_refusal.Message) : new SiteUnavailableException(_refusal.Message));
     }
 
-    private void Tell(StateMerged<MergedValue> merge) =>
-        _handlers?.Invoke(new StateMerged<T>(classes.Read<T>(merge.Before), classes.Read<T>(merge.Now)));
-}
-
-/// <summary>A state that may need importing.</summary>
-internal interface IImportingState
-{
-    /// <summary>Imports it, unless already done. Runs before the grain takes calls.</summary>
-    Task ImportAsync(IFormerStates former, IImportedState from);
-
-    /// <summary>Whether it was written since it was cleared.</summary>
-    /// <exception cref="ActiveActiveException">The former state could not be read.</exception>
-    bool IsThere { get; }
+    private void Tell(StateMerged<MergedValue> merge) => _handlers?.Invoke(new StateMerged<T>(of.Read(merge.Before), of.Read(merge.Now)));
 }

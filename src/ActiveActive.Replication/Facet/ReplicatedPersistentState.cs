@@ -1,102 +1,132 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using ActiveActive.Crdts;
 
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Replicated state behind Orleans' own interface, so that an existing grain works unchanged. The grain changes the object freely, and
-/// <see cref="WriteStateAsync()"/> writes the difference. The other site's writes appear in the object before the next change, and are
-/// kept in any case.
+/// Replicated state behind Orleans' own interface, so that an existing grain works unchanged. The grain changes its one object freely, and
+/// <see cref="WriteStateAsync()"/> writes the difference. The other site's writes are brought into that object between calls.
 /// </summary>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
-internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state) : IPersistentState<T> where T : class
+internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldState where T : class
 {
-    /// <summary>How many earlier objects are kept alive, even if the grain may have dropped them.</summary>
-    private const int MostKept = 4;
-
-    /// <summary>Keeps an object for as long as the grain has one of its members.</summary>
-    private readonly ConditionalWeakTable<object, T> _owners = [];
-
-    private readonly List<Held> _earlier = [];
-    private readonly Queue<T> _kept = [];
-    private Held? _current;
-    private T? _copy;
-    private T? _of;
+    private readonly ReplicatedClassState<T> _state;
+    private readonly MergeTurns _turns;
+    private ClassBasis? _basis;
+    private T? _value;
+    private string? _etag;
     private Task _writing = Task.CompletedTask;
     private ExceptionDispatchInfo? _failure;
 
-    /// <summary>While a write is in flight, an object that equals what was read may have been changed back by another call.</summary>
+    /// <summary>Why what was merged cannot be shown; null if it can.</summary>
+    private StateUnreadableException? _unreadable;
+
+    /// <summary>The state may then have a write that the basis lacks, and the object would get it twice.</summary>
     private bool _isInFlight;
+
+    public ReplicatedPersistentState(ReplicatedClassState<T> state, MergeTurns turns)
+    {
+        (_state, _turns) = (state, turns);
+        turns.Add(this);
+    }
 
     /// <inheritdoc/>
     public T State
     {
         get
         {
-            var now = state.Value;
-            // A caller that has begun to change the object keeps it.
-            if (_current is not { } current || (!ReferenceEquals(now, _of) && !_isInFlight && !IsChanged(current, _copy!))) Take(now);
-            return _copy!;
+            Require();
+            return _value;
         }
         set
         {
             if (value is null) throw new StateNotKeptException("a state cannot be null. Clear it, or set a new one.");
-            if (_current is null) Take(state.Value);
-            if (ReferenceEquals(value, _copy)) return;
-            if (_earlier.Find(held => held.Copy.TryGetTarget(out var copy) && ReferenceEquals(copy, value)) is { } known)
-            {
-                _earlier.Remove(known);
-                _current = known;
-            }
-
-            _copy = value;
-            _current!.Copy.SetTarget(value);
+            // Not brought up to date: the new object was made from the one that the grain has seen.
+            if (_basis is null) Take();
+            _value = value;
         }
     }
 
     /// <inheritdoc/>
-    public string? Etag => RecordExists ? state.Version.ToString(CultureInfo.InvariantCulture) : null;
+    public string? Etag => RecordExists ? _etag : null;
 
     /// <inheritdoc/>
-    public bool RecordExists => state.IsThere;
-
-    /// <inheritdoc/>
-    public Task ReadStateAsync()
+    public bool RecordExists
     {
-        _earlier.Clear();
-        _kept.Clear();
-        (_current, _failure) = (null, null);
-        Take(state.Value);
-        return Task.CompletedTask;
+        get
+        {
+            Require();
+            return MergedClass.IsThere(_basis.State);
+        }
+    }
+
+    private string Version => _state.Version.ToString(CultureInfo.InvariantCulture);
+
+    /// <inheritdoc/>
+    public async Task ReadStateAsync()
+    {
+        // Or the object would lack a write that its grain has made.
+        while (!_writing.IsCompleted) await _writing;
+        Take();
     }
 
     /// <inheritdoc/>
     /// <remarks>After a failed write, all further writes of the activation fail until the state is reread: the object holds changes that
     /// were reported as failed, and that callers may have retried in another site.</remarks>
-    public async Task WriteStateAsync()
+    public Task WriteStateAsync() => InTurnAsync(async () =>
     {
-        // One at a time: each reports the outcome of all changes made before its turn.
+        try
+        {
+            _failure?.Throw();
+            await WriteAsync();
+        }
+        catch (Exception error)
+        {
+            _failure ??= ExceptionDispatchInfo.Capture(error);
+            _state.End();
+            throw;
+        }
+    });
+
+    /// <inheritdoc/>
+    public Task ClearStateAsync() => InTurnAsync(async () =>
+    {
+        await _state.ClearAsync();
+        Take();
+    });
+
+    /// <inheritdoc/>
+    public void Refresh()
+    {
+        if (_basis is null || _isInFlight || _failure is not null) return;
+        try
+        {
+            var now = _state.Stored;
+            if (TryCatchUp(now)) return;
+            (_value, _basis) = _state.Class.Refresh(_value!, _basis, now);
+            (_etag, _unreadable) = (Version, null);
+        }
+        catch (StateUnreadableException error)
+        {
+            _unreadable = error;
+        }
+        catch (ActiveActiveException)
+        {
+            // The state could not be read, which using it tells; or the object cannot be stored, which its write tells.
+        }
+    }
+
+    /// <summary>One at a time: each reports the outcome of all changes made before its turn.</summary>
+    private async Task InTurnAsync(Func<Task> change)
+    {
         var (before, turn) = (_writing, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         _writing = turn.Task;
         await before;
         try
         {
-            _failure?.Throw();
-            // Earlier objects that the grain still holds count too; what it did not touch stays.
-            foreach (var held in _earlier.ToArray())
-                if (held.Copy.TryGetTarget(out var copy)) await WriteAsync(held, copy);
-            var current = State;
-            await WriteAsync(_current!, current);
-            // Unless something else was merged, the grain keeps the same object.
-            if (ReferenceEquals(_copy, current) && !IsChanged(_current!, state.Value)) _of = state.Value;
-        }
-        catch (Exception error)
-        {
-            _failure ??= ExceptionDispatchInfo.Capture(error);
-            state.End();
-            throw;
+            await change();
         }
         finally
         {
@@ -104,53 +134,54 @@ internal sealed class ReplicatedPersistentState<T>(ReplicatedClassState<T> state
         }
     }
 
-    /// <inheritdoc/>
-    public async Task ClearStateAsync()
+    private async Task WriteAsync()
     {
-        await state.ClearAsync();
-        await ReadStateAsync();
-    }
+        var after = _state.Class.Encode(State);
+        if (_basis is { Stored: null } && _basis.Shown.IsSame(after) && MergedClass.IsThere(_basis.State))
+        {
+            _basis = _basis with { Shown = after };
+            return;
+        }
 
-    private async Task WriteAsync(Held held, T copy)
-    {
-        var written = state.Encode(copy);
-        if (state.IsThere && written.AsSpan().SequenceEqual(held.Read)) return;
         _isInFlight = true;
         try
         {
-            await state.WriteAsync(held.Read, written);
-            held.Read = written;
+            _basis = await _state.WriteAsync(_basis!, after);
         }
         finally
         {
             _isInFlight = false;
         }
+
+        // It must not be the tag of a state with merges that the object lacks.
+        if (!TryCatchUp(_state.Stored)) _etag = $"{Version}-";
+        // A reentrant grain may be writing whenever a call begins.
+        if (_turns.MayRefresh) Refresh();
     }
 
-    private bool IsChanged(Held held, T copy) => !state.Encode(copy).AsSpan().SequenceEqual(held.Read);
-
-    private void Take(T now)
+    /// <returns>Whether the object lacks nothing.</returns>
+    private bool TryCatchUp(MergedValue now)
     {
-        _earlier.RemoveAll(held => !held.Copy.TryGetTarget(out _));
-        if (_current is not null)
-        {
-            _earlier.Add(_current);
-            _kept.Enqueue(_copy!);
-            if (_kept.Count > MostKept) _kept.Dequeue();
-        }
-
-        var read = state.Encode(now);
-        (_copy, _of) = (state.Decode(read), now);
-        _current = new Held(new WeakReference<T>(_copy), read);
-        foreach (var member in state.MembersOf(_copy)) _owners.AddOrUpdate(member, _copy);
+        if (ReferenceEquals(now, _basis!.State)) return true;
+        if (!_basis.State.HoldsSameDots(now)) return false;
+        (_basis, _etag, _unreadable) = (_basis with { State = now }, Version, null);
+        return true;
     }
 
-    /// <summary>An object handed to the grain.</summary>
-    private sealed class Held(WeakReference<T> copy, byte[] read)
+    [MemberNotNull(nameof(_basis), nameof(_value))]
+    private void Require()
     {
-        public WeakReference<T> Copy => copy;
+        _ = _state.Stored;
+        // Code outside any call, such as a loop that the grain has started, has no other moment to get them.
+        if (_turns.IsIdle) Refresh();
+        if (_basis is null || _value is null) Take();
+        if (_unreadable is not null) throw new StateUnreadableException(_unreadable.Message);
+    }
 
-        /// <summary>Its stored form, as last written.</summary>
-        public byte[] Read { get; set; } = read;
+    [MemberNotNull(nameof(_basis), nameof(_value))]
+    private void Take()
+    {
+        (_value, _basis) = _state.Class.Open(_state.Stored);
+        (_etag, _failure, _unreadable) = (Version, null, null);
     }
 }

@@ -12,7 +12,7 @@ namespace ActiveActive.Replication;
 /// scheduler, except the members that <see cref="IReplica"/> allows on any thread: those only leave a note for the next step.</remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
 internal sealed partial class ReplicatedStateFacet<T>
-    : IReplicatedState<T>, IReplica, ILifecycleParticipant<IGrainLifecycle>, ILifecycleObserver where T : class, IDotStore<T>
+    : IReplicatedState<T>, IActivatedReplica, ILifecycleObserver where T : class, IDotStore<T>
 {
     private readonly IGrainContext _context;
     private readonly ReplicationRuntime _runtime;
@@ -64,6 +64,8 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     public StateMemory<T> Memory { get; }
 
+    IRememberedState IActivatedReplica.Memory => Memory;
+
     public ILogger Logger => _logger;
 
     public int Partition => _partition;
@@ -92,6 +94,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         using var span = StateTraces.Begin("replicated change", _context.GrainId, Name);
         ArgumentNullException.ThrowIfNull(mutation);
         RefuseWithinTransaction();
+        _runtime.Kinds.Require(_context.GrainId, Name);
         cancellationToken.ThrowIfCancellationRequested();
         EnvelopeCodec.RequireName(Key.AsSpan(_grainAt));
         var caller = CapturedContext.Capture();
@@ -148,6 +151,7 @@ internal sealed partial class ReplicatedStateFacet<T>
             throw new ConflictException($"the discarded value does not match the state's current type: {error.Message}");
         }
 
+        if (isWritten && _isActive) Memory.Turns?.OnMerged(Name);
         return isWritten;
     }
 
@@ -198,6 +202,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     private Causal<T> Visible()
     {
         RefuseWithinTransaction();
+        _runtime.Kinds.Require(_context.GrainId, Name);
         if (Loader.Failure is not { } failure) return Loader.Shown;
         // The next call gets a new activation, which reads again.
         _context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "its replicated state could not be read"));
@@ -326,7 +331,9 @@ internal sealed partial class ReplicatedStateFacet<T>
         foreach (var conflict in conflicts.Found)
         {
             var (kept, other) = (conflict.Kept.Dot.Life.Site, conflict.Other.Dot.Life.Site);
-            if (!conflict.LosesNothing) _runtime.Lags.Conflict(kept == _runtime.Site ? other : kept, GrainTypes.Of(Grain));
+            // A removal names no site.
+            var peer = new[] { kept, other }.Concat(_runtime.Peers).FirstOrDefault(site => !site.IsNone && site != _runtime.Site, other);
+            if (!conflict.LosesNothing) _runtime.Lags.Conflict(peer, GrainTypes.Of(Grain));
         }
     }
 
@@ -345,6 +352,7 @@ internal sealed partial class ReplicatedStateFacet<T>
             using var pump = CapturedContext.Capture();
             RequestContext.Clear();
             CallEffects.Current = null;
+            if (_isActive) Memory.Turns?.OnMerged(Name);
             Merged?.Invoke(new StateMerged<T>(before, _replica.State.Value));
         }
         catch (Exception error)

@@ -87,8 +87,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         }
 
         // A copy that cannot be merged now matters only if the store lacks something.
-        var missing = came is { } theirs && RemoteMerges.TryDecode(facet, theirs.Schema, theirs.Bytes, out var whole, out _)
-            && facet.Replica.Accepts(whole.Value.LatestStamp, facet.Runtime.Time.GetUtcNow())
+        var missing = came is { } theirs && RemoteMerges.TryDecode(facet, theirs.Schema, theirs.Bytes, out _, out _)
             ? [theirs]
             : await facet.Runtime.Missing.FetchAsync(facet.Partition, facet.Key, record.Version > 0, incarnation);
         var known = Failure is null ? Shown : Causal<T>.Empty;
@@ -140,9 +139,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
 
     private void Complete(MergeChange<T> missing, Causal<T> known)
     {
-        if (!facet.Replica.Accepts(missing.Delta.Value.LatestStamp, facet.Runtime.Time.GetUtcNow()))
-            throw new SiteUnavailableException(
-                "the part of the grain that this site's store lacks has a timestamp too far in the future", new FarFutureException());
+        RemoteMerges.Observe(facet, missing.Delta);
         facet.Replica.Precede(missing);
         (_isIncomplete, _shown) = (true, known.Context.IsEmpty ? null : known);
     }
@@ -297,6 +294,3 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         "{Grain}/{State}: the pending delta was damaged in the store; the full state is shipped instead")]
     private static partial void LogDeltaDamaged(ILogger logger, GrainId grain, string state);
 }
-
-/// <summary>Marks a refusal that ends once the clocks are close enough.</summary>
-internal sealed class FarFutureException : Exception;

@@ -26,6 +26,8 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
 
     IRememberedState? IRememberedState.Next { get; set; }
 
+    public MergeTurns? Turns { get; set; }
+
     bool IKeptMemory.IsActive => facet.IsActive;
     string IKeptMemory.Key => facet.Key;
     int IKeptMemory.Partition => facet.Partition;

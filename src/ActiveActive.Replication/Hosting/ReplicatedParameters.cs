@@ -55,13 +55,15 @@ internal static class ReplicatedParameters
                     if (IsPersistent(parameter))
                         yield return $"{grainClass}: '{attribute.Name}' is a {type.Name}, which merges by itself: "
                             + $"make it an IReplicatedState<{type.Name}>.";
+                    if (AddsUp(parameter))
+                        yield return $"{grainClass}: '{attribute.Name}' is a {type.Name}, which merges by itself: remove [AddsUp].";
                     if (attribute.ImportFrom is not null)
                         yield return $"{grainClass}: '{attribute.Name}' cannot be imported from '{attribute.ImportFrom}' as a "
                             + $"{type.Name}, which no Orleans storage holds. Use the class it was stored as.";
                 }
                 else
                 {
-                    foreach (var problem in Classes.Problems(type))
+                    foreach (var problem in Classes.Problems(Example(type), AddsUp(parameter)))
                         yield return $"{grainClass}, [ReplicatedState(\"{attribute.Name}\")]: {problem}";
                 }
 
@@ -93,6 +95,34 @@ internal static class ReplicatedParameters
     public static bool IsPersistent(ParameterInfo parameter) =>
         parameter.ParameterType.IsGenericType && parameter.ParameterType.GetGenericTypeDefinition() == typeof(IPersistentState<>);
 
+    public static bool AddsUp(ParameterInfo parameter) => parameter.IsDefined(typeof(AddsUpAttribute));
+
+    /// <summary>
+    /// The state of a generic grain with a number or a text for each type argument, which are never a problem themselves. The state as it
+    /// is if its constraints allow neither: it is then checked when it is first used.
+    /// </summary>
+    private static Type Example(Type state)
+    {
+        return !state.ContainsGenericParameters || state.IsGenericParameter ? state : Close(state) ?? state;
+
+        static Type? Close(Type type)
+        {
+            if (type.IsGenericParameter)
+                return type.GenericParameterAttributes.HasFlag(GenericParameterAttributes.ReferenceTypeConstraint)
+                    ? typeof(string) : typeof(long);
+            if (!type.ContainsGenericParameters) return type;
+            if (type.IsArray) return Close(type.GetElementType()!)?.MakeArrayType();
+            try
+            {
+                return type.GetGenericTypeDefinition().MakeGenericType([.. type.GetGenericArguments().Select(Close)!]);
+            }
+            catch (ArgumentException)
+            {
+                return null;
+            }
+        }
+    }
+
     private static bool IsState(Type type) =>
         type.IsGenericType && type.GetGenericTypeDefinition() is var definition
         && (definition == typeof(IReplicatedState<>) || definition == typeof(IPersistentState<>));
@@ -122,35 +152,49 @@ internal sealed class ReplicatedGrainsCheck(
 }
 
 /// <summary>Makes what a constructor parameter asks for, per activation.</summary>
-internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options) : IAttributeToFactoryMapper<ReplicatedStateAttribute>
+internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options, BothSitesWarnings warnings)
+    : IAttributeToFactoryMapper<ReplicatedStateAttribute>
 {
+    private static readonly MethodInfo ShowAs =
+        typeof(ReplicatedStateMapper).GetMethod(nameof(Show), BindingFlags.Static | BindingFlags.NonPublic)!;
+
     public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, ReplicatedStateAttribute metadata)
     {
         var (make, schema) = (FactoryOf(parameter), SchemaOf(parameter, metadata));
         var type = ReplicatedParameters.StateOf(parameter);
-        var show = MergedClass.MergesItself(type)
-            ? null : ActivatorUtilities.CreateFactory(
-                typeof(ReplicatedClassState<>).MakeGenericType(type), [typeof(IGrainContext), typeof(IReplicatedState<MergedValue>)]);
-        var persist = !ReplicatedParameters.IsPersistent(parameter) ? null : ActivatorUtilities.CreateFactory(
-            typeof(ReplicatedPersistentState<>).MakeGenericType(type), [typeof(ReplicatedClassState<>).MakeGenericType(type)]);
+        var show = MergedClass.MergesItself(type) ? null : ShowAs.MakeGenericMethod(type)
+            .CreateDelegate<Func<IGrainContext, IReplica, ClassParameter, object>>();
+        var asked = new ClassParameter(metadata, ReplicatedParameters.IsPersistent(parameter), ReplicatedParameters.AddsUp(parameter));
+        var hasTurns = asked.IsPersistent || typeof(IMergeAware).IsAssignableFrom(parameter.Member.DeclaringType);
+        warnings.OnActivating(parameter.Member.DeclaringType!);
         return context =>
         {
             var state = Make(make, context.ActivationServices, context, metadata, schema);
-            ((ILifecycleParticipant<IGrainLifecycle>)state).Participate(context.ObservableLifecycle);
-            if (show is null) return state;
-            var shown = show(context.ActivationServices, [context, state]);
-            if (metadata.ImportFrom is not null) Import((IImportingState)shown, context, metadata);
-            return persist is null ? shown : persist(context.ActivationServices, [shown]);
+            state.Participate(context.ObservableLifecycle);
+            if (hasTurns) state.Memory.Turns = MergeTurns.Of(context);
+            return show is null ? state : show(context, state, asked);
         };
     }
 
-    private static void Import(IImportingState state, IGrainContext context, IImportedState from)
+    /// <summary>Shows a stored state as an ordinary class.</summary>
+    private static object Show<T>(IGrainContext context, IReplica stored, ClassParameter asked) where T : class
+    {
+        var facet = (ReplicatedStateFacet<MergedValue>)stored;
+        var (formats, of) = (facet.Runtime.Formats, context.ActivationServices.GetRequiredService<MergedClass>().Of<T>(asked.AddsUp));
+        var state = new ReplicatedClassState<T>(context, facet, of, formats);
+        if (!formats.Asked.IsCompleted)
+            context.ObservableLifecycle.Subscribe(nameof(ClassFormats), GrainLifecycleStage.SetupState, formats.Asked.WaitAsync);
+        if (asked.State.ImportFrom is not null) Import(state, context, asked.State);
+        return asked.IsPersistent ? new ReplicatedPersistentState<T>(state, facet.Memory.Turns!) : state;
+    }
+
+    private static void Import<T>(ReplicatedClassState<T> state, IGrainContext context, IImportedState from) where T : class
     {
         var services = context.ActivationServices;
         ImportedStates.Note(context, () => state.IsThere);
         // After the state is read, and before the grain's activation callback.
         context.ObservableLifecycle.Subscribe(
-            nameof(IImportingState), GrainLifecycleStage.SetupState + 1,
+            nameof(ReplicatedClassState<>), GrainLifecycleStage.SetupState + 1,
             _ => state.ImportAsync(services.GetRequiredService<IFormerStates>(), from));
     }
 
@@ -170,8 +214,11 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
             ReplicatedParameters.StateOf(parameter) is var type && MergedClass.MergesItself(type) ? type : typeof(MergedValue)),
         [typeof(IGrainContext), typeof(string), typeof(int), typeof(ConflictRules)]);
 
-    private IReplica Make(
+    private IActivatedReplica Make(
         ObjectFactory make, IServiceProvider services, IGrainContext context, ReplicatedStateAttribute metadata, int schema) =>
-        (IReplica)make(
+        (IActivatedReplica)make(
             services, [context, metadata.Name, schema, options.Value.Conflicts with { FieldNames = metadata.FieldNames }]);
+
+    /// <summary>What a parameter for an ordinary class asks for.</summary>
+    private sealed record ClassParameter(ReplicatedStateAttribute State, bool IsPersistent, bool AddsUp);
 }

@@ -43,6 +43,10 @@ public static class ReplicatedStateHostingExtensions
             provider => new ReplicaDirectory(
                 new ReplicatedKeys(provider.GetRequiredService<IOptions<ReplicationOptions>>().Value.Store.ServiceId)));
         services.AddSingleton<RememberedStates>();
+        services.AddSingleton<BothSitesWarnings>();
+        services.AddSingleton<StateKinds>().AddSingleton<IStateKinds>(provider => provider.GetRequiredService<StateKinds>());
+        services.AddSingleton<IGrainPropertiesProvider, ClassFormatProperty>();
+        services.AddSiteLinkHandler<ClassFormatHandler>(ClassFormatHandler.Name);
         builder.AddIncomingGrainCallFilter<RememberedStateFilter>();
         services.AddSingleton<ReplicationRuntime>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ReplicationRuntime>());

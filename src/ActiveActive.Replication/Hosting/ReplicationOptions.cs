@@ -35,10 +35,16 @@ public sealed class ReplicationOptions
     public int MaxStateBytes { get; set; } = 512 << 10;
 
     /// <summary>
-    /// How far ahead of the wall clock another site's stamp may be; beyond that, the event is quarantined until the clock catches up.
+    /// How far ahead of the wall clock a stamp may be for later writes to follow it; beyond that, the silo logs a warning.
     /// Default 1 min; 1 s to 1 h. Must exceed the expected skew between sites.
     /// </summary>
     public TimeSpan MaxClockAhead { get; set; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// The newest format that state classes are written in, once every silo of every site reads it. Default 2; with 1, the earlier rules of
+    /// merging stay in force, and so does the way back to a release that reads only that.
+    /// </summary>
+    public int StateClassFormat { get; set; } = (int)ClassFormat.Two;
 
     /// <summary>Maximum grains per shipment. Default 256; 1 to 1,000.</summary>
     public int ShipBatchSize { get; set; } = 256;
@@ -127,6 +133,9 @@ public static class ReplicationBounds
     /// <summary>Of <see cref="ReplicationOptions.ShipInterval"/>.</summary>
     public static (TimeSpan Least, TimeSpan Most) ShipInterval => (TimeSpan.Zero, TimeSpan.FromSeconds(10));
 
+    /// <summary>Of <see cref="ReplicationOptions.StateClassFormat"/>.</summary>
+    internal static (int Least, int Most) ClassFormats => ((int)ClassFormat.One, (int)ClassFormat.Two);
+
     /// <summary>Of <see cref="ReplicationOptions.MaxClockAhead"/>.</summary>
     public static (TimeSpan Least, TimeSpan Most) ClockAhead => (TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
 
@@ -187,6 +196,7 @@ internal sealed class ReplicationOptionsValidator(ISiteIdentity site) : IValidat
         Within("Store.MaxConflicts", options.Store.MaxConflicts, ReplicationBounds.Records);
         Within("Conflicts.PerGrain", options.Conflicts.PerGrain, ReplicationBounds.ConflictsPerGrain);
         Range("Conflicts.MaxValueBytes", options.Conflicts.MaxValueBytes, 0, ReplicationBounds.StateBytes.Most);
+        Within("StateClassFormat", options.StateClassFormat, ReplicationBounds.ClassFormats);
         Within("MaxClockAhead", options.MaxClockAhead, ReplicationBounds.ClockAhead);
         Within("SweepPeriod", options.SweepPeriod, (TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1)));
         Within("TombstoneAge", options.TombstoneAge, ReplicationBounds.TombstoneAge);

@@ -33,6 +33,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     private Task _watching = Task.CompletedTask;
     private Task _comparing = Task.CompletedTask;
     private Task _keeping = Task.CompletedTask;
+    private Task _agreeing = Task.CompletedTask;
+    private long _clockWarnedAt;
 
     public ReplicationRuntime(
         IOptions<ReplicationOptions> options, ISiteIdentity site, IClusterMembershipService membership, ILocalSiloDetails silo,
@@ -70,6 +72,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         Watch = new ReplicationWatch(this, loggers.CreateLogger<ReplicationWatch>());
         Reports = new ReportReader(this, silo, services);
         Keeper = new MemoryKeeper(this);
+        (Formats, Kinds) =
+            (new ClassFormats(this, services, loggers.CreateLogger<ClassFormats>()), services.GetRequiredService<StateKinds>());
         metrics.Observe(this);
     }
 
@@ -92,6 +96,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public MemoryAge Memory { get; }
 
     public MemoryKeeper Keeper { get; }
+    public ClassFormats Formats { get; }
+    public StateKinds Kinds { get; }
     public GrainMerger Merging { get; }
     public StandIns StandIns { get; }
     public SilentGrains Silent { get; }
@@ -133,6 +139,14 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         lifecycle.Subscribe(
             nameof(ReplicationRuntime), ServiceLifecycleStage.RuntimeStorageServices, ConnectAsync, _ => Task.CompletedTask);
         lifecycle.Subscribe(nameof(RelayAgent), ServiceLifecycleStage.Active, _ => StartAsync(), _ => StopAsync());
+    }
+
+    /// <summary>True at most once a minute: a wrong clock stamps every write of its site.</summary>
+    public bool IsClockWarningDue()
+    {
+        var last = Volatile.Read(ref _clockWarnedAt);
+        return (last == 0 || Time.GetElapsedTime(last) >= TimeSpan.FromMinutes(1))
+            && Interlocked.CompareExchange(ref _clockWarnedAt, Time.GetTimestamp(), last) == last;
     }
 
     /// <summary>Name of a site's hub, under which its events are signed.</summary>
@@ -216,6 +230,9 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             }
         }
 
+        var notes = await _store.ReadClassNotesAsync(cancellationToken);
+        await Formats.ReadAsync(notes, cancellationToken);
+        await Kinds.CompareAsync(_store, notes, cancellationToken);
         await Sites.RegisterConfiguredAsync(Silo.ToString(), cancellationToken);
         if (_store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, Site, _store.Durability);
     }
@@ -227,6 +244,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         _watching = Task.Run(() => Watch.RunAsync(_stopping.Token));
         _comparing = Task.Run(() => AntiEntropy.RunAsync(_stopping.Token));
         _keeping = Task.Run(() => Keeper.RunAsync(_stopping.Token));
+        _agreeing = Task.Run(() => Formats.RunAsync(_stopping.Token));
         return Task.CompletedTask;
     }
 
@@ -235,7 +253,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         if (_stopping.IsCancellationRequested) return;
         await _stopping.CancelAsync();
         await Relay.StopAsync();
-        await Task.WhenAll(_following, _watching, _comparing, _keeping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_following, _watching, _comparing, _keeping, _agreeing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task FollowAsync()

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Replays the parked events of one partition whose stamps are no longer too far ahead. Each round looks at a bounded number of them.
+/// Replays the events of one partition that an earlier release has parked for their stamps. Each round looks at a bounded number of them.
 /// </summary>
 internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime runtime, ILogger logger)
 {
@@ -38,26 +38,17 @@ internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime
         }
     }
 
-    private DateTimeOffset? DueOf(ParkedEvent? parked)
-    {
-        if (parked?.Reason != nameof(MergeAnswer.FarFuture) || !SiteId.TryParse(parked.Origin, out var origin)
-            || !runtime.Peers.Contains(origin)) return null;
-        if (runtime.Codec.TryRead(parked.Event, runtime.HubName(origin), out var delta) != EnvelopeStatus.Read) return null;
-        // An envelope may carry any stamp; one beyond the calendar is never due.
-        var due = delta!.Since - (long)runtime.Options.MaxClockAhead.TotalMilliseconds;
-        return due > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, due));
-    }
+    private DateTimeOffset? DueOf(ParkedEvent? parked) => parked?.Reason == nameof(MergeAnswer.FarFuture) ? runtime.Time.GetUtcNow() : null;
 
     [LoggerMessage(1, LogLevel.Warning, "partition {Partition}: parked event {Id} could not be replayed now: {Reason}")]
     private static partial void LogNotReleased(ILogger logger, int partition, string id, string reason);
 }
 
 /// <summary>
-/// Schedules automatic retries for a partition's parked events whose stamps were too far ahead of this site's clock, once it catches up.
-/// Pure.
+/// Schedules automatic retries for a partition's parked events whose stamps were too far ahead of this site's clock. Pure.
 /// </summary>
-/// <remarks>An event's stamp is at or after its oldest write, so it cannot be accepted until the clock is within the limit of that. If it
-/// is still refused then, retries back off by doubling. Holds one small entry per parked event. Not thread-safe.</remarks>
+/// <remarks>While a silo of an earlier release hosts the grain and refuses it again, retries back off by doubling.
+/// Holds one small entry per parked event. Not thread-safe.</remarks>
 internal sealed class FarFutureSchedule(TimeSpan firstPause, TimeSpan longestPause)
 {
     private readonly Dictionary<string, Entry> _known = new(StringComparer.Ordinal);

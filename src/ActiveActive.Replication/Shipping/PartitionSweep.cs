@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Sweeps one partition for what a dead silo left in the outbox, and for quarantined events that are due. Runs as soon as this silo gets
+/// Sweeps one partition for what a dead silo left in the outbox, and for events parked for their stamps. Runs as soon as this silo gets
 /// the partition, then each <see cref="ReplicationOptions.SweepPeriod"/>. Separate from shipping, so that a busy partition cannot delay it.
 /// </summary>
 internal sealed partial class PartitionSweep(int partition, ReplicationRuntime runtime, ILogger logger) : IDisposable

@@ -39,6 +39,9 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <summary>The sites that are registered, and those that were removed.</summary>
     public RedisKey Sites => $"{ServiceId}/replicated/sites";
 
+    /// <summary>What must be remembered of the application's classes: the format they are written in, and each state's kind.</summary>
+    internal RedisKey Classes => $"{ServiceId}/replicated/classes";
+
     /// <summary>The conflicts that were replayed here, by time.</summary>
     internal RedisKey Replays => $"{ServiceId}/replicated/replays";
 

@@ -243,6 +243,16 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         return ReadSite(answer![1]);
     }
 
+    /// <summary>All that is noted of the application's classes.</summary>
+    internal async Task<Dictionary<string, string>> ReadClassNotesAsync(CancellationToken cancellationToken) =>
+        (await _store.Redis.ReadAllAsync(Keys.Classes, cancellationToken).ConfigureAwait(false))
+        .ToDictionary(note => note.Name.ToString(), note => note.Value.ToString(), StringComparer.Ordinal);
+
+    /// <summary>Notes something of the application's classes, unless that has a note already.</summary>
+    /// <returns>The note that holds.</returns>
+    internal async Task<string> NoteClassAsync(string what, string note, CancellationToken cancellationToken) =>
+        (await _store.RunAsync(Register, [Keys.Classes], [what, note, true], cancellationToken).ConfigureAwait(false))![1].ToString();
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _store.Redis.DisposeAsync();
 

@@ -27,13 +27,22 @@ public sealed class StateCodec
     /// <summary>Deepest nesting read or written.</summary>
     public const int MaxDepth = 16;
 
+    private readonly Func<IGrainFactory>? _grains;
     private readonly JsonSerializerOptions _json;
     private readonly ConcurrentDictionary<Type, string?> _judged = new();
 
     /// <summary>Creates a codec.</summary>
     /// <param name="grains">Creates the grain references in states; first called when one is met. Without it such states are
     /// refused.</param>
-    public StateCodec(Func<IGrainFactory>? grains = null) => _json = StateContract.Create(grains);
+    public StateCodec(Func<IGrainFactory>? grains = null) : this(grains, writesComputed: true)
+    {
+    }
+
+    private StateCodec(Func<IGrainFactory>? grains, bool writesComputed) =>
+        (_grains, _json) = (grains, StateContract.Create(grains, writesComputed));
+
+    /// <summary>The codec for states that are compared, where a computed member such as an age would look like a change.</summary>
+    internal StateCodec WithoutComputed => field ??= new(_grains, writesComputed: false);
 
     /// <summary>The contract of state classes.</summary>
     internal JsonSerializerOptions Json => _json;
@@ -71,6 +80,20 @@ public sealed class StateCodec
         return bytes;
     }
 
+    /// <summary>As <see cref="Write"/>, but only to compare it: the class's callbacks do not run.</summary>
+    internal byte[] Picture<T>(T? value)
+    {
+        OrleansAttributes.IsComparing = true;
+        try
+        {
+            return Write(value);
+        }
+        finally
+        {
+            OrleansAttributes.IsComparing = false;
+        }
+    }
+
     /// <summary>Reads a value.</summary>
     /// <exception cref="FormatException">This version cannot read the bytes as this type; the message says why and what to do.</exception>
     public T? Read<T>(ReadOnlySpan<byte> bytes)
@@ -90,8 +113,8 @@ public sealed class StateCodec
             return JsonSerializer.Deserialize<T>(bytes[HeaderBytes..], _json);
         }
         catch (Exception error)
-            when (error is JsonException or NotSupportedException or ArgumentException or FormatException or OverflowException
-                or InvalidOperationException or InvalidCastException or TargetInvocationException)
+            when (error is not StateRenamedException and (JsonException or NotSupportedException or ArgumentException or FormatException
+                or OverflowException or InvalidOperationException or InvalidCastException or TargetInvocationException))
         {
             throw new FormatException(
                 $"the payload is not a state of schema {schema} that {StateTypeCheck.NameOf(typeof(T))} can hold: {error.Message} Give "

@@ -65,7 +65,7 @@ internal static class StateCollections
         : AccessTo(type) is not null;
 
     /// <summary>A collection's comparer; null if it is the default.</summary>
-    private static object? ComparerOf(object collection)
+    public static object? ComparerOf(object collection)
     {
         if (AccessTo(collection.GetType()) is not { } access || access.Comparer.GetValue(collection) is not { } comparer) return null;
         return comparer.Equals(access.Usual) || (access.IsText && comparer.Equals(StringComparer.Ordinal)) ? null : comparer;

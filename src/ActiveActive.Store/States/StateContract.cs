@@ -16,11 +16,11 @@ internal static class StateContract
         new DefaultJsonTypeInfoResolver(), new JsonStringEnumConverter(JsonNamingPolicy.CamelCase));
 
     /// <summary>Creates the contract.</summary>
-    public static JsonSerializerOptions Create(Func<IGrainFactory>? grains) => Base(
+    public static JsonSerializerOptions Create(Func<IGrainFactory>? grains, bool writesComputed) => Base(
         new DefaultJsonTypeInfoResolver
         {
             Modifiers =
-            { RefusedTypes.Or(StateMembers.Complete), RefusedTypes.Or(StateCollections.Complete) }
+            { RefusedTypes.Or(info => StateMembers.Complete(info, writesComputed)), RefusedTypes.Or(StateCollections.Complete) }
         },
         new EnumConverters(), new GrainReferenceConverters(grains), new TextConverters(), new RebuiltConverters());
 
@@ -50,13 +50,17 @@ internal static class StateMembers
 
     /// <summary>A contract modifier.</summary>
     /// <exception cref="NotSupportedException">The type cannot round-trip; the message says why and what to do.</exception>
-    public static void Complete(JsonTypeInfo info)
+    public static void Complete(JsonTypeInfo info, bool writesComputed)
     {
         if (info.Kind != JsonTypeInfoKind.Object || info.Type == typeof(object) || info.Type.IsInterface) return;
+        // The struct inside has a contract of its own.
+        if (Nullable.GetUnderlyingType(info.Type) is not null) return;
         var members = new StateObject(info);
         for (var level = info.Type; level is not null && level != typeof(object) && level != typeof(ValueType); level = level.BaseType)
             foreach (var field in level.GetFields(Declared)) members.Cover(field);
-        members.Finish();
+        members.Finish(writesComputed);
+        OrleansAttributes.Follow(info);
+        OrleansAttributes.RefuseOtherNames(info);
         UnknownMembers.Keep(info);
         RequireDeclaredType(info);
     }

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -13,6 +14,8 @@ internal sealed class StateObject
     private const string BackingField = ">k__BackingField";
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
+    private static readonly ConditionalWeakTable<JsonPropertyInfo, List<FieldInfo>> Fields = [];
+
     private readonly JsonTypeInfo _info;
     private readonly Dictionary<JsonPropertyInfo, ParameterInfo> _constructed = [];
     private readonly object? _initial;
@@ -22,6 +25,10 @@ internal sealed class StateObject
         _info = info;
         var type = info.Type;
         if (type.IsAbstract) return;
+        // They are ignored as System.Text.Json's own are, but what is stored for them stays.
+        foreach (var member in info.Properties.ToArray())
+            if (member is { AttributeProvider: MemberInfo named, AssociatedParameter: null } && OrleansAttributes.LeaveOut(named, type))
+                info.Properties.Remove(member);
         if (info.CreateObject is null && !TryBindConstructor())
         {
             var create = type.GetConstructor(Declared, Type.EmptyTypes);
@@ -31,6 +38,9 @@ internal sealed class StateObject
         _initial = Initial(info);
     }
 
+    /// <summary>The fields that a stored member is kept in, as far as they are known.</summary>
+    public static IReadOnlyList<FieldInfo> FieldsOf(JsonPropertyInfo member) => Fields.TryGetValue(member, out var fields) ? fields : [];
+
     /// <summary>Ensures that a field round-trips.</summary>
     public void Cover(FieldInfo field)
     {
@@ -39,11 +49,11 @@ internal sealed class StateObject
         {
             if (IsIgnored(property) || IsOverridden(property)) return;
             if (Find(property) is not { } member) Add(field, property, CamelCase(property.Name[(property.Name.LastIndexOf('.') + 1)..]));
-            else if (!IsRestored(member)) member.Set = field.SetValue;
+            else if (!IsRestored(Note(member, field))) member.Set = field.SetValue;
             return;
         }
 
-        if (Find(field) is not null || IsBehindIgnored(field)) return;
+        if ((Find(field) is { } own && Note(own, field) == own) || IsBehindIgnored(field)) return;
         foreach (var member in _info.Properties.ToArray())
         {
             if (member.AttributeProvider is not PropertyInfo { GetMethod: { } getter } shown) continue;
@@ -51,7 +61,7 @@ internal sealed class StateObject
                 ? AccessorBody.Uses(getter, field) || (shown.SetMethod is { } setter && AccessorBody.Uses(setter, field))
                 : AccessorBody.Returns(getter, field))
             {
-                if (!IsRestored(member)) Replace(member, field);
+                if (!IsRestored(Note(member, field))) Replace(member, field);
                 return;
             }
         }
@@ -60,8 +70,9 @@ internal sealed class StateObject
     }
 
     /// <summary>Ensures that a member round-trips when it differs from its initial value, e.g. null where the class sets one.</summary>
+    /// <param name="writesComputed">Whether members that are never read are written.</param>
     /// <exception cref="NotSupportedException">Two members have one name.</exception>
-    public void Finish()
+    public void Finish(bool writesComputed)
     {
         if (_info.Properties.GroupBy(member => member.Name, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(same => same.Count() > 1) is { } twice)
@@ -75,6 +86,14 @@ internal sealed class StateObject
             if (!IsRestored(member))
             {
                 if (!StateTypeCheck.IsLeaf(member.PropertyType)) member.CustomConverter ??= ComputedConverter.For(member.PropertyType);
+                if (!writesComputed && member.AttributeProvider?.IsDefined(typeof(KeyAttribute), inherit: true) != true) member.Get = null;
+                continue;
+            }
+
+            // The constructor needs it, so it could not be taken out.
+            if (member.AttributeProvider is MemberInfo named && IsIgnored(named))
+            {
+                member.Get = null;
                 continue;
             }
 
@@ -111,7 +130,7 @@ internal sealed class StateObject
         {
             // Such a class declares which members are state.
             if (declaring.IsDefined(typeof(GenerateSerializerAttribute), inherit: false) && !named.IsDefined(typeof(IdAttribute))
-                && !named.IsDefined(typeof(JsonIncludeAttribute))) return;
+                && !named.IsDefined(typeof(JsonIncludeAttribute)) && !OrleansAttributes.IsListed(named)) return;
             if (StateTypeCheck.IsFramework(declaring))
                 throw new NotSupportedException(
                     $"a {StateTypeCheck.NameOf(declaring)} has private parts that cannot be accessed. Keep what it is made from, or give "
@@ -134,7 +153,7 @@ internal sealed class StateObject
 
     private JsonPropertyInfo MemberFor(FieldInfo field, MemberInfo named, string name)
     {
-        var member = _info.CreateJsonPropertyInfo(field.FieldType, name);
+        var member = Note(_info.CreateJsonPropertyInfo(field.FieldType, name), field);
         (member.Get, member.Set, member.AttributeProvider) = (field.GetValue, field.SetValue, named);
         if (named.GetCustomAttribute<JsonConverterAttribute>() is { } converter)
             member.CustomConverter = converter.ConverterType is { } type
@@ -160,6 +179,12 @@ internal sealed class StateObject
         }
 
         return true;
+    }
+
+    private static JsonPropertyInfo Note(JsonPropertyInfo member, FieldInfo field)
+    {
+        Fields.GetOrCreateValue(member).Add(field);
+        return member;
     }
 
     private static object? Initial(JsonTypeInfo info)
@@ -198,11 +223,12 @@ internal sealed class StateObject
         _ => false,
     };
 
-    private static bool IsIgnored(MemberInfo member) =>
-        member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
+    private bool IsIgnored(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always }
+        || OrleansAttributes.LeaveOut(member, _info.Type);
 
     /// <summary>Whether a field only backs a property that is excluded from storage.</summary>
-    private static bool IsBehindIgnored(FieldInfo field) => field.DeclaringType!.GetProperties(Declared).Any(
+    private bool IsBehindIgnored(FieldInfo field) => !OrleansAttributes.IsListed(field) && field.DeclaringType!.GetProperties(Declared).Any(
         p => IsIgnored(p)
         && ((p.GetMethod is { } getter && AccessorBody.Returns(getter, field))
             || (p.SetMethod is { } setter && AccessorBody.Uses(setter, field))));

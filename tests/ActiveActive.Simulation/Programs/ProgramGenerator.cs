@@ -42,9 +42,7 @@ internal sealed class ProgramGenerator
 
     private Op[] StateSteps() => _kind switch
     {
-        // Replicated state may exchange its object, so only strong state is changed through a kept reference.
-        StateKind.StrongPersistent => [.. TurnSteps, Op.Keep, Op.MutateKept],
-        StateKind.ReplicatedPersistent => TurnSteps,
+        StateKind.StrongPersistent or StateKind.ReplicatedPersistent => [.. TurnSteps, Op.Keep, Op.MutateKept],
         // Orleans leaves open what a write stores of changes made while it is in flight, so each change has its own write.
         _ => _kind.IsPersistent() ? [Op.Save, Op.Save, Op.Save] : ChangeSteps,
     };

@@ -1,11 +1,13 @@
 namespace ActiveActive.Simulation.Programs;
 
-/// <summary>The state of every generated program. It has no initial values and nothing that adds up: merging is not judged.</summary>
+/// <summary>
+/// The state of every generated program. It is written in one site, so however it merges, it must read as in plain Orleans.
+/// </summary>
 [GenerateSerializer, Alias("simulation.Sheet")]
 public sealed class Sheet
 {
-    [Id(0)]
-    public int Count { get; set; }
+    [Id(0), AddsUp]
+    public int Count { get; set; } = 7;
 
     [Id(1)]
     public string? Note { get; set; }
@@ -14,9 +16,9 @@ public sealed class Sheet
     public Dictionary<string, int> Lines { get; set; } = [];
 
     [Id(3)]
-    public HashSet<string> Tags { get; set; } = [];
+    public HashSet<string> Tags { get; set; } = ["new"];
 
-    [Id(4), OneValue]
+    [Id(4)]
     public List<string> Log { get; set; } = [];
 
     /// <summary>A new object that shares the collections, as <c>with</c> makes it.</summary>
@@ -35,7 +37,8 @@ public sealed class Sheet
             case Edit.Sign: Note = caller; break;
             case Edit.Unsign: Note = null; break;
             case Edit.AddLine: Lines[caller] = Lines.GetValueOrDefault(caller) + 1; break;
-            case Edit.RemoveLine: Lines.Remove(caller); break;
+            // A dictionary reuses the gap that Remove leaves, and a copy of it has no gap.
+            case Edit.RemoveLine: Lines = Lines.Where(line => line.Key != caller).ToDictionary(); break;
             case Edit.Tag: Tags.Add(caller); break;
             case Edit.ClearTags: Tags.Clear(); break;
             case Edit.Append: Log.Add(caller); break;
@@ -44,12 +47,9 @@ public sealed class Sheet
         return this;
     }
 
-    /// <summary>Sorted, because the order of a dictionary or set is not judged.</summary>
     public override string ToString() =>
-        $"{{Count {Count}, Note {Note ?? "null"}, Lines [{Sorted(Lines.Select(line => $"{line.Key}={line.Value}"))}], "
-        + $"Tags [{Sorted(Tags)}], Log [{string.Join(' ', Log)}]}}";
-
-    private static string Sorted(IEnumerable<string> items) => string.Join(' ', items.Order(StringComparer.Ordinal));
+        $"{{Count {Count}, Note {Note ?? "null"}, Lines [{string.Join(' ', Lines.Select(line => $"{line.Key}={line.Value}"))}], "
+        + $"Tags [{string.Join(' ', Tags)}], Log [{string.Join(' ', Log)}]}}";
 }
 
 /// <summary>A change of a <see cref="Sheet"/>. Most use the caller's name from the request context.</summary>

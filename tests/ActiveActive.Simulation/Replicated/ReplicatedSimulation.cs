@@ -125,12 +125,8 @@ public sealed class ReplicatedSimulation
                 return;
             }
 
-            if (!activation.Replica.Accepts(delta.Value.LatestStamp, silo.WallClock))
-            {
-                Once(ChangeOutcome.NotApplied, true);
-                return;
-            }
-
+            // As in the product, a stamp that is too far ahead is merged, and only not followed.
+            _ = activation.Replica.Accepts(delta.Value.LatestStamp, silo.WallClock);
             activation.Arrived = delta;
             activation.Enqueue(new MergeCall(delta, outcome =>
             {

@@ -44,12 +44,13 @@ public sealed class ClassVersionTests
     }
 
     [Fact]
-    public void Member_OfAnotherForm_BeginsAnewOrIsNamed()
+    public void Member_OfAnotherType_IsRefusedByName()
     {
         var copies = new Copies<OldProfile>();
         copies.Change(0, profile => profile with { Name = "Ann", Home = new("Main 1") });
 
-        Assert.Equal(0, copies.ReadAs<Reshaped>(0).Home);
+        Assert.Contains(
+            "home", Assert.Throws<StateUnreadableException>(() => copies.ReadAs<Reshaped>(0)).Message, StringComparison.Ordinal);
         var refusal = Assert.Throws<StateUnreadableException>(() => copies.ReadAs<Retyped>(0));
         Assert.Contains("name", refusal.Message, StringComparison.OrdinalIgnoreCase);
     }

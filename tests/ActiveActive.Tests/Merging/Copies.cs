@@ -14,6 +14,9 @@ internal sealed class Copies<T> where T : class
     private readonly MergeFindings _findings = new();
     private ulong _time = 1;
 
+    /// <summary>The newest that is written from now on.</summary>
+    public ClassFormat Format { get; set; } = ClassFormat.Two;
+
     public IReadOnlyList<MergeConflict> Conflicts => _findings.Conflicts;
 
     public Causal<MergedValue> this[int site] => _states[site];
@@ -33,21 +36,37 @@ internal sealed class Copies<T> where T : class
 
     /// <summary>Changes it through another version of the class.</summary>
     public Causal<MergedValue> Change<TOther>(int site, Func<TOther, TOther> change) where TOther : class =>
-        Write(site, (now, m) => _classes.Change(now, change, m));
+        Write(site, (now, m) => _classes.Of<TOther>().Change(now, change, m, Format));
+
+    public void Edit<TOther>(int site, Action<TOther> change) where TOther : class => Change<TOther>(site, value =>
+    {
+        change(value);
+        return value;
+    });
+
+    public void Import(int site, T former) =>
+        Write(site, (now, m) => _classes.Of<T>().Import(now, [(Names[0], former), (Names[1], former)], m, Format));
+
+    /// <summary>Writes what a conflict has discarded.</summary>
+    public void Restore(int site, MergeConflict conflict) => Write(site, (now, m) => ConflictReplay.Restore(now, m, conflict.Replay));
 
     private Causal<MergedValue> Write(int site, Func<MergedValue, MutationContext, MergedValue> change)
     {
         var mutation = _states[site].Mutate(new GrainLife(Names[site], "i1", 1), change, new HlcTimestamp(_time++, 0));
         _states[site] = mutation.State;
+        foreach (var conflict in mutation.Findings?.Conflicts ?? []) _findings.Add(conflict);
         return mutation.Delta;
     }
 
     /// <summary>Leaves a new state in one site.</summary>
-    public void Clear(int site) => Write(site, MergedClass.Clear);
+    public void Clear(int site) => Write(site, (now, m) => MergedClass.Clear(now, m, Format));
+
+    /// <summary>Reads an object that is to be written later.</summary>
+    public ClassBasis Open(int site) => _classes.Of<T>().Open(_states[site].Value).Basis;
 
     /// <summary>Writes the difference between an object read earlier and its changed version.</summary>
-    public void Write(int site, T read, T written) =>
-        Write(site, (now, m) => _classes.Change<T>(now, _classes.Encode(read), _classes.Encode(written), m));
+    public void Write(int site, ClassBasis read, T written) =>
+        Write(site, (now, m) => _classes.Of<T>().Write(now, read, _classes.Of<T>().Encode(written), m, Format).Delta);
 
     /// <summary>Brings to a site what the other one has.</summary>
     public void Deliver(int to, Causal<MergedValue>? what = null)

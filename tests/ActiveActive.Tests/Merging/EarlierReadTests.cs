@@ -13,10 +13,11 @@ public sealed class EarlierReadTests
         var copies = new Copies<HashSet<string>>();
         copies.Change(0, names => names.Add("tea"));
         copies.Meet();
+        var read = copies.Open(0);
         copies.Change(1, names => names.Add("milk"));
         copies.Deliver(0);
 
-        copies.Write(0, ["tea"], []);
+        copies.Write(0, read, []);
 
         Assert.Equal(["milk"], copies.Meet());
     }
@@ -27,7 +28,8 @@ public sealed class EarlierReadTests
         var copies = new Copies<Basket>();
         copies.Change(0, basket => (basket.Lines["tea"], basket.Route) = (Tea, [new("Rome", 1), new("Bern", 1)]));
         copies.Change(0, basket => basket.Tags.UnionWith(["x", "y"]));
-        var read = copies.Meet();
+        copies.Meet();
+        var read = copies.Open(0);
         copies.Change(1, basket => basket.Lines.Clear());
         copies.Change(1, basket => basket.Route.RemoveAt(0));
         copies.Change(1, basket => basket.Tags.Remove("x"));
@@ -46,12 +48,12 @@ public sealed class EarlierReadTests
     [Fact]
     public void Entry_WrittenByBothSitesUnderOneKey_MergesAlsoWhenTheOthersIsThereAlready()
     {
-        var account = Guid.NewGuid();
+        var (account, read) = (Guid.NewGuid(), _baskets.Open(0));
         _baskets.Change(1, basket => (basket.Points[account], basket.Lines["tea"], basket.Route) = (3, Tea, [new("Rome", 1)]));
         _baskets.Deliver(0);
 
         _baskets.Write(
-            0, new Basket(),
+            0, read,
             new Basket { Points = { [account] = 5 }, Lines = { ["tea"] = Tea }, Route = [new("Rome", 2), new("Bern", 1)] });
         var basket = _baskets.Meet();
 
@@ -63,41 +65,46 @@ public sealed class EarlierReadTests
     public void Collection_BegunByBothSites_HasTheEntriesOfBoth()
     {
         var copies = new Copies<Optional>();
+        var read = copies.Open(0);
         copies.Change(1, state => state.Names = new() { ["milk"] = 1 });
         copies.Deliver(0);
 
-        copies.Write(0, new Optional(), new Optional { Names = new() { ["tea"] = 2 } });
+        copies.Write(0, read, new Optional { Names = new() { ["tea"] = 2 } });
 
         Assert.Equal(["milk", "tea"], copies.Meet().Names!.Keys.Order());
     }
 
     [Fact]
-    public void Number_OfAnEntryRemovedSinceItWasRead_HasWhatWasAddedAlone()
+    public void Number_OfAnEntryRemovedSinceItWasRead_StaysRemovedAndIsInTheLedger()
     {
         var account = Guid.NewGuid();
         _baskets.Change(1, basket => basket.Points[account] = 100);
         _baskets.Meet();
+        var read = _baskets.Open(0);
         _baskets.Change(1, basket => basket.Points.Remove(account));
         _baskets.Deliver(0);
 
-        _baskets.Write(0, new Basket { Points = { [account] = 100 } }, new Basket { Points = { [account] = 101 } });
+        _baskets.Write(0, read, new Basket { Points = { [account] = 101 } });
 
-        Assert.Equal(1, _baskets.Meet().Points[account]);
+        Assert.Empty(_baskets.Meet().Points);
+        Assert.Equal("101", Assert.Single(_baskets.Conflicts).Other.Value);
     }
 
     [Fact]
-    public void Entry_RemovedAfterTheOtherSiteHasWrittenToIt_KeepsThat()
+    public void Entry_RemovedAfterTheOtherSiteHasWrittenToIt_IsGoneAndInTheLedger()
     {
         var account = Guid.NewGuid();
         _baskets.Change(1, basket => (basket.Points[account], basket.Lines["tea"], basket.Lines["milk"]) = (3, Tea, Tea));
-        var read = _baskets.Meet();
+        _baskets.Meet();
+        var read = _baskets.Open(0);
         _baskets.Change(1, basket => (basket.Points[account], basket.Lines["tea"]) = (8, Tea with { Price = 5 }));
         _baskets.Deliver(0);
 
         _baskets.Write(0, read, new Basket());
         var basket = _baskets.Meet();
 
-        Assert.Equal((5, "tea", 5), (basket.Points[account], Assert.Single(basket.Lines).Key, basket.Lines["tea"].Price));
+        Assert.Equal((0, 0), (basket.Points.Count, basket.Lines.Count));
+        Assert.Equal(["lines/tea", $"points/{account}"], _baskets.Conflicts.Select(conflict => string.Join('/', conflict.Keys)));
     }
 
     private sealed class Optional

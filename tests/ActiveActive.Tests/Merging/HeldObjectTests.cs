@@ -13,7 +13,11 @@ public sealed class HeldObjectTests
 
     private readonly StrongStateFacetTests.Context _context = StrongStateFacetTests.Context.Of(GrainId.Create("basket", "ann"));
 
-    public HeldObjectTests() => _state = new(new ReplicatedClassState<Basket>((IGrainContext)(object)_context, _merged, Merged.Classes));
+    public HeldObjectTests()
+    {
+        var context = (IGrainContext)(object)_context;
+        _state = new(new ReplicatedClassState<Basket>(context, _merged, Merged.Classes.Of<Basket>(), _merged), new(context, false));
+    }
 
     [Fact]
     public async Task Write_OfNothing_RepeatsNothingThatAnotherSiteWrote()
@@ -86,7 +90,7 @@ public sealed class HeldObjectTests
     }
 
     /// <summary>A state that the other site changes, too.</summary>
-    private sealed class Merged : IReplicatedState<MergedValue>
+    private sealed class Merged : IReplicatedState<MergedValue>, IClassFormats
     {
         public static readonly MergedClass Classes = new(new StateCodec(() => throw new NotSupportedException()));
 
@@ -100,6 +104,8 @@ public sealed class HeldObjectTests
         }
 
         public Exception? Trouble { get; set; }
+
+        public ClassFormat Format => ClassFormat.Two;
 
         public MergedValue Value => _now.Value;
 

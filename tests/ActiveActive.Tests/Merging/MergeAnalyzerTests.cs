@@ -1,7 +1,7 @@
 using System.Reflection;
+using System.Runtime.Serialization;
 using ActiveActive.Analyzers;
 using ActiveActive.Replication;
-using ActiveActive.Store;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -20,22 +20,68 @@ public sealed class MergeAnalyzerTests
     [InlineData("[OneValue] public List<string> Log { get; set; } = []; public byte[] Bytes { get; set; } = []; "
         + "public (int, List<int>) Pair { get; set; }", null)]
     [InlineData("[Key] public int Id { get; set; } public List<State> Parts { get; set; } = [];", null)]
-    [InlineData("private List<string> _log = []; public IReadOnlyList<string> Log => _log;", "State._log")]
-    [InlineData("public List<string> Log { get; set; } = [];", "State.Log")]
-    [InlineData("public int[] Numbers { get; set; } = [];", "State.Numbers")]
-    [InlineData("public Dictionary<string, List<int>> Lists { get; set; } = [];", "State.Lists[]")]
+    [InlineData("private List<string> _log = []; public IReadOnlyList<string> Log => _log; public int[] Numbers { get; set; } = [1];",
+        null)]
+    [InlineData("[AddsUp] private int _sum; public int Sum => _sum; public void Add() => _sum++;", null)]
+    [InlineData("private int _sum; [AddsUp] public int Sum => _sum; public void Add() => _sum++;", null)]
+    [InlineData("[field: AddsUp] public int Sum { get; set; } public Tally? Tally { get; set; } public List<Line> Lines { get; } = [];",
+        null)]
+    [InlineData("[AddsUp] public Dictionary<string, Dictionary<int, uint>> Sums { get; set; } = [];", null)]
+    [InlineData("[OneValue] public HashSet<Line> Lines { get; } = []; [OneValue] public Kind? Kind { get; set; }", null)]
+    [InlineData("[Newtonsoft.Json.JsonIgnore] public Action? Done { get; set; } [IgnoreDataMember] public object? Any { get; set; }", null)]
+    [InlineData("private readonly object _gate = new(); public object Gate() => _gate; public event Action? Done { add { } remove { } }",
+        null)]
+    [InlineData("public Uri? At { get; set; } public SiteId Site { get; set; } public GrainId Grain { get; set; }", null)]
+    [InlineData("public Orleans.IGrain? Grain { get; set; }", "State.Grain")]
+    [InlineData("public HashSet<Line> Lines { get; } = [];", "Line.Quantity")]
+    [InlineData("public Kind? Kind { get; set; }", "Counted.Sum")]
+    [InlineData("public int Sum { get; set; } [AddsUp] public int Twice => 2 * Sum;", "State.Twice")]
+    [InlineData("[AddsUp, JsonIgnore] public int Sum { get; set; }", "State.Sum")]
+    [InlineData("[AddsUp, OneValue] public int Sum { get; set; }", "State.Sum")]
+    [InlineData("[AddsUp] public List<int> Sums { get; set; } = [];", "State.Sums")]
+    [InlineData("[JsonExtensionData] public Dictionary<string, System.Text.Json.JsonElement>? Rest { get; set; }", "State.Rest")]
+    [InlineData("public State(string name) { Name = name; } public string Name { get; }", "'name'")]
+    [InlineData("public object? Any { get; set; }", "State.Any")]
+    [InlineData("public List<Action> Done { get; set; } = [];", "State.Done[]")]
+    [InlineData("public IComparable? Rank { get; set; }", "State.Rank")]
+    [InlineData("public Lazy<int>? Late { get; set; }", "State.Late")]
+    [InlineData("public System.Collections.ArrayList? All { get; set; }", "State.All")]
+    [InlineData("[OneValue] public Dictionary<Line, int> ByLine { get; set; } = [];", "State.ByLine")]
     [InlineData("[AddsUp] public double Sum { get; set; }", "State.Sum")]
     [InlineData("[AddsUp] public int? Sum { get; set; }", "State.Sum")]
     [InlineData("[JsonIgnore] public List<string> Log { get; set; } = []; public int Length => Log.Count;", null)]
-    public async Task Class_AsItIsTyped_IsJudgedAsByTheSilo(string members, string? named)
+    public Task Class_AsItIsTyped_IsJudgedAsByTheSilo(string members, string? named) => JudgeAsync(
+        $"public sealed class State {{ {members} }}", "StateGrain([ReplicatedState(\"state\")] IReplicatedState<State> state)", named);
+
+    [Theory]
+    [InlineData("StateGrain([ReplicatedState(\"s\")] IPersistentState<List<string>> state)", null)]
+    [InlineData("StateGrain([ReplicatedState(\"s\"), AddsUp] IPersistentState<Dictionary<string, int>> state)", null)]
+    [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IPersistentState<Dictionary<string, T>> state)", null)]
+    [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IPersistentState<T> state) where T : class", null)]
+    [InlineData("StateGrain([ReplicatedState(\"s\")] IPersistentState<HashSet<Line>> state)", "Line.Quantity")]
+    [InlineData("StateGrain([ReplicatedState(\"s\")] IPersistentState<string> state)", "single value")]
+    [InlineData("StateGrain([ReplicatedState(\"s\"), AddsUp] IPersistentState<HashSet<int>> state)", "does not add up")]
+    [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IPersistentState<Box<T>> state)", ".Sum")]
+    [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IReplicatedState<Box<T>> state) where T : class", ".Sum")]
+    public Task Parameter_AsItIsTyped_IsJudgedAsByTheSilo(string grain, string? named) => JudgeAsync(
+        "public sealed class Box<T> { public T? Value { get; set; } [AddsUp] public double Sum { get; set; } }", grain, named);
+
+    private static async Task JudgeAsync(string state, string grain, string? named)
     {
+        // The compiler is given what is loaded.
+        GC.KeepAlive(new[] { typeof(Newtonsoft.Json.JsonIgnoreAttribute), typeof(IgnoreDataMemberAttribute), typeof(IPersistentState<>) });
         var compilation = CSharpCompilation.Create(
             "typed", [CSharpSyntaxTree.ParseText(
                 $$"""
-                using System; using System.Collections.Generic; using System.Collections.Immutable; using System.ComponentModel.DataAnnotations;
-                using System.Text.Json.Serialization; using ActiveActive; using ActiveActive.Replication;
-                public sealed class State { {{members}} }
-                public sealed class StateGrain([ReplicatedState("state")] IReplicatedState<State> state) { public object Used => state; }
+                using System; using System.Collections.Generic; using System.Collections.Immutable;
+                using System.ComponentModel.DataAnnotations; using System.Runtime.Serialization; using System.Text.Json.Serialization;
+                using ActiveActive; using ActiveActive.Replication; using Orleans.Runtime;
+                public sealed record Line(string Name, [AddsUp] int Quantity);
+                public record struct Tally([property: AddsUp] int Yes);
+                [JsonDerivedType(typeof(Counted), "counted")] public record Kind;
+                public sealed record Counted([property: AddsUp] int Sum) : Kind;
+                {{state}}
+                public sealed class {{grain}} { public object Used => state; }
                 """, cancellationToken: TestContext.Current.CancellationToken)],
             AppDomain.CurrentDomain.GetAssemblies().Where(a => !a.IsDynamic && a.Location.Length > 0)
                 .Select(a => MetadataReference.CreateFromFile(a.Location)),
@@ -46,9 +92,9 @@ public sealed class MergeAnalyzerTests
 
         var typed = await compilation.WithAnalyzers([new MergeAnalyzer()])
             .GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
-        var started = new MergedClass(new StateCodec()).Problems(Assembly.Load(bytes.ToArray()).GetType("State")!);
+        var started = Assembly.Load(bytes.ToArray()).GetTypes().SelectMany(ReplicatedParameters.Problems).ToList();
 
-        Assert.Equal(started.Count, typed.Length);
+        Assert.True(started.Count == typed.Length, $"the silo: {string.Join(' ', started)}\nthe compiler: {string.Join(' ', typed)}");
         if (named is null) Assert.Empty(typed);
         else Assert.Contains(
             named, Assert.Single(typed).GetMessage(System.Globalization.CultureInfo.InvariantCulture), StringComparison.Ordinal);

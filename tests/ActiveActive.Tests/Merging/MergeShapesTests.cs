@@ -10,15 +10,16 @@ namespace ActiveActive.Tests.Merging;
 public sealed class MergeShapesTests
 {
     [Theory]
-    [InlineData(typeof(Lists), "Lists.words", "[Key]")]
     [InlineData(typeof(Doubles), "Doubles.sum", "decimal")]
     [InlineData(typeof(Nullables), "Nullables.sum", "not null")]
     [InlineData(typeof(Needy), "'Name'", "default value")]
     [InlineData(typeof(string), "String", "a member of a class")]
-    [InlineData(typeof(Deep), "Deep.lines[].words", "[OneValue]")]
-    [InlineData(typeof(Beginning), "Beginning.names", "in a change")]
+    [InlineData(typeof(Deep), "Deep.lines[].sum", "decimal")]
+    [InlineData(typeof(Computed), "Computed.Twice", "not stored")]
+    [InlineData(typeof(Both), "Both.Sum", "[OneValue]")]
+    [InlineData(typeof(HashSet<Line>), "Line.Quantity", "item of a set")]
+    [InlineData(typeof(Dictionary<string, Kind>), "Counted.Sum", "[JsonDerivedType]")]
     [InlineData(typeof(Extended), "Extended.Rest", "[JsonExtensionData]")]
-    [InlineData(typeof(OrderedDictionary<string, int>), "OrderedDictionary", "order")]
     public void Class_ThatCannotMerge_IsRefusedWithMemberAndRemedy(Type type, string member, string remedy)
     {
         var problem = Assert.Single(new MergedClass(new StateCodec()).Problems(type));
@@ -28,6 +29,7 @@ public sealed class MergeShapesTests
     }
 
     [Theory, InlineData(typeof(Basket)), InlineData(typeof(Tree)), InlineData(typeof(Dictionary<string, long>))]
+    [InlineData(typeof(Lists)), InlineData(typeof(Beginning)), InlineData(typeof(OrderedDictionary<string, int>))]
     public void Class_ThatMerges_HasNoProblems(Type type) => Assert.Empty(new MergedClass(new StateCodec()).Problems(type));
 
     private sealed class Beginning
@@ -49,7 +51,20 @@ public sealed class MergeShapesTests
 
     private sealed record Needy(string Name);
 
-    private sealed record Deep(Dictionary<string, Lists>? Lines = null);
+    private sealed record Deep(Dictionary<string, Doubles>? Lines = null);
+
+    private sealed record Both([property: AddsUp, OneValue] int Sum = 0);
+
+    private sealed record Computed(int Sum = 0)
+    {
+        [AddsUp]
+        public int Twice => 2 * Sum;
+    }
+
+    [JsonDerivedType(typeof(Counted), "counted")]
+    private record Kind;
+
+    private sealed record Counted([AddsUp] int Sum) : Kind;
 
     private sealed class Tree
     {

@@ -120,7 +120,7 @@ public sealed class MergedClassTests
     }
 
     [Fact]
-    public void Entry_ChangedWhileTheOtherSiteRemovesIt_StaysWhole()
+    public void Entry_ChangedWhileTheOtherSiteRemovesIt_IsGoneAndCanBeRestoredWhole()
     {
         _baskets.Change(0, basket => basket.Lines["tea"] = Tea with { Wish = "hot" });
         _baskets.Change(0, basket => basket.Route = [new("Rome", 2), new("Bern", 1)]);
@@ -131,11 +131,14 @@ public sealed class MergedClassTests
         _baskets.Change(1, basket => basket.Lines["tea"] = basket.Lines["tea"] with { Price = 5 });
         _baskets.Change(1, basket => basket.Route[0] = new("Rome", 3));
         var basket = _baskets.Meet();
+        Assert.Equal((0, "Bern"), (basket.Lines.Count, Assert.Single(basket.Route).City));
+        Assert.Equal(["lines/tea", "route/Rome"], _baskets.Conflicts.Select(conflict => string.Join('/', conflict.Keys)));
 
-        // The removal subtracts only the quantity it had seen.
-        Assert.Equal(new Line("Green tea", 5) { Wish = "hot" }, basket.Lines["tea"]);
+        foreach (var conflict in _baskets.Conflicts.ToArray()) _baskets.Restore(0, conflict);
+        basket = _baskets.Meet();
+
+        Assert.Equal(Tea with { Price = 5, Wish = "hot" }, basket.Lines["tea"]);
         Assert.Equal([new("Rome", 3), new("Bern", 1)], basket.Route);
-        Assert.Empty(_baskets.Conflicts);
     }
 
     [Fact]
@@ -153,7 +156,7 @@ public sealed class MergedClassTests
     }
 
     [Fact]
-    public void Object_SetToNullWhileTheOtherSiteChangesIt_StaysWhole()
+    public void Object_SetToNullWhileTheOtherSiteChangesIt_IsNullAndInTheLedger()
     {
         _baskets.Change(0, basket => basket.Home = new Address("Main 1", "Basel"));
         _baskets.Meet();
@@ -161,11 +164,10 @@ public sealed class MergedClassTests
         _baskets.Change(1, basket => basket.Home = basket.Home! with { City = "Bern" });
         _baskets.Change(0, basket => basket.Home = null);
         Assert.Null(_baskets.Read(0).Home);
-        var home = _baskets.Meet().Home!;
 
-        Assert.Equal(("Main 1", "Bern"), (home.Street, home.City));
-        _baskets.Change(0, basket => basket.Home = null);
         Assert.Null(_baskets.Meet().Home);
+        _baskets.Restore(1, Assert.Single(_baskets.Conflicts));
+        Assert.Equal(("Main 1", "Bern"), (_baskets.Meet().Home!.Street, _baskets.Read(0).Home!.City));
     }
 
     [Fact]
@@ -176,9 +178,9 @@ public sealed class MergedClassTests
 
         _baskets.Change(0, basket => basket.Route.Insert(1, new("Pisa", 1)));
         _baskets.Change(1, basket => basket.Route.Add(new("Bonn", 1)));
-        _baskets.Change(1, basket => basket.Route.Reverse(0, 2));
+        _baskets.Change(1, basket => basket.Route = [.. basket.Route[1..], basket.Route[0]]);
 
-        Assert.Equal(["Pisa", "Bern", "Rome", "Oslo", "Bonn"], _baskets.Meet().Route.Select(stop => stop.City));
+        Assert.Equal(["Pisa", "Bern", "Oslo", "Bonn", "Rome"], _baskets.Meet().Route.Select(stop => stop.City));
     }
 
     [Fact]
@@ -190,14 +192,13 @@ public sealed class MergedClassTests
         Assert.True(_baskets[0].Value.IsEmpty);
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public void Numbers_TakenBackToTheirBeginning_KeepWhatTheOtherSiteAdds(bool isCleared)
+    [Fact]
+    public void Numbers_TakenBackToTheirBeginning_KeepWhatTheOtherSiteAdds()
     {
         _baskets.Change(1, basket => basket.Pay(100));
         _baskets.Meet();
 
-        if (isCleared) _baskets.Clear(0);
-        else _baskets.Change(0, basket => basket.Pay(-100));
+        _baskets.Change(0, basket => basket.Pay(-100));
         _baskets.Change(1, basket => basket.Pay(1));
 
         Assert.Equal(1, _baskets.Meet().Paid);
@@ -249,6 +250,7 @@ public sealed class MergedClassTests
     public void Collection_ThatWasNull_IsEmptyWhenItsLastEntryGoes()
     {
         _baskets.Change(0, basket => basket.Route = null!);
+        _baskets.Meet();
         _baskets.Change(1, basket => basket.Route = [new("Rome", 1)]);
         Assert.Single(_baskets.Meet().Route);
 

@@ -79,7 +79,7 @@ public sealed class PersistentStateTests
             "'positional'",
             Assert.Throws<StrongStateSetupException>(() => StrongGrainClass.Read(typeof(Positional))).Message,
             StringComparison.Ordinal);
-        Assert.Contains("[OneValue]", Assert.Single(ReplicatedParameters.Problems(typeof(Listed))), StringComparison.Ordinal);
+        Assert.Contains("single value", Assert.Single(ReplicatedParameters.Problems(typeof(Listed))), StringComparison.Ordinal);
     }
 
     private abstract class Positional([StrongState("one")] IPersistentState<Line> positional)
@@ -87,7 +87,7 @@ public sealed class PersistentStateTests
         public object Used => positional;
     }
 
-    private abstract class Listed([ReplicatedState("one")] IPersistentState<List<string>> listed)
+    private abstract class Listed([ReplicatedState("one")] IPersistentState<string> listed)
     {
         public object Used => listed;
     }

@@ -9,6 +9,7 @@ using ActiveActive.Tests.Gateway;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Metadata;
 using Orleans.Serialization.Invocation;
 using Words = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>;
 
@@ -26,7 +27,8 @@ internal sealed class LoneSilo : IAsyncDisposable
 
     private LoneSilo(string redis, int kept, int queueLength)
     {
-        _services = new ServiceCollection().AddMetrics()
+        _services = new ServiceCollection().AddMetrics().AddLogging().AddSingleton<StateKinds>().AddSingleton<BothSitesWarnings>()
+            .AddSingleton(new GrainTypeResolver([], null!))
             .AddSingleton(Stub<ISiteLink>.Of(
                 (method, _) => method.Name == "get_IsEnabled" ? false : throw new NotSupportedException(method.Name)))
                 .BuildServiceProvider();
@@ -100,7 +102,7 @@ internal sealed class LoneSilo : IAsyncDisposable
 
         public Activation(LoneSilo silo, GrainId grain, string[] states)
         {
-            _filter = new RememberedStateFilter(silo._remembered);
+            _filter = new RememberedStateFilter(silo._remembered, silo._services.GetRequiredService<BothSitesWarnings>());
             var scheduler = Stub<IWorkItemScheduler>.Of((method, arguments) => arguments is [Action<object?> action, { } state]
                 ? Task.Factory.StartNew(action, state, CancellationToken.None, TaskCreationOptions.None, _turns)
                 : throw new NotSupportedException(method.Name));
@@ -108,6 +110,7 @@ internal sealed class LoneSilo : IAsyncDisposable
             {
                 "get_GrainId" => grain,
                 "get_Scheduler" => scheduler,
+                "get_GrainInstance" => null,
                 var other => throw new NotSupportedException(other),
             });
             _states = [.. states.Select(name => new ReplicatedStateFacet<Words>(

@@ -103,28 +103,23 @@ public sealed class ReplicationOperationsTests
     }
 
     [Fact]
-    public async Task FarFuture_IsQuarantined_AndAppliedByItselfWhenTheClockHasComeNear()
+    public async Task Write_UnderAClockADayAhead_HoldsUpNothingAndWinsNoLaterConflict()
     {
         await using var sites = await ReplicatedSites.StartAsync();
-        sites.A.Clock.Skew = TimeSpan.FromMinutes(10);
-        var note = sites.A.Grains.GetGrain<INoteGrain>("future");
-        await note.Write("from the future");
+        var (inA, inB) = (sites.A.Grains.GetGrain<INoteGrain>("future"), sites.B.Grains.GetGrain<INoteGrain>("future"));
+        sites.A.Clock.Skew = TimeSpan.FromDays(1);
+        await inA.Write("from the future");
+        sites.A.Clock.Skew = TimeSpan.Zero;
+        await ReplicatedSites.UntilAsync("it is applied", async () => await inB.Read() == "from the future");
 
-        ParkedEntry? parked = null;
-        await ReplicatedSites.UntilAsync(
-            "it is quarantined",
-            async () => (parked = (await sites.B.Operations.ListParkedAsync("", 10)).Items.SingleOrDefault()) is not null);
-        Assert.Equal(("a", "test.note/future", "note", nameof(MergeAnswer.FarFuture)),
-            (parked!.Origin, parked.Grain, parked.State, parked.Reason));
-        var refused = await sites.B.Operations.ReplayAsync(parked.Partition, parked.Id);
-        Assert.Equal((ParkedFate.Parked, "test.note/future/note: FarFuture"), (refused.Fate, refused.Detail));
-        Assert.Null(await sites.B.Grains.GetGrain<INoteGrain>("future").Read());
+        await sites.A.KillHubAsync();
+        await inA.Write("earlier");
+        sites.B.Clock.Skew = TimeSpan.FromSeconds(10);
+        await inB.Write("later");
+        await sites.A.StartHubAsync();
 
-        sites.B.Clock.Skew = TimeSpan.FromMinutes(10);
-        await ReplicatedSites.UntilAsync(
-            "it is applied", async () => await sites.B.Grains.GetGrain<INoteGrain>("future").Read() == "from the future");
-        await ReplicatedSites.UntilAsync("nothing is parked", async () => await sites.B.ParkedAsync() == 0);
         await sites.UntilIdenticalAsync();
+        Assert.Equal(("later", 0), (await inA.Read(), await sites.B.ParkedAsync()));
     }
 
     [Fact]

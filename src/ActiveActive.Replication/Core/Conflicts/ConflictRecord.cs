@@ -95,7 +95,7 @@ public sealed record ConflictRecord
         return field.Length == 0 ? string.Join('/', conflict.Keys) : field + string.Concat(conflict.Keys.Select(key => $"[{key}]"));
     }
 
-    private static ConflictSide SideOf(ConflictingWrite write) => new(
+    private static ConflictSide SideOf(ConflictingWrite write) => write.Dot == default ? new("", "", null, write.Value) : new(
         write.Dot.Life.Site.Value, write.Dot.ToString(),
         write.Stamp == default
         ? null : DateTimeOffset.FromUnixTimeMilliseconds((long)Math.Min(write.Stamp.Milliseconds, 253_402_300_799_999)),

@@ -120,6 +120,8 @@ public sealed partial class GrainReplica<T>
                 : throw new ConflictException("the operation id was used for another change.");
         }
 
+        // A stamp from a clock that was wrong is not handed on. Dots, not stamps, say which write replaces which.
+        if (!_clock.TryObserve(_clock.Last, now)) _clock = new HybridLogicalClock(_limits.MaxClockAhead);
         var mutation = batch.State.Mutate(_life!.Value, change.Mutate, _clock.Next(now));
         // Remember no-ops too: an earlier attempt may still be in flight and find something to change later. But no grain is created just
         // for that.
@@ -127,6 +129,7 @@ public sealed partial class GrainReplica<T>
             batch.Operations.Add(
                 (_operations ??= new OperationMemory([], 0)).Place(batch.Operations.Count, applied, change.Fingerprint, now));
         if (mutation.Delta.IsEmpty) return ChangeOutcome.Applied;
+        foreach (var conflict in mutation.Findings?.Conflicts ?? []) FindingsOf(batch).Add(conflict);
         batch.State = mutation.State;
         batch.Delta = batch.Delta is null ? mutation.Delta : batch.Delta.Merge(mutation.Delta);
         return ChangeOutcome.Applied;
@@ -161,12 +164,14 @@ public sealed partial class GrainReplica<T>
         if (batch.State.Context.Covers(delta.Context)
             && (ReferenceEquals(merged.Value, batch.State.Value) || merged.Encode().AsSpan().SequenceEqual(batch.State.Encode())))
             return ChangeOutcome.AlreadyApplied;
-        batch.Findings ??= _life is { } life ? new MergeFindings(life, (ulong)Math.Max(_pending.Shipped, _underWay)) : new MergeFindings();
-        merged.Compare(batch.State, delta, batch.Findings);
+        merged.Compare(batch.State, delta, FindingsOf(batch));
         batch.State = merged;
         batch.HasMerge = true;
         return ChangeOutcome.Applied;
     }
+
+    private MergeFindings FindingsOf(Batch batch) =>
+        batch.Findings ??= _life is { } life ? new MergeFindings(life, (ulong)Math.Max(_pending.Shipped, _underWay)) : new MergeFindings();
 
     /// <summary>
     /// Encodes the write, unless a single change makes it too large; false if it must be retried in smaller steps to find that change.

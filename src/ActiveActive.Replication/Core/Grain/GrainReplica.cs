@@ -173,7 +173,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
     /// <summary>True while reading a write's outcome under the write's own incarnation: nothing can have gone missing since.</summary>
     public bool IsSettling(string incarnation) => _phase == Phase.SettleReading && _incarnation == incarnation;
 
-    /// <summary>Whether a stamp may be merged now; one too far ahead of the wall clock is to be quarantined.</summary>
+    /// <summary>Makes later writes follow a stamp that is about to be merged; false, and does not, if it is too far ahead.</summary>
     public bool Accepts(HlcTimestamp stamp, DateTimeOffset now) => _clock.TryObserve(stamp, now);
 
     /// <summary>What to do next. Call after every change, answer and failure, until it says <see cref="ReplicaStepKind.None"/>.</summary>

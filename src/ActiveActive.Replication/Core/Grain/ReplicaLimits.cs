@@ -34,7 +34,7 @@ public sealed record ReplicaLimits
     /// </summary>
     public TimeSpan SettleTime { get; init; } = TimeSpan.FromSeconds(7);
 
-    /// <summary>How far ahead of the wall clock a stamp from another site may be before it is quarantined. Default 1 min.</summary>
+    /// <summary>How far ahead of the wall clock a stamp may be for later writes to follow it. Default 1 min.</summary>
     public TimeSpan MaxClockAhead { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>

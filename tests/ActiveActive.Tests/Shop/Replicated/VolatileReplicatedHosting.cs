@@ -34,9 +34,11 @@ internal static class VolatileReplicatedHosting
 
     [SuppressMessage("Performance", "CA1812", Justification = "Made by the container.")]
     private sealed class Mapper(
-        VolatileReplicatedStore store, ReplicaDirectory directory) : IAttributeToFactoryMapper<ReplicatedStateAttribute>
+        VolatileReplicatedStore store, ReplicaDirectory directory) : IAttributeToFactoryMapper<ReplicatedStateAttribute>, IClassFormats
     {
         private static readonly MergedClass Classes = new(new StateCodec());
+
+        public ClassFormat Format => ClassFormat.Two;
 
         public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, ReplicatedStateAttribute metadata)
         {
@@ -49,7 +51,9 @@ internal static class VolatileReplicatedHosting
                 ((ILifecycleParticipant<IGrainLifecycle>)state).Participate(context.ObservableLifecycle);
                 return merges
                     ? state
-                    : Activator.CreateInstance(typeof(ReplicatedClassState<>).MakeGenericType(asked), context, state, Classes)!;
+                    : Activator.CreateInstance(
+                        typeof(ReplicatedClassState<>).MakeGenericType(asked), context, state,
+                        Activator.CreateInstance(typeof(MergedClass<>).MakeGenericType(asked), Classes, false), this)!;
             };
         }
     }

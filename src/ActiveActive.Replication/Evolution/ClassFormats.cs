@@ -1,0 +1,160 @@
+using System.Buffers;
+using ActiveActive.SiteLink;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Metadata;
+
+namespace ActiveActive.Replication;
+
+/// <summary>Tells which format state classes may be written in.</summary>
+internal interface IClassFormats
+{
+    ClassFormat Format { get; }
+}
+
+/// <summary>Finds out when every silo of every site reads format 2, and notes that in the site's store for good. Thread-safe.</summary>
+internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceProvider services, ILogger logger) : IClassFormats
+{
+    /// <summary>Grain property by which a silo tells the others in its cluster which format it allows.</summary>
+    public const string GrainProperty = "aa.class-format";
+
+    private const string FormatNote = "format";
+
+    /// <summary>Says that no earlier release has used this store.</summary>
+    private const string NewNote = "new";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private readonly TaskCompletionSource _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile ClassFormat _format = ClassFormat.One;
+    private bool _isNew;
+    private bool _isSettled;
+
+    /// <inheritdoc/>
+    public ClassFormat Format => _format;
+
+    /// <summary>Completes when the other silos have been asked once, so that a grain's first write does not use format 1 for nothing.
+    /// </summary>
+    public Task Asked => _asked.Task;
+
+    /// <summary>Reads what is noted, before this silo registers its site.</summary>
+    /// <exception cref="ActiveActiveException">The store did not answer.</exception>
+    public async Task ReadAsync(IReadOnlyDictionary<string, string> notes, CancellationToken cancellationToken)
+    {
+        _isNew = notes.ContainsKey(NewNote) || (await runtime.Sites.ListAsync(cancellationToken) is []
+            && await runtime.Store.NoteClassAsync(NewNote, "yes", cancellationToken) is not null);
+        var isAllowed = runtime.Options.StateClassFormat >= (int)ClassFormat.Two;
+        if (isAllowed && notes.ContainsKey(FormatNote)) _format = ClassFormat.Two;
+        _isSettled = !isAllowed || _format == ClassFormat.Two;
+        if (_isSettled) _asked.SetResult();
+    }
+
+    /// <summary>Asks until all agree.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        try
+        {
+            for (var isLogged = false; !_isSettled; await Task.Delay(_isSettled ? TimeSpan.Zero : Patience, runtime.Time, stopping))
+            {
+                var answers = await AskAsync(stopping);
+                _format = FormatVotes.Decide(answers, _isNew);
+                _asked.TrySetResult();
+                if (FormatVotes.AreUnanimous(answers)) _isSettled = await TryNoteAsync(stopping);
+                if (isLogged == (_format == ClassFormat.One)) continue;
+                isLogged = !isLogged;
+                if (isLogged) LogHeldBack(logger);
+                else LogReleased(logger);
+            }
+        }
+        finally
+        {
+            _asked.TrySetResult();
+        }
+    }
+
+    /// <summary>What the silos of this site say.</summary>
+    public FormatVote VoteOfSite()
+    {
+        var manifests = services.GetRequiredService<IClusterManifestProvider>().Current.Silos;
+        var votes = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
+            .Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.Joining) && !member.SiloAddress.Equals(runtime.Silo))
+            .Select(member => !manifests.TryGetValue(member.SiloAddress, out var manifest) ? FormatVote.Unknown
+                // A silo sets the property on all its grain types, or on none.
+                : manifest.Grains.Values.First().Properties.ContainsKey(GrainProperty) ? FormatVote.Yes : FormatVote.No);
+        return votes.Append(runtime.Options.StateClassFormat >= (int)ClassFormat.Two ? FormatVote.Yes : FormatVote.No).Min();
+    }
+
+    private async Task<FormatVote[]> AskAsync(CancellationToken stopping)
+    {
+        IEnumerable<SiteId> peers = runtime.Peers;
+        try
+        {
+            // A site that an operator has removed may never answer again.
+            peers = peers.Intersect(await runtime.Sites.OthersAsync(stopping));
+        }
+        catch (ActiveActiveException)
+        {
+            // Then all are asked.
+        }
+
+        return [.. await Task.WhenAll(peers.Select(peer => AskAsync(peer, stopping))), VoteOfSite()];
+    }
+
+    private async Task<FormatVote> AskAsync(SiteId site, CancellationToken stopping)
+    {
+        try
+        {
+            var peer = runtime.Link.GetPeer(site);
+            await peer.WaitForConnectionAsync(stopping).WaitAsync(Patience, runtime.Time, stopping);
+            var answer = await peer.CallAsync(ClassFormatHandler.Name, ReadOnlyMemory<byte>.Empty, Patience, stopping);
+            return answer.Span is [<= (byte)FormatVote.Yes and var vote] ? (FormatVote)vote : FormatVote.Unknown;
+        }
+        catch (Exception error) when (error is ActiveActiveException or TimeoutException)
+        {
+            return error is SiteLinkException { Error: SiteLinkError.UnknownHandler } ? FormatVote.No : FormatVote.Unknown;
+        }
+    }
+
+    private async Task<bool> TryNoteAsync(CancellationToken stopping)
+    {
+        try
+        {
+            await runtime.Store.NoteClassAsync(FormatNote, $"{(int)ClassFormat.Two}", stopping);
+            return true;
+        }
+        catch (ActiveActiveException)
+        {
+            return false;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning,
+        "state classes are written in format 1 and merge by its rules, because a silo runs an earlier release, has "
+        + "Replication:StateClassFormat 1, or has not answered yet. Finish the update in every site")]
+    private static partial void LogHeldBack(ILogger logger);
+
+    [LoggerMessage(2, LogLevel.Information, "state classes are written in format 2 from now on")]
+    private static partial void LogReleased(ILogger logger);
+}
+
+/// <summary>Tells another site whether all silos here allow format 2: one byte, a <see cref="FormatVote"/>.</summary>
+internal sealed class ClassFormatHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+{
+    public const string Name = "replication.class-format-2";
+
+    public ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
+    {
+        response.Write([(byte)runtime.Formats.VoteOfSite()]);
+        return ValueTask.CompletedTask;
+    }
+}
+
+/// <summary>Puts <see cref="ClassFormats.GrainProperty"/> into the silo's manifest.</summary>
+internal sealed class ClassFormatProperty(IOptions<ReplicationOptions> options) : IGrainPropertiesProvider
+{
+    public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
+    {
+        if (options.Value.StateClassFormat >= (int)ClassFormat.Two) properties[ClassFormats.GrainProperty] = $"{(int)ClassFormat.Two}";
+    }
+}
