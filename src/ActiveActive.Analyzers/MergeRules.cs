@@ -27,7 +27,7 @@ internal static class MergeRules
         LookAtStorage(type, name, new(SymbolEqualityComparer.Default), problems);
         if (problems.Count > 0) return problems;
         if (addsUp) return Counts(type) ? problems : [NotCounting(name, type)];
-        if (IsWhole(type) && (Inherits(type, OneValue) || CounterIn(type) is null))
+        if (type.IsValueType || (IsWhole(type) && (Inherits(type, OneValue) || CounterIn(type) is null)))
             return [$"{name} is a single value: make it a member of a class, and that the state"];
         if (NeededBy(type) is { } parameter)
             problems.Add(
@@ -70,19 +70,21 @@ internal static class MergeRules
 
     private static bool IsBehaviour(ITypeSymbol? type) => type is not null
         && ((NamespaceOf(type), type.Name) is ("System", "Exception" or "Lazy" or "Type") or ("System.IO", "Stream")
-            or ("System.Threading.Tasks", "Task") || IsBehaviour(type.BaseType));
+            or ("System.Threading.Tasks", "Task") or ("System.Text", "StringBuilder") || IsBehaviour(type.BaseType));
 
     private static void Look(ITypeSymbol type, string at, HashSet<ISymbol> seen, List<string> problems)
     {
         type = WithoutNull(type);
         if (IsLeaf(type) || Inherits(type, OneValue)) return;
-        if (IsWhole(type) || IsSet(type))
+        if (IsWhole(type) || (IsSet(type) && !HasIdentities(type)))
         {
             if (CounterIn(type) is { } counter) problems.Add(NotInside(at, counter));
         }
         else if (EntryOf(type) is { } entry)
         {
-            if (seen.Add(type)) Look(entry, $"{at}[]", seen, problems);
+            if (IsKeyed(type) && !HasKey(entry))
+                problems.Add($"{at}: two sites may add one key. Put [Key] on the member of {Name(entry)} that is its key");
+            else if (seen.Add(type)) Look(entry, $"{at}[]", seen, problems);
         }
         else if ((!type.IsValueType || CounterIn(type) is not null) && seen.Add(type))
         {
@@ -126,6 +128,19 @@ internal static class MergeRules
         return DerivedFrom(type).Concat(MembersOf(type).Where(member => !member.Has(OneValue)).Select(member => member.Type))
             .Select(part => CounterIn(part, seen)).FirstOrDefault(found => found is not null);
     }
+
+    private static bool HasKey(ITypeSymbol type) => !IsLeaf(type) && PlacesIn(type).Any(place => Has(place, "KeyAttribute"));
+
+    private static bool IsKeyed(ITypeSymbol? type) => type is not null && (type.Name == "KeyedCollection" || IsKeyed(type.BaseType));
+
+    /// <summary>Whether a set merges as a list, because its items are told apart by something other than their content.</summary>
+    private static bool HasIdentities(ITypeSymbol set) =>
+        NamespaceOf(set) is not ("System.Collections.Immutable" or "System.Collections.Frozen")
+        && set.Name != "SortedSet" && EntryOf(set) is { } item
+            && (HasKey(item) || (!item.IsValueType && !IsWhole(item) && !Compares(item)));
+
+    private static bool Compares(ITypeSymbol? type) => type is { SpecialType: not SpecialType.System_Object }
+        && (type.GetMembers("Equals").Length > 0 || Compares(type.BaseType));
 
     private static bool IsWhole(ITypeSymbol type) =>
         IsLeaf(type) || Inherits(type, OneValue) || Has(type, Converter) || DerivedFrom(type).Any();

@@ -64,6 +64,9 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     /// <summary>How the grain has declared it.</summary>
     public StrongStateForm Form { get; init; }
 
+    /// <summary>Null in a silo without replicated state.</summary>
+    public IStateKinds? Kinds { get; init; }
+
     /// <inheritdoc/>
     public string Name => _state.Name;
 
@@ -207,7 +210,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 
     private async Task AttachAsync()
     {
-        _context.ActivationServices?.GetService<IStateKinds>()?.Require(_context.GrainId, Name);
+        Kinds?.Require(_context.GrainId, Name);
         var cell = await _engine.Cells.AttachAsync<T>(_group, $"{_context.GrainId}|{_state.Name}", _codec);
         try
         {

@@ -24,7 +24,7 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
         var services = context.ActivationServices;
         var engine = services.GetRequiredService<StrongStateRuntime>().Engine;
         var codec = services.GetRequiredService<IStrongStateCodec>();
-        var facet = new StrongStateFacet<T>(engine, codec, context, metadata) { Form = form };
+        var facet = new StrongStateFacet<T>(engine, codec, context, metadata) { Form = form, Kinds = services.GetService<IStateKinds>() };
         object state = form switch
         {
             StrongStateForm.Persistent => new StrongPersistentState<T>(facet, codec, context),

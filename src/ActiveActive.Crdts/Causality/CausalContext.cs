@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+
 namespace ActiveActive.Crdts;
 
 /// <summary>
@@ -153,6 +156,14 @@ public sealed class CausalContext
 
     internal int IndexOf(GrainLife life) => _lives.AsSpan().BinarySearch(life);
 
+    /// <summary>A number that is the same wherever the same dots were seen.</summary>
+    internal ulong Digest()
+    {
+        var writer = new CrdtWriter(this);
+        Write(writer);
+        return BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(writer.Finish()));
+    }
+
     internal void Write(CrdtWriter writer)
     {
         writer.WriteVarint((ulong)_lives.Length);
@@ -171,7 +182,8 @@ public sealed class CausalContext
     {
         var reader = new CrdtReader(state, CrdtLimits.Default);
         var format = reader.ReadByte();
-        return format == Causal<GrowOnlyCounter>.Format ? Read(reader) : throw new CrdtFormatException($"format {format} is not known.");
+        return format is Causal<GrowOnlyCounter>.Format or MergedEncoding.Format
+            ? Read(reader) : throw new CrdtFormatException($"format {format} is not known.");
     }
 
     internal static CausalContext Read(CrdtReader reader)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
 
@@ -35,7 +36,14 @@ internal static class EntryMatching
     {
         var (items, entries) = (new Dictionary<string, int>(StringComparer.Ordinal), new List<MatchedEntry>());
         foreach (var item in Json.Entries(change.After))
-            if (item.GetRawText() is var text && items.TryAdd(text, entries.Count)) entries.Add(new(-1, item, item, text));
+        {
+            var text = item.GetRawText();
+            if (items.TryAdd(text, entries.Count)) entries.Add(new(-1, item, item, text));
+            else if (!change.IsWeak)
+                throw new StateNotKeptException(
+                    $"a set of {NameOf(shape)} has two items that would both be stored as {Quote(text)}. Use a list. Nothing was changed.");
+        }
+
         var others = new List<int>();
         for (var from = 0; from < stored.Count; from++)
             if (!Match(textOf(stored[from]), from)) others.Add(from);
@@ -126,18 +134,20 @@ internal static class EntryMatching
     private static void RequireKeys(MergeShape shape, MatchedEntry[] entries)
     {
         if (!Array.Exists(entries, static entry => entry.From < 0)) return;
-        var (keys, names) =
-            (entries.Where(entry => entry.From >= 0).Select(entry => entry.Key).ToHashSet(), string.Join("', '", shape.Keys));
+        var keys = entries.Where(entry => entry.From >= 0).Select(entry => entry.Key).ToHashSet();
+        var (list, names) = ($"a list of {NameOf(shape)}", string.Join("', '", shape.Keys));
         foreach (var entry in entries.Where(entry => entry.From < 0))
         {
             if (entry.Key is null)
                 throw new StateNotKeptException(
-                    $"an entry of a list has no '{names}', which is its key: {Quote(Json.Text(entry.After))}. Nothing was changed.");
+                    $"an entry of {list} has no '{names}', which is its key: {Quote(Json.Text(entry.After))}. Nothing was changed.");
             if (!keys.Add(entry.Key))
                 throw new StateNotKeptException(
-                    $"a list has two entries whose '{names}' is '{Quote(entry.Key)}', and that is their key. Nothing was changed.");
+                    $"{list} has two entries whose '{names}' is '{Quote(entry.Key)}', and that is their key. Nothing was changed.");
         }
     }
+
+    private static string NameOf(MergeShape collection) => StateTypeCheck.NameOf(collection.Contract!.Type);
 
     private static string Quote(string text) => text.Length > LongestQuote ? $"{text.AsSpan(0, LongestQuote)}…" : text;
 

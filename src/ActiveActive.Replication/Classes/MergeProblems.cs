@@ -11,7 +11,7 @@ internal static class MergeProblems
     public static IReadOnlyList<string> Of(Type type, MergeShape shape, JsonSerializerOptions json)
     {
         var (problems, name) = (new List<string>(), StateTypeCheck.NameOf(type));
-        if (shape.Kind is MergeKind.Value or MergeKind.Sum)
+        if (shape.Kind is MergeKind.Value or MergeKind.Sum || type.IsValueType)
             problems.Add($"{name} is a single value: make it a member of a class, and use that class as the state.");
         else if (NeededBy(json.GetTypeInfo(type)) is { } parameter)
             problems.Add(

@@ -62,6 +62,9 @@ internal sealed class MergeShape(MergeKind kind)
     /// <summary>For a whole value, how it would merge otherwise: other code may have stored it that way.</summary>
     public Lazy<MergeShape>? FindInside { private get; init; }
 
+    /// <summary>For a whole value, what an object of it is made of; a derived one has more members.</summary>
+    public Func<Type, MergeShape>? InsideOf { get; init; }
+
     public IReadOnlyList<MergeMember> Members => FindMembers?.Value ?? [];
 
     /// <summary>A collection's element shape.</summary>
@@ -162,7 +165,7 @@ internal sealed class MergeShape(MergeKind kind)
 /// <param name="Property">Its contract.</param>
 /// <param name="Shape">How it merges.</param>
 /// <param name="Index">Its position among the members.</param>
-/// <param name="Omitted">Its value if the serializer leaves it out: null, or the default of a struct.</param>
+/// <param name="Omitted">Its value if the serializer leaves it out: undefined for null.</param>
 internal sealed record MergeMember(JsonPropertyInfo Property, MergeShape Shape, int Index, JsonElement Omitted)
 {
     public string Name => Property.Name;

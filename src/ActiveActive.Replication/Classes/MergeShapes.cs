@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Reflection;
@@ -41,13 +42,15 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
         }
     }
 
-    private static MergeShape Whole(Func<MergeShape> inside) => new(MergeKind.Value) { FindInside = new(() => inside().Inside) };
-
     private static MergeShape Refused(string reason) => new(MergeKind.Refused) { Reason = reason };
 
     private static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(
         i => i.IsGenericType && i.GetGenericTypeDefinition() is var known
             && (known == typeof(ISet<>) || known == typeof(IReadOnlySet<>) || known == typeof(IImmutableSet<>)));
+
+    private static bool IsKeyed(Type? type) =>
+        type is not null
+            && ((type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyedCollection<,>)) || IsKeyed(type.BaseType));
 
     private static bool KeepsOrder(Type? type) => type is null
         || (!(StateTypeCheck.IsFramework(type) && Unordered.Any(kind => type.Name.StartsWith(kind, StringComparison.Ordinal)))
@@ -70,6 +73,9 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
         TypeCode.Decimal => (decimal.MinValue, decimal.MaxValue),
         _ => null,
     };
+
+    private MergeShape Whole(Func<MergeShape> inside) =>
+        new(MergeKind.Value) { FindInside = new(() => inside().Inside), InsideOf = type => Of(type).Inside };
 
     private MergeShape Find(Type type)
     {
@@ -98,8 +104,13 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
         if (info.Converter is IRebuilt rebuilt) info = json.GetTypeInfo(rebuilt.Stored);
         if (info.ElementType is not { } element || CollectionAccess.To(type, info.KeyType, element) is not { } access)
             return MergeShape.Value;
-        var kind = info.Kind == JsonTypeInfoKind.Dictionary ? MergeKind.Entries : IsSet(type) ? MergeKind.Items : MergeKind.List;
+        var kind = info.Kind == JsonTypeInfoKind.Dictionary ? MergeKind.Entries
+            : IsSet(type) && (isFormatOne || !KeepsOrder(type) || !HasIdentity(element)) ? MergeKind.Items : MergeKind.List;
         var keys = kind == MergeKind.List ? KeysOf(element) : [];
+        if (keys is [] && IsKeyed(type) && !isFormatOne)
+            return Refused(
+                $"two sites may add one key to a {StateTypeCheck.NameOf(type)}. Put [Key] on the member of "
+                + $"{StateTypeCheck.NameOf(element)} that is its key, or [OneValue] on the collection.");
         if (kind == MergeKind.Items && RefusedInside(element, "is an item of a set") is { } refused) return refused;
         var shape = new MergeShape(kind)
         {
@@ -112,6 +123,12 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
             : !type.IsGenericType || type.GetGenericTypeDefinition() != typeof(OrderedDictionary<,>);
         return isOld || !isFormatOne ? shape : MergeShape.Value;
     }
+
+    /// <summary>Whether a set's items are told apart by something other than their content, as the entries of a list are.</summary>
+    private bool HasIdentity(Type item) => KeysOf(item) is [_, ..] || (!item.IsValueType && !StateTypeCheck.IsLeaf(item)
+        && json.GetTypeInfo(item) is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
+        && item.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType == typeof(object)
+        && !typeof(IEquatable<>).MakeGenericType(item).IsAssignableFrom(item));
 
     private string[] KeysOf(Type element) =>
         StateTypeCheck.IsLeaf(element) || json.GetTypeInfo(element) is not { Kind: JsonTypeInfoKind.Object } entry ? []
@@ -134,22 +151,27 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
         var members = new List<MergeMember>();
         foreach (var member in info.Properties)
         {
-            var type = member.PropertyType;
             if (member is { IsExtensionData: true, AttributeProvider: not null })
                 members.Add(new(member, Refused(
                     "[JsonExtensionData] has no declared members to merge by. Make it a dictionary without the attribute."), 0, default));
             if (!AddsUpMarks.IsStored(member)) continue;
-            var mayBeLeftOut = member.ShouldSerialize is not null
-                || member.AttributeProvider?.IsDefined(typeof(JsonIgnoreAttribute), true) == true;
-            var omitted = mayBeLeftOut && type.IsValueType && Nullable.GetUnderlyingType(type) is null ? Omitted(member) : default;
-            members.Add(new(member, OfMember(member, initial.Value is { } of ? member.Get!(of) : null), members.Count, omitted));
+            var value = initial.Value is { } of ? member.Get!(of) : null;
+            members.Add(new(member, OfMember(member, value), members.Count, Omitted(member, info.Type, value)));
         }
 
         return members;
     }
 
-    private JsonElement Omitted(JsonPropertyInfo member) => JsonSerializer.SerializeToElement(
-        RuntimeHelpers.GetUninitializedObject(member.PropertyType), OptionsOf(member).GetTypeInfo(member.PropertyType));
+    /// <summary>What a member is read as after it was left out, unless that is null.</summary>
+    private JsonElement Omitted(JsonPropertyInfo member, Type owner, object? initial)
+    {
+        var type = member.PropertyType;
+        var isStruct = type.IsValueType && Nullable.GetUnderlyingType(type) is null;
+        var mayBeLeftOut = OrleansAttributes.ConditionOf(member, owner) is not null
+            || (isStruct && member.AttributeProvider?.IsDefined(typeof(JsonIgnoreAttribute), inherit: true) == true);
+        return mayBeLeftOut && (initial ?? (isStruct ? RuntimeHelpers.GetUninitializedObject(type) : null)) is { } value
+            ? JsonSerializer.SerializeToElement(value, OptionsOf(member).GetTypeInfo(type)) : default;
+    }
 
     private JsonSerializerOptions OptionsOf(JsonPropertyInfo member)
     {
@@ -170,6 +192,7 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
                 ? Refused($"[AddsUp] contradicts [{(isWhole ? "OneValue" : "JsonConverter")}]. Remove one of them.")
                 : AddingUp(member.PropertyType, initial);
         if (isConverted) return (isWhole ? null : RefusedInside(type, "has a [JsonConverter] here")) ?? MergeShape.Value;
+        if (!isFormatOne && StateCollections.HidesKind(type, initial)) type = initial.GetType();
         if (isWhole) return StateTypeCheck.IsLeaf(type) ? Of(type) : Whole(() => PartsOf(type, null));
         return ComparerOf(initial) is { } comparer && Of(type).Kind == MergeKind.Entries ? PartsOf(type, comparer) : Of(type);
     }

@@ -88,6 +88,7 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
     /// <returns>The object, which is another only if it is immutable, and the basis of its next write.</returns>
     /// <exception cref="StateNotKeptException">The object cannot be stored as it is; it is left alone.</exception>
     /// <exception cref="StateUnreadableException">The state does not fit the class.</exception>
+    /// <exception cref="ObjectUpdateException">The object has got only a part of it.</exception>
     public (T Value, ClassBasis Basis) Refresh(T held, ClassBasis basis, MergedValue now)
     {
         var (own, edited, wanted) = (Picture(held), basis.State, now);
@@ -174,7 +175,17 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
     {
         using var from = own.Parse();
         using var to = wanted.Shown.Parse();
-        return (T)ObjectUpdate.Apply(Shape, new(held, from.RootElement, new(state)), new(model, to.RootElement, new(wanted.State)), isDeep);
+        try
+        {
+            return (T)ObjectUpdate.Apply(
+                Shape, new(held, from.RootElement, new(state)), new(model, to.RootElement, new(wanted.State)), isDeep);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            throw new ObjectUpdateException(
+                $"{StateTypeCheck.NameOf(typeof(T))}: its own code threw when a merge was brought into it: "
+                + $"{(error.InnerException ?? error).Message} Setters and [OnDeserialized] must be able to run again on one object.");
+        }
     }
 
     /// <returns>Null if format 2 is to be written. No silo that needs format 1 can read such a state, or start with such a class.</returns>

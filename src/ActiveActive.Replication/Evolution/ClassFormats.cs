@@ -34,9 +34,12 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// <inheritdoc/>
     public ClassFormat Format => _format;
 
-    /// <summary>Completes when the other silos have been asked once, so that a grain's first write does not use format 1 for nothing.
-    /// </summary>
-    public Task Asked => _asked.Task;
+    public bool HasAsked => _asked.Task.IsCompleted;
+
+    /// <summary>Waits a little for the first answers, so that a grain's first write does not use format 1 for nothing.</summary>
+    public async Task WhenAskedAsync(CancellationToken cancellationToken) =>
+        await _asked.Task.WaitAsync(10 * Patience, runtime.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>Reads what is noted, before this silo registers its site.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
@@ -77,7 +80,10 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     public FormatVote VoteOfSite()
     {
         var manifests = services.GetRequiredService<IClusterManifestProvider>().Current.Silos;
-        var votes = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
+        var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot;
+        // A silo that is starting may not know the others yet.
+        if (members.GetSiloStatus(runtime.Silo) != SiloStatus.Active) return FormatVote.Unknown;
+        var votes = members.Members.Values
             .Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.Joining) && !member.SiloAddress.Equals(runtime.Silo))
             .Select(member => !manifests.TryGetValue(member.SiloAddress, out var manifest) ? FormatVote.Unknown
                 // A silo sets the property on all its grain types, or on none.

@@ -53,6 +53,9 @@ internal sealed class ReplicatedClassState<T>(
 
     public MergedClass<T> Class => of;
 
+    /// <summary>The writes that the state has seen. Two sites may have seen equally many, but others.</summary>
+    public CausalContext Seen => (merged as ReplicatedStateFacet<MergedValue>)?.Loader.Shown.Context ?? CausalContext.Empty;
+
     /// <summary>The state as it is stored now.</summary>
     /// <exception cref="ActiveActiveException">It could not be read; not applied.</exception>
     public MergedValue Stored

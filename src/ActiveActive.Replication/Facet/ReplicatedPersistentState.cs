@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Runtime.ExceptionServices;
 using ActiveActive.Crdts;
 
@@ -16,7 +15,13 @@ internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldS
     private readonly MergeTurns _turns;
     private ClassBasis? _basis;
     private T? _value;
-    private string? _etag;
+
+    /// <summary>The writes that the state had seen when the object was last read, written or brought up to date.</summary>
+    private CausalContext _seen = CausalContext.Empty;
+
+    /// <summary>Whether some of them are not in the object.</summary>
+    private bool _isBehind;
+
     private Task _writing = Task.CompletedTask;
     private ExceptionDispatchInfo? _failure;
 
@@ -50,7 +55,7 @@ internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldS
     }
 
     /// <inheritdoc/>
-    public string? Etag => RecordExists ? _etag : null;
+    public string? Etag => RecordExists ? $"{_seen.Digest():x16}{(_isBehind ? "-" : "")}" : null;
 
     /// <inheritdoc/>
     public bool RecordExists
@@ -61,8 +66,6 @@ internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldS
             return MergedClass.IsThere(_basis.State);
         }
     }
-
-    private string Version => _state.Version.ToString(CultureInfo.InvariantCulture);
 
     /// <inheritdoc/>
     public async Task ReadStateAsync()
@@ -106,11 +109,17 @@ internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldS
             var now = _state.Stored;
             if (TryCatchUp(now)) return;
             (_value, _basis) = _state.Class.Refresh(_value!, _basis, now);
-            (_etag, _unreadable) = (Version, null);
+            (_seen, _isBehind, _unreadable) = (_state.Seen, false, null);
         }
         catch (StateUnreadableException error)
         {
             _unreadable = error;
+        }
+        catch (ObjectUpdateException error)
+        {
+            // The next activation reads it anew.
+            _failure = ExceptionDispatchInfo.Capture(_unreadable = new($"{error.Message} Nothing was changed."));
+            _state.End();
         }
         catch (ActiveActiveException)
         {
@@ -153,8 +162,7 @@ internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldS
             _isInFlight = false;
         }
 
-        // It must not be the tag of a state with merges that the object lacks.
-        if (!TryCatchUp(_state.Stored)) _etag = $"{Version}-";
+        if (!TryCatchUp(_state.Stored)) (_seen, _isBehind) = (_state.Seen, true);
         // A reentrant grain may be writing whenever a call begins.
         if (_turns.MayRefresh) Refresh();
     }
@@ -164,7 +172,7 @@ internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldS
     {
         if (ReferenceEquals(now, _basis!.State)) return true;
         if (!_basis.State.HoldsSameDots(now)) return false;
-        (_basis, _etag, _unreadable) = (_basis with { State = now }, Version, null);
+        (_basis, _seen, _isBehind, _unreadable) = (_basis with { State = now }, _state.Seen, false, null);
         return true;
     }
 
@@ -182,6 +190,6 @@ internal sealed class ReplicatedPersistentState<T> : IPersistentState<T>, IHeldS
     private void Take()
     {
         (_value, _basis) = _state.Class.Open(_state.Stored);
-        (_etag, _failure, _unreadable) = (Version, null, null);
+        (_seen, _isBehind, _failure, _unreadable) = (_state.Seen, false, null, null);
     }
 }

@@ -162,6 +162,10 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
     {
         var (make, schema) = (FactoryOf(parameter), SchemaOf(parameter, metadata));
         var type = ReplicatedParameters.StateOf(parameter);
+        // Only a generic grain gets this far with one.
+        if (type.IsValueType)
+            throw new StateNotKeptException(
+                $"{type.Name} is a single value: make it a member of a class, and use that class as the state.");
         var show = MergedClass.MergesItself(type) ? null : ShowAs.MakeGenericMethod(type)
             .CreateDelegate<Func<IGrainContext, IReplica, ClassParameter, object>>();
         var asked = new ClassParameter(metadata, ReplicatedParameters.IsPersistent(parameter), ReplicatedParameters.AddsUp(parameter));
@@ -182,8 +186,8 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
         var facet = (ReplicatedStateFacet<MergedValue>)stored;
         var (formats, of) = (facet.Runtime.Formats, context.ActivationServices.GetRequiredService<MergedClass>().Of<T>(asked.AddsUp));
         var state = new ReplicatedClassState<T>(context, facet, of, formats);
-        if (!formats.Asked.IsCompleted)
-            context.ObservableLifecycle.Subscribe(nameof(ClassFormats), GrainLifecycleStage.SetupState, formats.Asked.WaitAsync);
+        if (!formats.HasAsked)
+            context.ObservableLifecycle.Subscribe(nameof(ClassFormats), GrainLifecycleStage.SetupState, formats.WhenAskedAsync);
         if (asked.State.ImportFrom is not null) Import(state, context, asked.State);
         return asked.IsPersistent ? new ReplicatedPersistentState<T>(state, facet.Memory.Turns!) : state;
     }

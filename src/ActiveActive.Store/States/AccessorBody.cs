@@ -30,6 +30,16 @@ internal static class AccessorBody
         return false;
     }
 
+    /// <summary>Whether a method calls another of its class, unless that class is generic.</summary>
+    public static bool Calls(MethodInfo method, MethodInfo called)
+    {
+        var code = CodeOf(method);
+        for (var at = 0; at + TokenBytes < code.Length; at++)
+            if ((code[at] == OpCodes.Call.Value || code[at] == OpCodes.Callvirt.Value)
+                && BinaryPrimitives.ReadInt32LittleEndian(code.AsSpan(at + 1)) == called.MetadataToken) return true;
+        return false;
+    }
+
     private static byte[] CodeOf(MethodInfo method) => method.GetMethodBody()?.GetILAsByteArray() ?? [];
 
     private static bool IsToken(MethodInfo method, ReadOnlySpan<byte> token, FieldInfo field)

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using System.Runtime.Serialization;
 using System.Text.Json;
@@ -40,9 +41,7 @@ internal static class OrleansAttributes
         if (CallbacksOf<OnDeserializedAttribute>(info.Type) is { } filled) info.OnDeserialized += filled;
         foreach (var member in info.Properties)
         {
-            if (member.AttributeProvider is not MemberInfo named
-                || info.Type.GetMethod($"ShouldSerialize{named.Name}", BindingFlags.Instance | BindingFlags.Public, Type.EmptyTypes)
-                    is not { } asks || asks.ReturnType != typeof(bool)) continue;
+            if (ConditionOf(member, info.Type) is not { } asks) continue;
             var decide = member.ShouldSerialize;
             member.ShouldSerialize = (of, value) => (bool)asks.Invoke(of, null)! && (decide?.Invoke(of, value) ?? value is not null);
         }
@@ -51,6 +50,31 @@ internal static class OrleansAttributes
         {
             if (!IsComparing) callback(value);
         };
+    }
+
+    /// <summary>A member's <c>ShouldSerialize…</c> method; null if it has none.</summary>
+    public static MethodInfo? ConditionOf(JsonPropertyInfo member, Type owner) => member.AttributeProvider is MemberInfo named
+        && owner.GetMethod($"ShouldSerialize{named.Name}", BindingFlags.Instance | BindingFlags.Public, Type.EmptyTypes) is { } asks
+        && asks.ReturnType == typeof(bool) ? asks : null;
+
+    /// <summary>Runs <c>[OnDeserialized]</c> on an object that has changed since it was read.</summary>
+    /// <param name="info">Its contract.</param>
+    /// <param name="value">The object.</param>
+    /// <param name="model">An equal one that has just been read.</param>
+    /// <remarks>A callback expects the collections that it fills to be new. Others that are not stored are the grain's business.</remarks>
+    public static void Reload(JsonTypeInfo info, object value, object model)
+    {
+        if (info.OnDeserialized is not { } callback) return;
+        var stored = info.Properties.SelectMany(StateObject.FieldsOf).Select(field => field.FieldHandle).ToHashSet();
+        var made = info.CreateObject?.Invoke();
+        for (var level = info.Type; level is not null && made is not null; level = level.BaseType)
+            foreach (var field in level.GetFields(Declared))
+                if (!stored.Contains(field.FieldHandle) && field.GetValue(made) is IEnumerable initial and not string
+                    && (IsUsedByCallback(level, field) || Count(field.GetValue(model)) != Count(initial)))
+                    field.SetValue(value, initial);
+        callback(value);
+
+        static int? Count(object? collection) => (collection as IEnumerable)?.Cast<object>().Count();
     }
 
     /// <summary>
@@ -70,6 +94,11 @@ internal static class OrleansAttributes
             info.Properties.Add(former);
         }
     }
+
+    private static bool IsUsedByCallback(Type type, FieldInfo field) => type.GetMethods(Declared).Any(
+        method => method.IsDefined(typeof(OnDeserializedAttribute), inherit: false) && (AccessorBody.Uses(method, field)
+            || type.GetProperties(Declared).Any(property =>
+                property.GetMethod is { } getter && AccessorBody.Returns(getter, field) && AccessorBody.Calls(method, getter))));
 
     private static string? NameOf(MemberInfo member) =>
         Find(member, "JsonPropertyAttribute") is { } attribute

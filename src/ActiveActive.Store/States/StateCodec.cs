@@ -117,8 +117,10 @@ public sealed class StateCodec
                 or OverflowException or InvalidOperationException or InvalidCastException or TargetInvocationException))
         {
             throw new FormatException(
-                $"the payload is not a state of schema {schema} that {StateTypeCheck.NameOf(typeof(T))} can hold: {error.Message} Give "
-                + $"the member back the type it had, and the new one another name.", error);
+                $"the payload is not a state of schema {schema} that {StateTypeCheck.NameOf(typeof(T))} can hold: "
+                + $"{(error as TargetInvocationException)?.InnerException?.Message ?? error.Message} Give the member back the type it had, "
+                + "and the new one another name; or, if the class's own code has thrown, let it accept the value. Members that must "
+                + "fit together in replicated state need [OneValue] on their class.", error);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 
@@ -12,7 +13,12 @@ namespace ActiveActive.Store;
 /// </summary>
 internal static class StateCollections
 {
+    private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
     private static readonly ConcurrentDictionary<Type, Access?> Known = new();
+
+    private static readonly MethodInfo MakeUnsorted =
+        typeof(StateCollections).GetMethod(nameof(Unsorted), BindingFlags.Static | BindingFlags.NonPublic)!;
 
     /// <summary>What the member being written has already checked.</summary>
     [ThreadStatic]
@@ -23,6 +29,8 @@ internal static class StateCollections
     {
         if (info.Kind is not (JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)) return;
         if (MayCompare(info.Type)) info.OnSerializing += Require;
+        if (info.Type.IsGenericType && info.Type.GetGenericTypeDefinition() == typeof(SortedSet<>) && !IsComparable(info.ElementType!))
+            info.CreateObject = MakeUnsorted.MakeGenericMethod(info.ElementType!).CreateDelegate<Func<object>>();
         if (info.Type.BaseType is { IsGenericType: true } collection && StateTypeCheck.IsFramework(collection)
             && !StateTypeCheck.IsFramework(info.Type)
             && info.Type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
@@ -45,19 +53,57 @@ internal static class StateCollections
     /// <returns>A check that refuses values with another comparer; null if the member has none.</returns>
     public static Action<object?>? Follow(JsonPropertyInfo member, object? initial)
     {
-        if (!MayCompare(member.PropertyType)) return null;
+        var kept = KeepKind(member, initial);
+        if (!MayCompare(member.PropertyType)) return kept;
         var own = initial is null ? null : ComparerOf(initial);
-        if (own is not null && member.Set is { } set) member.Set = (of, value) => set(of, value is null ? null : With(value, own));
+        if (own is not null && kept is null && member.Set is { } set)
+            member.Set = (of, value) => set(of, value is null ? null : With(value, own));
         return value =>
         {
             _looked = value;
-            if (value is not null && ComparerOf(value) is { } comparer && !comparer.Equals(own)) throw Lost(comparer);
+            kept?.Invoke(value);
+            if (value is not null && ComparerOf(value) is { } comparer && !AreAlike(comparer, own)) throw Lost(comparer);
         };
     }
 
+    /// <summary>
+    /// Whether a member that is declared as an interface begins with a set or a sorted collection, which that does not say.
+    /// </summary>
+    public static bool HidesKind(Type declared, [NotNullWhen(true)] object? initial) =>
+        declared.IsInterface && initial?.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() is var kind
+        && (kind == typeof(SortedSet<>) || kind == typeof(SortedDictionary<,>) || kind == typeof(SortedList<,>)
+            || (kind == typeof(HashSet<>) && !declared.Name.Contains("Set", StringComparison.Ordinal)));
+
+    /// <summary>Makes such a member come back as the collection that it begins with.</summary>
+    /// <returns>A check that refuses any other; null for any other member.</returns>
+    private static Action<object?>? KeepKind(JsonPropertyInfo member, object? initial)
+    {
+        if (!HidesKind(member.PropertyType, initial) || member.Set is not { } set) return null;
+        var (type, comparer) = (initial.GetType(), AccessTo(initial.GetType())!.Comparer.GetValue(initial));
+        member.Set = (of, value) => set(of, value is null ? null : Activator.CreateInstance(type, value, comparer));
+        return value =>
+        {
+            if (value is not null && value.GetType() != type)
+                throw new NotSupportedException(
+                    $"a {StateTypeCheck.NameOf(value.GetType())} would come back as the {StateTypeCheck.NameOf(type)} that the member "
+                    + "begins with. Assign one of those, or declare the member as the class that it is.");
+        };
+    }
+
+    /// <summary>Each object may make its own comparer, if that has nothing to differ in.</summary>
+    private static bool AreAlike(object comparer, object? other) => comparer.Equals(other)
+        || (comparer.GetType() is var type && type == other?.GetType() && (type.BaseType == typeof(object) || type.BaseType!.IsAbstract)
+            && new[] { type, type.BaseType! }.All(level => level.GetFields(Instance).Length == 0));
+
+    private static bool IsComparable(Type item) => (item = Nullable.GetUnderlyingType(item) ?? item).IsAssignableTo(typeof(IComparable))
+        || item.IsAssignableTo(typeof(IComparable<>).MakeGenericType(item));
+
+    /// <summary>Holds the items as they are read, until their member gives them its comparer.</summary>
+    private static SortedSet<T> Unsorted<T>() => new(Comparer<T>.Create(static (_, _) => 1));
+
     private static NotSupportedException Lost(object comparer) =>
         new($"its comparer, a {StateTypeCheck.NameOf(comparer.GetType())}, would be lost. Have the member begin with it in the class: {{ "
-        + $"get; set; }} = new(comparer).");
+        + $"get; set; }} = new(comparer). The comparer must be static, and the class must have a constructor without parameters.");
 
     private static bool MayCompare(Type type) => type.IsInterface
         ? type.IsGenericType

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -55,6 +56,8 @@ internal static class StateMembers
         if (info.Kind != JsonTypeInfoKind.Object || info.Type == typeof(object) || info.Type.IsInterface) return;
         // The struct inside has a contract of its own.
         if (Nullable.GetUnderlyingType(info.Type) is not null) return;
+        // Its properties touch all its fields, but hold none of its text.
+        if (info.Type == typeof(StringBuilder)) throw new NotSupportedException("a StringBuilder's text would be lost. Keep a string.");
         var members = new StateObject(info);
         for (var level = info.Type; level is not null && level != typeof(object) && level != typeof(ValueType); level = level.BaseType)
             foreach (var field in level.GetFields(Declared)) members.Cover(field);

@@ -97,6 +97,7 @@ internal sealed class StateObject
                 continue;
             }
 
+            GuardSetter(member);
             var initial = InitialOf(member);
             var isOther = initial is not null
                 && (CanBeNull(member.PropertyType) || !initial.Equals(RuntimeHelpers.GetUninitializedObject(member.PropertyType)));
@@ -109,6 +110,36 @@ internal sealed class StateObject
                 return isOther || (decide is null ? value is not null : decide(of, value));
             };
         }
+    }
+
+    /// <summary>
+    /// Keeps a setter with code of its own from changing what was stored. It may count or date its calls in other members, or refuse a
+    /// value that a merge has made, such as a sum below 0.
+    /// </summary>
+    private void GuardSetter(JsonPropertyInfo member)
+    {
+        if (member is not { AttributeProvider: PropertyInfo { SetMethod: { } setter }, Set: { } set }
+            || setter.IsDefined(typeof(CompilerGeneratedAttribute))) return;
+        var own = FieldsOf(member) is [var only] && only.FieldType == member.PropertyType ? only : null;
+        // One that has its initial value may not have been stored, and then the setter is there to derive it.
+        (FieldInfo Field, object? Initial)[] others = _initial is null ? [] : [.. _info.Properties.Where(other => other != member)
+            .SelectMany(FieldsOf).Where(field => StateTypeCheck.IsLeaf(field.FieldType))
+            .Select(field => (field, field.GetValue(_initial)))];
+        member.Set = (of, value) =>
+        {
+            var read = Array.ConvertAll(others, other => other.Field.GetValue(of));
+            try
+            {
+                set(of, value);
+            }
+            catch (Exception error) when (own is not null && error is not OutOfMemoryException)
+            {
+                own.SetValue(of, value);
+            }
+
+            for (var i = 0; i < read.Length; i++)
+                if (!Equals(read[i], others[i].Initial)) others[i].Field.SetValue(of, read[i]);
+        };
     }
 
     /// <summary>A member's value when nothing is stored for it.</summary>

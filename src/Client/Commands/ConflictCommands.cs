@@ -131,9 +131,7 @@ internal static class ConflictCommands
         console.WriteLine(
             string.Create(CultureInfo.InvariantCulture, $"recorded {conflict.At:O} at site {string.Join(", ", conflict.RecordedAt)}"));
         foreach (var (name, side) in new[] { ("shown", conflict.Kept), ("discarded", conflict.Discarded) })
-            console.WriteLine(
-                string.Create(CultureInfo.InvariantCulture,
-                    $"{name}: '{side.Value}' of site {side.Site}{(side.At is { } at ? $", {at:O}" : "")}, write {side.Write}"));
+            console.WriteLine($"{name}: '{side.Value}'{Origin(side)}");
         if (conflict.ReplayedAt is { } replayed)
             console.WriteLine(
                 string.Create(CultureInfo.InvariantCulture, $"it was replayed {replayed:O}: the discarded value was written again"));
@@ -144,7 +142,12 @@ internal static class ConflictCommands
     private static string Place(ListedConflict conflict) =>
         conflict.Path.Length > 0 ? $"{conflict.Path} of {conflict.Grain}" : $"{conflict.State} of {conflict.Grain}";
 
-    private static string Short(ConflictSide side) => $"{side.Site}: {(side.Value.Length > 30 ? $"{side.Value[..29]}…" : side.Value)}";
+    /// <summary>A removal names no site.</summary>
+    private static string Origin(ConflictSide side) => side.Site is "" ? "" : string.Create(
+        CultureInfo.InvariantCulture, $" of site {side.Site}{(side.At is { } at ? $", {at:O}" : "")}, write {side.Write}");
+
+    private static string Short(ConflictSide side) =>
+        $"{(side.Site is "" ? "" : $"{side.Site}: ")}{(side.Value.Length > 30 ? $"{side.Value[..29]}…" : side.Value)}";
 
     /// <summary>The options that select conflicts.</summary>
     private sealed class Filter

@@ -7,7 +7,7 @@ namespace ActiveActive.Simulation.Programs;
 public sealed class Sheet
 {
     [Id(0), AddsUp]
-    public int Count { get; set; } = 7;
+    public int Count { get; set; }
 
     [Id(1)]
     public string? Note { get; set; }
@@ -16,7 +16,7 @@ public sealed class Sheet
     public Dictionary<string, int> Lines { get; set; } = [];
 
     [Id(3)]
-    public HashSet<string> Tags { get; set; } = ["new"];
+    public HashSet<string> Tags { get; set; } = [];
 
     [Id(4)]
     public List<string> Log { get; set; } = [];

@@ -34,6 +34,9 @@ public sealed class MergeAnalyzerTests
     [InlineData("public Uri? At { get; set; } public SiteId Site { get; set; } public GrainId Grain { get; set; }", null)]
     [InlineData("public Orleans.IGrain? Grain { get; set; }", "State.Grain")]
     [InlineData("public HashSet<Line> Lines { get; } = [];", "Line.Quantity")]
+    [InlineData("public HashSet<State> Others { get; } = []; [AddsUp] public int Sum { get; set; }", null)]
+    [InlineData("public System.Text.StringBuilder? Text { get; set; }", "State.Text")]
+    [InlineData("public ByName? Kinds { get; set; }", "State.Kinds")]
     [InlineData("public Kind? Kind { get; set; }", "Counted.Sum")]
     [InlineData("public int Sum { get; set; } [AddsUp] public int Twice => 2 * Sum;", "State.Twice")]
     [InlineData("[AddsUp, JsonIgnore] public int Sum { get; set; }", "State.Sum")]
@@ -59,6 +62,7 @@ public sealed class MergeAnalyzerTests
     [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IPersistentState<Dictionary<string, T>> state)", null)]
     [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IPersistentState<T> state) where T : class", null)]
     [InlineData("StateGrain([ReplicatedState(\"s\")] IPersistentState<HashSet<Line>> state)", "Line.Quantity")]
+    [InlineData("StateGrain([ReplicatedState(\"s\")] IPersistentState<Tally> state)", "single value")]
     [InlineData("StateGrain([ReplicatedState(\"s\")] IPersistentState<string> state)", "single value")]
     [InlineData("StateGrain([ReplicatedState(\"s\"), AddsUp] IPersistentState<HashSet<int>> state)", "does not add up")]
     [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IPersistentState<Box<T>> state)", ".Sum")]
@@ -77,6 +81,8 @@ public sealed class MergeAnalyzerTests
                 using System.ComponentModel.DataAnnotations; using System.Runtime.Serialization; using System.Text.Json.Serialization;
                 using ActiveActive; using ActiveActive.Replication; using Orleans.Runtime;
                 public sealed record Line(string Name, [AddsUp] int Quantity);
+                public sealed class ByName : System.Collections.ObjectModel.KeyedCollection<string, string>
+                { protected override string GetKeyForItem(string item) => item; }
                 public record struct Tally([property: AddsUp] int Yes);
                 [JsonDerivedType(typeof(Counted), "counted")] public record Kind;
                 public sealed record Counted([property: AddsUp] int Sum) : Kind;

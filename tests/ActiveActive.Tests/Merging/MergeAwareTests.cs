@@ -47,6 +47,23 @@ public sealed class MergeAwareTests
     }
 
     [Fact]
+    public async Task Etag_InTwoSites_IsTheSameOnlyForTheSameWrites()
+    {
+        await using var sites = await TwoSites.StartAsync(cancellationToken: Token);
+        Script<Roster>[] both = [sites.A.Grains.Script<Roster>("x"), sites.B.Grains.Script<Roster>("x")];
+        async Task<int> CountEtagsAsync() =>
+            (await Task.WhenAll(both.Select(grain => grain.ReadAsync(g => g.Names.Etag)))).Distinct().Count();
+        sites.Cut();
+        await Task.WhenAll(both[0].AskAsync(g => g.CountAsync("ann")), both[1].AskAsync(g => g.CountAsync("bob")));
+        Assert.Equal(2, await CountEtagsAsync());
+
+        sites.Heal();
+        await sites.SettledAsync(Token);
+
+        Assert.Equal(1, await CountEtagsAsync());
+    }
+
+    [Fact]
     public async Task Handler_ThatThrows_IsLoggedAndFailsNoCall()
     {
         using var log = new TestLog();

@@ -9,7 +9,8 @@ namespace ActiveActive.WorldTests.Versions;
 /// started with.
 /// </summary>
 /// <param name="links">Folder for the links.</param>
-internal sealed class ChosenPrograms(string links)
+/// <param name="application">The silos' program. For the released version it runs, as built today, on that release's libraries.</param>
+internal sealed class ChosenPrograms(string links, string application = "Silo")
 {
     private static readonly string[] Names = ["Silo", "Gateway"];
 
@@ -17,7 +18,8 @@ internal sealed class ChosenPrograms(string links)
 
     /// <summary>Has the launcher start what is chosen.</summary>
     public IEnumerable<string> Options =>
-        Names.SelectMany(name => (string[])[$"--{name.ToLowerInvariant()}-program", Path.Combine(links, name, $"{name}.dll")]);
+        ["--silo-program", Path.Combine(links, "Silo", $"{application}.dll"),
+            "--gateway-program", Path.Combine(links, "Gateway", "Gateway.dll")];
 
     /// <summary>Finds the released programs. The first time they have to be built, which takes a minute or more.</summary>
     /// <param name="commit">The release.</param>
@@ -30,6 +32,7 @@ internal sealed class ChosenPrograms(string links)
         await build.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.True(build.ExitCode == 0, await error);
         _released = (await output).Trim();
+        if (application != "Silo") Combine(Path.Combine(_released, "Silo", "release"), FolderOf("Silo", Version.Released));
     }
 
     /// <summary>What is started from now on is of this version.</summary>
@@ -52,7 +55,23 @@ internal sealed class ChosenPrograms(string links)
     }
 
     private string FolderOf(string name, Version version) =>
-        version == Version.Released ? Path.Combine(_released, name, "release") : LauncherProcess.Built(name);
+        version == Version.Today ? LauncherProcess.Built(name == "Silo" ? application : name)
+        : name == "Silo" && application != name ? Path.Combine(links, "released")
+        : Path.Combine(_released, name, "release");
+
+    private void Combine(string released, string folder)
+    {
+        foreach (var file in Directory.GetFiles(released, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(folder, Path.GetRelativePath(released, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+
+        File.Copy(Path.Combine(LauncherProcess.Built(application), $"{application}.dll"), Path.Combine(folder, $"{application}.dll"));
+        foreach (var ending in (string[])["deps.json", "runtimeconfig.json"])
+            File.Copy(Path.Combine(released, $"Silo.{ending}"), Path.Combine(folder, $"{application}.{ending}"));
+    }
 }
 
 /// <summary>A version of the programs.</summary>

@@ -20,7 +20,7 @@ public sealed class RollingUpdateTests : IDisposable
     private const int Enough = 50;
 
     private readonly string _folder = TestFolder.CreateForWorld();
-    private readonly ChosenPrograms _programs;
+    private ChosenPrograms _programs;
 
     public RollingUpdateTests() => _programs = new ChosenPrograms(Path.Combine(_folder, "programs"));
 
@@ -64,6 +64,35 @@ public sealed class RollingUpdateTests : IDisposable
         var verified = await ClientProgram.RunAsync(
             ["verify", "--world", launcher.Data, "--wait", "60"], told, told, _ => null, TestContext.Current.CancellationToken);
         Assert.True(verified == 0, told.ToString());
+    }
+
+    /// <summary>G3: a state class counts every vote through the update, and no old silo is given format 2.</summary>
+    [Fact]
+    public async Task StateClass_IsUpdatedUnderWrites_LosesNothingAndChangesItsFormatLast()
+    {
+        _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
+        await _programs.PrepareAsync("d78e04c");
+        _programs.Choose(Version.Released);
+        await using var launcher = LauncherProcess.Start(
+            Path.Combine(_folder, "world"),
+            ["--profile", WorldOptions.Embedded, "--silos", "2", .. _programs.Options, .. WorldFixture.Patience]);
+        using var access = await WorldAccess.OpenAsync(launcher);
+        await using var voters = new Voters(access);
+        int Changed() => access.World.Silos.Count(silo => File.ReadAllText(Path.Combine(launcher.Data, "logs", $"{silo.Name}.log"))
+            .Contains("written in format 2 from now on", StringComparison.Ordinal));
+
+        _programs.Choose(Version.Today);
+        foreach (var silo in access.World.Silos)
+        {
+            await voters.GoOnAsync();
+            Assert.Equal(0, Changed());
+            await ReplaceAsync(access, silo.Name, Version.Today);
+        }
+
+        // The last to start may find it decided.
+        await Until.TrueAsync("the silos to change the format", () => Changed() >= access.World.Silos.Count - 1);
+        await voters.GoOnAsync();
+        await voters.VerifyAsync();
     }
 
     /// <summary>Silo after silo, then the gateway; one site after the other.</summary>

@@ -40,7 +40,11 @@ internal static class ObjectUpdate
     private static object? Update(MergeShape shape, HeldPart held, HeldPart model)
     {
         if (Json.AreSame(held.Json, model.Json) && (Json.IsThere(held.Json) || Equals(held.Instance, model.Instance))) return held.Instance;
-        if (shape.Form == Form.Value || !Json.IsThere(held.Json) || !Json.IsThere(model.Json)) return model.Instance;
+        if (!Json.IsThere(held.Json) || !Json.IsThere(model.Json)) return model.Instance;
+        // It merges as a whole, but the grain may hold it all the same.
+        if (shape.InsideOf is { } inside && held.Instance is not ValueType && held.Instance!.GetType() == model.Instance!.GetType())
+            shape = shape.Inside.Kind == MergeKind.Members ? inside(held.Instance.GetType()) : shape.Inside;
+        if (shape.Form == Form.Value) return model.Instance;
         return shape.Kind == MergeKind.Members
             ? Members(shape, held, model, isDeep: true, isPinned: false) : Entries(shape, held, model, isDeep: true);
     }
@@ -69,7 +73,7 @@ internal static class ObjectUpdate
         if (contract.Properties is [.., { IsExtensionData: true, Get: { } unknown, Set: { } keep }]
             && (unknown(model.Instance!) ?? unknown(held.Instance!)) is not null)
             keep(updated, unknown(model.Instance!) ?? new Dictionary<string, JsonElement>());
-        contract.OnDeserialized?.Invoke(updated);
+        OrleansAttributes.Reload(contract, updated, model.Instance!);
         return updated;
     }
 
@@ -110,3 +114,6 @@ internal readonly record struct HeldPart(object? Instance, JsonElement Json, Mer
             : (shape.Keys is [] ? entry.GetRawText() : shape.KeyOf(entry), new HeldPart(values[at], entry, new(MergedValue.Empty))))];
     }
 }
+
+/// <summary>An update has stopped half way, so the object must not be written.</summary>
+internal sealed class ObjectUpdateException(string message) : Exception(message);
