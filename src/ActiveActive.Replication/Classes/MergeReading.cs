@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -9,6 +10,10 @@ namespace ActiveActive.Replication;
 /// <remarks>A part is read in the form that it was stored in, whatever the class says of it now. Only format 1 needs the class.</remarks>
 internal sealed class MergeReading(Utf8JsonWriter json)
 {
+    /// <summary>The list of a large collection would be on the large object heap, once for every change.</summary>
+    [ThreadStatic]
+    private static List<StoredEntry>? _spare;
+
     private bool _isInWhole;
 
     /// <summary>Whether a counter of format 1 has started from the class's initial value, which is not stored yet.</summary>
@@ -35,10 +40,14 @@ internal sealed class MergeReading(Utf8JsonWriter json)
     };
 
     /// <summary>The entries of a collection that show, in order.</summary>
-    public static List<StoredEntry> Entries(MergeShape shape, MergedView at)
+    /// <param name="shape">How it merges.</param>
+    /// <param name="at">The collection.</param>
+    /// <param name="entries">An empty list to put them in; null for a new one.</param>
+    public static List<StoredEntry> Entries(MergeShape shape, MergedView at, List<StoredEntry>? entries = null)
     {
         var (parts, isList) = (at.Value.Parts, at.Form == Form.List || (at.Form == Form.Old && shape.Form == Form.List));
-        var (entries, isSorted, last) = (new List<StoredEntry>(parts.Count), true, "");
+        var (isSorted, last) = (true, "");
+        (entries ??= []).EnsureCapacity(parts.Count);
         var spellings = shape.Comparer is null ? null : new Dictionary<string, int>(shape.Comparer);
         for (var i = 0; i < parts.Count; i++)
         {
@@ -89,9 +98,10 @@ internal sealed class MergeReading(Utf8JsonWriter json)
     /// <summary>Sorts by place, and equal places stay in the order of their names. Entries are too large to be swapped often.</summary>
     private static void Sort(Span<StoredEntry> entries)
     {
-        var order = new SortKey[entries.Length];
+        var rented = ArrayPool<SortKey>.Shared.Rent(entries.Length);
+        var order = rented.AsSpan(0, entries.Length);
         for (var at = 0; at < order.Length; at++) order[at] = new(entries[at].Place, at);
-        Array.Sort(order);
+        order.Sort();
         for (var start = 0; start < order.Length; start++)
         {
             var (first, at) = (entries[start], start);
@@ -102,16 +112,26 @@ internal sealed class MergeReading(Utf8JsonWriter json)
                 at = from;
             }
         }
+
+        ArrayPool<SortKey>.Shared.Return(rented);
     }
 
     /// <summary>The deserializer checks it.</summary>
     private void WriteRaw(string text) => json.WriteRawValue(text, skipInputValidation: true);
 
-    private List<StoredEntry> Shown(MergeShape shape, MergedView at)
+    private void WriteEntries(MergeShape shape, MergedView at, bool hasKeys)
     {
-        var entries = Entries(shape, at);
+        (var entries, _spare) = (Entries(shape, at, _spare), null);
         HasHidden |= entries.Count < at.Value.Parts.Count;
-        return entries;
+        foreach (var entry in entries)
+        {
+            if (hasKeys) json.WritePropertyName(entry.Key);
+            if (hasKeys) Write(shape.Entry, entry.View);
+            else WriteEntry(shape, entry);
+        }
+
+        entries.Clear();
+        _spare = entries;
     }
 
     private void WriteValue(MergeShape shape, MergedView at)
@@ -133,19 +153,14 @@ internal sealed class MergeReading(Utf8JsonWriter json)
     private void WriteList(MergeShape shape, MergedView at)
     {
         json.WriteStartArray();
-        foreach (var entry in Shown(shape, at)) WriteEntry(shape, entry);
+        WriteEntries(shape, at, hasKeys: false);
         json.WriteEndArray();
     }
 
     private void WriteMap(MergeShape shape, MergedView at)
     {
         json.WriteStartObject();
-        foreach (var entry in Shown(shape, at))
-        {
-            json.WritePropertyName(entry.Key);
-            Write(shape.Entry, entry.View);
-        }
-
+        WriteEntries(shape, at, hasKeys: true);
         json.WriteEndObject();
     }
 
