@@ -108,8 +108,8 @@ internal static class StateSymbols
         .Any(field => SymbolEqualityComparer.Default.Equals(field.AssociatedSymbol, property) || Returns(property, field));
 
     private static bool IsLock(IFieldSymbol field) => field.Type.ToDisplayString() == "System.Threading.Lock"
-        || field is { Type.SpecialType: SpecialType.System_Object, IsReadOnly: true, DeclaredAccessibility: Accessibility.Private,
-            AssociatedSymbol: null };
+        || (field is { Type.SpecialType: SpecialType.System_Object, IsReadOnly: true, AssociatedSymbol: null }
+            && field.DeclaredAccessibility == Accessibility.Private);
 
     /// <summary>Whether a property's getter does nothing but return a field.</summary>
     private static bool Returns(IPropertySymbol property, IFieldSymbol field) => property.GetMethod?.DeclaringSyntaxReferences.Any(
