@@ -32,8 +32,11 @@ internal sealed class MergeCollections(MergeWriting writing, MutationContext mut
         var (changes, isKept) = (new Dictionary<string, MergedValue>(StringComparer.Ordinal), new bool[stored.Count]);
         foreach (var entry in entries)
             if (entry.From >= 0) isKept[entry.From] = true;
+        // A set shows as one what another version of the class tells apart: by another member, or as entries of a list.
+        var hasOnlyShrunk = change.IsWeak && shape.Kind == MergeKind.Items && Array.TrueForAll(entries, static entry => entry.From >= 0);
         for (var from = 0; from < stored.Count; from++)
-            if (!isKept[from]) Put(changes, stored[from], Edits.Remove(stored[from].View));
+            if (!isKept[from] && !(hasOnlyShrunk && (!stored[from].View.IsItem || stored[from].Name.StartsWith('{'))))
+                Put(changes, stored[from], Edits.Remove(stored[from].View));
         HashSet<string>? names = null;
         for (var to = 0; to < entries.Length; to++)
         {

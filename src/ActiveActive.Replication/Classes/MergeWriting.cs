@@ -36,8 +36,10 @@ internal sealed class MergeWriting
         // Another version of the class has stored it in another form. Only a real change replaces that, or it would undo concurrent ones.
         var isOtherForm = at.Form != shape.Form && (at.Form != Form.Old || (shape.Form == Form.Value && at.Assigned is null));
         if (isOtherForm && change.IsWeak) return at.Value;
+        // A struct drops the members that only other code has, and nobody has asked for that.
         if (shape.Kind == MergeKind.Value)
-            return Json.AreSame(change.Before, change.After) ? at.Value : Edits.Assign(at, change.After.GetRawText(), change.Rank);
+            return Json.AreSame(change.Before, change.After) || (change.IsWeak && Json.Lacks(change.After, change.Before))
+                ? at.Value : Edits.Assign(at, change.After.GetRawText(), change.Rank);
         if (isOtherForm) at = at.With(Create(shape, at, new(default, change.Before, Rank.Inherited)));
         if (at.Form != Form.Old) return Inside(shape, at, change);
         var changed = Inside(shape, at, change);

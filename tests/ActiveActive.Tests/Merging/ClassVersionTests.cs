@@ -55,6 +55,33 @@ public sealed class ClassVersionTests
         Assert.Contains("name", refusal.Message, StringComparison.OrdinalIgnoreCase);
     }
 
+    [Fact]
+    public void Parts_ThatOlderCodeCannotHold_StayWhenItWritesAnotherMember()
+    {
+        var copies = new Copies<Order<NewPrice, NewItem, List<string>>>();
+        copies.Change(0, order => order with { Price = new(5, "EUR"), Items = [new(1, 1), new(1, 2)], Tags = ["a", "a"] });
+
+        copies.Change<Order<OldPrice, OldItem, HashSet<string>>>(0, order => order with { Note = "x" });
+
+        var order = copies.Meet();
+        Assert.Equal(("x", "EUR", 2, 2), (order.Note, order.Price.Currency, order.Items.Count, order.Tags!.Count));
+    }
+
+    private readonly record struct OldPrice(int Amount);
+
+    private readonly record struct NewPrice(int Amount, string Currency);
+
+    private sealed record Order<TPrice, TItem, TTags> where TPrice : struct where TTags : class
+    {
+        public string? Note { get; init; }
+
+        public TPrice Price { get; init; }
+
+        public HashSet<TItem> Items { get; init; } = [];
+
+        public TTags? Tags { get; init; }
+    }
+
     private sealed record OldItem(int Id);
 
     private sealed record NewItem(int Id, int Size);
