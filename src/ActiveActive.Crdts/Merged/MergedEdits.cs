@@ -103,7 +103,7 @@ internal sealed class MergedEdits(MutationContext mutation)
     /// <summary>Adds an assignment beside those that it has.</summary>
     public MergedValue Put(MergedView at, Role role, Rank rank, string text)
     {
-        var stamp = role is Role.Value or Role.Move && rank == Rank.Assigned ? mutation.Stamp : default;
+        var stamp = MergedEncoding.HasStamp(role, rank) ? mutation.Stamp : default;
         var assignment = role <= Role.OldMark
             ? new Assignment(mutation.Stamp, mutation.Life.Site, default, role == Role.OldMark, text)
             : new Assignment(stamp, mutation.Life.Site, default, role, rank, text);
@@ -168,7 +168,7 @@ internal sealed class MergedEdits(MutationContext mutation)
     }
 
     private MergedValue WithoutEndedSeries(MergedValue value) => value.With(shares: value.Shares.Without(
-        mutation, entry => entry.Value.Kind == ShareKind.Total && IsOwn(entry.Key) && !value.Shares.Holds(Share.FirstOf(entry))));
+        mutation, entry => IsOwn(entry.Key) && Share.IsOfEndedSeries(entry, value.Shares)));
 
     private MergedValue WithoutOwn(MergedValue value)
     {

@@ -31,7 +31,8 @@ internal sealed class MergedEncoding
     /// <exception cref="CrdtFormatException">The bytes are not a canonical encoding, or exceed a cap.</exception>
     public static MergedValue Read(CrdtReader reader) => new MergedEncoding().ReadValue(reader);
 
-    private static bool HasStamp(Role role, Rank rank) => role is Role.Value or Role.Move && rank == Rank.Assigned;
+    /// <summary>Whether an assignment has a stamp; any other's would not be stored.</summary>
+    public static bool HasStamp(Role role, Rank rank) => role is Role.Value or Role.Move && rank == Rank.Assigned;
 
     private static bool HasText(Role role) => role is Role.Value or Role.Entry or Role.Item or Role.Move;
 

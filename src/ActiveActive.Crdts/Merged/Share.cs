@@ -52,9 +52,13 @@ internal readonly record struct Share(ShareKind Kind, ulong Series, ulong UpTo, 
     public static bool HasEndedSeries(DotValues<Share, ShareCodec> shares)
     {
         foreach (var entry in shares.Entries)
-            if (entry.Value.Kind == ShareKind.Total && !shares.Holds(FirstOf(entry))) return true;
+            if (IsOfEndedSeries(entry, shares)) return true;
         return false;
     }
+
+    /// <summary>Whether one of the shares is such a total.</summary>
+    public static bool IsOfEndedSeries(KeyValuePair<Dot, Share> share, DotValues<Share, ShareCodec> shares) =>
+        share.Value.Kind == ShareKind.Total && !shares.Holds(FirstOf(share));
 
     /// <summary>The first dot of a total's series.</summary>
     public static Dot FirstOf(KeyValuePair<Dot, Share> total) => new(total.Key.Life, total.Value.Series);
