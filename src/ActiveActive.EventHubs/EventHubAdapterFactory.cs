@@ -42,12 +42,15 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
     {
         (_name, _options, _services, _time, _logger) = (name, options, services, time, logger);
         _metrics = new EventHubMetrics(name, meters);
+        Health = new HubHealth(name, options, _metrics, time, logger);
         _transport = options.Memory is { } hub ? hub.Connect(options.WayToMemory, options, _metrics, time)
             : RenewingTransport.Around(options, Connect, logger);
 
         IHubTransport Connect() => options.Protocol == HubProtocol.Amqp
-            ? new AmqpTransport(options, _metrics, time, logger) : new KafkaTransport(options, _metrics, time, logger);
+            ? new AmqpTransport(options, _metrics, Health, time, logger) : new KafkaTransport(options, _metrics, Health, time, logger);
     }
+
+    public HubHealth Health { get; }
 
     private bool Reads => _options.Direction is StreamProviderDirection.ReadOnly or StreamProviderDirection.ReadWrite;
 
@@ -75,12 +78,12 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
             _readers = new EventHubReaders(
                 _name, _options, _transport.CreateReader(), store,
                 new CheckpointWriter(store, _options.CheckpointInterval, _time, _logger),
-                Service<IHubFailurePolicy>(), serializer, _metrics, _time, _logger);
-            _watch = new LogEndWatch(_readers.Consumer, _metrics, _time);
+                Service<IHubFailurePolicy>(), serializer, _metrics, Health, _time, _logger);
+            _watch = new LogEndWatch(_readers.Consumer, _metrics, Health, _time);
         }
 
         return new EventHubAdapter(
-            _name, _options, _mapper, _producer, serializer, queue => _receivers[PartitionQueueMapper.PartitionOf(queue)]);
+            _name, _options, _mapper, _producer, Health, serializer, queue => _receivers[PartitionQueueMapper.PartitionOf(queue)]);
     }
 
     public IQueueAdapterCache GetQueueAdapterCache() => this;
@@ -150,8 +153,8 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
 
 /// <summary>The provider's adapter for Orleans: writes events and creates receivers.</summary>
 internal sealed class EventHubAdapter(
-    string name, EventHubStreamOptions options, PartitionQueueMapper partitions, IHubSender? producer, Serializer serializer,
-    Func<QueueId, IQueueAdapterReceiver> createReceiver) : IQueueAdapter
+    string name, EventHubStreamOptions options, PartitionQueueMapper partitions, IHubSender? producer, HubHealth health,
+    Serializer serializer, Func<QueueId, IQueueAdapterReceiver> createReceiver) : IQueueAdapter
 {
     public string Name => name;
 
@@ -175,7 +178,7 @@ internal sealed class EventHubAdapter(
             throw new ArgumentException("The hub assigns positions: produce without a token.", nameof(token));
         var encoding = typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) ? EventEncoding.Raw : EventEncoding.Orleans;
         var messages = events.Select(single => new HubMessage(streamId, encoding, Payload(single))).ToList();
-        return messages.Count == 0 ? Task.CompletedTask : producer.SendAsync(partitions.PartitionOf(streamId), messages);
+        return messages.Count == 0 ? Task.CompletedTask : health.SendAsync(producer, partitions.PartitionOf(streamId), messages);
     }
 
     private byte[] Payload<T>(T single) => single switch

@@ -20,6 +20,8 @@ internal sealed partial class AmqpReader : IHubReader
     /// <summary>How long a receiver waits for the next event before checking whether to stop.</summary>
     private static readonly TimeSpan IdleWait = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(200);
+
     /// <summary>The client reconnects automatically and would silently continue in a recreated hub.</summary>
     private static readonly TimeSpan IdentityPeriod = TimeSpan.FromSeconds(2);
 
@@ -53,8 +55,11 @@ internal sealed partial class AmqpReader : IHubReader
         _connection = hub.Connect();
         // While opening a connection the client ignores everything else, and would wait a minute for a silent hub.
         _retries = new EventHubsRetryOptions { TryTimeout = TimeSpan.FromSeconds(Math.Clamp(options.RequestTimeout.TotalSeconds, 1, 60)) };
-        _client = new EventHubConsumerClient(
-            options.ConsumerGroup, _connection, new EventHubConsumerClientOptions { RetryOptions = _retries });
+        // Whoever asks tries again. The client's own retries would outlast the request, and hide the cause behind a time-out.
+        _client = new EventHubConsumerClient(options.ConsumerGroup, _connection, new EventHubConsumerClientOptions
+        {
+            RetryOptions = new EventHubsRetryOptions { TryTimeout = _retries.TryTimeout, MaximumRetries = 0 },
+        });
         _watching = Task.Run(WatchAsync);
     }
 
@@ -76,8 +81,7 @@ internal sealed partial class AmqpReader : IHubReader
 
     public async Task<LogBounds> LogBoundsAsync(int partition, CancellationToken cancellationToken)
     {
-        using var deadline = Deadline(cancellationToken);
-        var found = await _client.GetPartitionPropertiesAsync(AmqpHub.IdOf(partition), deadline.Token);
+        var found = await AskAsync(deadline => _client.GetPartitionPropertiesAsync(AmqpHub.IdOf(partition), deadline), cancellationToken);
         var end = found.LastEnqueuedSequenceNumber + 1;
         return new LogBounds(found.IsEmpty ? end : found.BeginningSequenceNumber, end);
     }
@@ -130,10 +134,12 @@ internal sealed partial class AmqpReader : IHubReader
                     OwnerLevel = _time.GetUtcNow().ToUnixTimeMilliseconds(), PrefetchSizeInBytes = _options.MaxBatchBytes,
                     RetryOptions = _retries,
                 });
-            while (!stop.IsCancellationRequested)
+            // The first wait is short: its end shows that an idle partition can be read.
+            for (var wait = FirstWait; !stop.IsCancellationRequested; wait = IdleWait)
             {
                 // Asked for one event, the client returns it at once; asked for more, it waits 20 ms to fill the batch.
-                var events = (await receiver.ReceiveBatchAsync(1, IdleWait, stop)).ToList();
+                var events = (await receiver.ReceiveBatchAsync(1, wait, stop)).ToList();
+                buffer.Reach(buffer.Next);
                 if (events.Count == 0) continue;
                 events.AddRange(await receiver.ReceiveBatchAsync(MostTogether, TimeSpan.Zero, stop));
                 foreach (var single in events)
@@ -162,9 +168,10 @@ internal sealed partial class AmqpReader : IHubReader
         {
             if (failure is EventHubsException { Reason: EventHubsException.FailureReason.ConsumerDisconnected })
                 _cutOff[partition] = (_time.GetTimestamp(), WaitAfter(partition));
-            ReadFailed(_logger, _hub.Hub, partition, failure.Message);
+            var reason = AmqpFailures.Explain(failure, AmqpFailures.Receiver);
+            ReadFailed(_logger, _hub.Hub, partition, reason);
             lock (_gate) _identity = null;
-            buffer.Fail(failure.Message);
+            buffer.Fail(reason);
         }
     }
 
@@ -197,8 +204,7 @@ internal sealed partial class AmqpReader : IHubReader
 
     private async Task<HubIdentity> AskIdentityAsync()
     {
-        using var deadline = Deadline(_stopping.Token);
-        var hub = await _client.GetEventHubPropertiesAsync(deadline.Token);
+        var hub = await AskAsync(_client.GetEventHubPropertiesAsync, _stopping.Token);
         _hub.RequireReadable(hub);
         return _options.PartitionCount is { } expected && hub.PartitionIds.Length != expected
             ? throw new HubUnavailableException(
@@ -206,11 +212,22 @@ internal sealed partial class AmqpReader : IHubReader
             : new HubIdentity($"{_connection.FullyQualifiedNamespace}/{hub.Name}/{hub.CreatedOn.ToUnixTimeMilliseconds()}");
     }
 
-    private CancellationTokenSource Deadline(CancellationToken cancellationToken)
+    private async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> question, CancellationToken cancellationToken)
     {
-        var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(_options.RequestTimeout);
-        return deadline;
+        try
+        {
+            return await question(deadline.Token);
+        }
+        catch (UnauthorizedAccessException denied)
+        {
+            throw new UnauthorizedAccessException(AmqpFailures.Explain(denied, AmqpFailures.Receiver));
+        }
+        catch (OperationCanceledException late) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new TimeoutException(AmqpFailures.Explain(late, AmqpFailures.Receiver));
+        }
     }
 
     [LoggerMessage(LogLevel.Warning, "{Hub}: reading partition {Partition} failed: {Reason}")]

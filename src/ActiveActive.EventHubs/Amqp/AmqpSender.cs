@@ -7,7 +7,7 @@ namespace ActiveActive.EventHubs.Amqp;
 
 /// <summary>
 /// Writes to the hub with one batch in flight per partition: several could be reordered when a connection drops. Events queued meanwhile
-/// form the next batch, so batches grow with load. The client retries a batch whose response was lost, so duplicates are possible.
+/// form the next batch, so batches grow with load. A batch whose response was lost is sent again, so duplicates are possible.
 /// </summary>
 internal sealed class AmqpSender : IHubSender
 {
@@ -21,21 +21,23 @@ internal sealed class AmqpSender : IHubSender
     private readonly AmqpHub _hub;
     private readonly EventHubStreamOptions _options;
     private readonly EventHubMetrics _metrics;
+    private readonly HubHealth _health;
     private readonly TimeProvider _time;
     private readonly EventHubConnection _connection;
     private readonly EventHubProducerClient _client;
     private readonly ConcurrentDictionary<int, Lane> _lanes = new();
     private long _waitingBytes;
 
-    public AmqpSender(AmqpHub hub, EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time)
+    public AmqpSender(AmqpHub hub, EventHubStreamOptions options, EventHubMetrics metrics, HubHealth health, TimeProvider time)
     {
         (_hub, _options, _metrics, _time) = (hub, options, metrics, time);
+        _health = health;
         _connection = hub.Connect();
         _client = new EventHubProducerClient(_connection, new EventHubProducerClientOptions
         {
             RetryOptions = new EventHubsRetryOptions
             {
-                Delay = TimeSpan.FromMilliseconds(50), MaximumDelay = TimeSpan.FromSeconds(1), MaximumRetries = 100, // ended by SendAsync
+                MaximumRetries = 0, // the lanes retry: only the outcome of each attempt tells whether a batch may be stored
                 TryTimeout = TimeSpan.FromSeconds(Math.Clamp(options.ProduceTimeout.TotalSeconds, 1, 60)),
             },
         });
@@ -85,9 +87,14 @@ internal sealed class AmqpSender : IHubSender
         (EventHubsException { Reason: EventHubsException.FailureReason.MessageSizeExceeded }, CallOutcome.NotApplied) => TooLarge(failure),
         (EventHubsException { Reason: EventHubsException.FailureReason.MessageSizeExceeded }, _) =>
             new OutcomeUnknownException($"{_hub}: not all of {events} events were stored.", TooLarge(failure)),
-        (_, CallOutcome.NotApplied) => new HubUnavailableException($"{_hub}: {events} events were not stored: {failure.Message}"),
-        _ => new OutcomeUnknownException($"{_hub}: {events} events may or may not be stored: {failure.Message}"),
+        (_, CallOutcome.NotApplied) when AmqpFailures.IsThrottling(failure) =>
+            new OverloadedException($"{_hub}: {events} events were not stored: {Explain(failure)}", AmqpFailures.ThrottlePause),
+        (_, CallOutcome.NotApplied) => new HubUnavailableException($"{_hub}: {events} events were not stored: {Explain(failure)}"),
+        _ => new OutcomeUnknownException($"{_hub}: {events} events may or may not be stored: {Explain(failure)}"),
     };
+
+    private static string Explain(Exception failure) => AmqpFailures.IsThrottling(failure)
+        ? $"the hub is throttling: {failure.Message}" : AmqpFailures.Explain(failure, AmqpFailures.Sender);
 
     private InvalidRequestException TooLarge(Exception failure) =>
         new("event", $"{_hub}: an event exceeds the hub's size limit: {failure.Message}");
@@ -98,6 +105,9 @@ internal sealed class AmqpSender : IHubSender
         private readonly Lock _gate = new();
         private readonly Queue<(Call Call, EventData Data)> _waiting = new();
         private bool _isRunning;
+
+        /// <summary>The last attempt's failure, and the pause after it. That outlasts its calls: new ones must wait, too.</summary>
+        private (Exception Cause, long At, TimeSpan Pause)? _failed;
 
         public void Add(Call call, IReadOnlyList<HubMessage> messages)
         {
@@ -131,29 +141,64 @@ internal sealed class AmqpSender : IHubSender
 
         private async Task SendNextAsync()
         {
+            if (!HasAnyInTime()) return;
             var under = new List<Call>();
-            var isSent = false;
+            var isPossiblyStored = false;
+            using var deadline = new CancellationTokenSource(sender._options.ProduceTimeout, sender._time);
+            EventDataBatch? batch = null;
             try
             {
-                if (!HasAnyInTime()) return;
-                using var deadline = new CancellationTokenSource(sender._options.ProduceTimeout, sender._time);
-                using var batch = await sender._client.CreateBatchAsync(
-                    new CreateBatchOptions { PartitionId = AmqpHub.IdOf(partition) }, deadline.Token);
-                Fill(batch, under);
+                var options = new CreateBatchOptions { PartitionId = AmqpHub.IdOf(partition) };
+                await RetryAsync(async () => batch = await sender._client.CreateBatchAsync(options, deadline.Token), deadline.Token);
+                Fill(batch!, under);
                 if (under.Count == 0) return;
-                isSent = true;
-                await sender._client.SendAsync(batch, deadline.Token);
+                await RetryAsync(SendAsync, deadline.Token);
                 foreach (var call in under) call.Stored();
             }
             catch (Exception failure)
             {
+                var cause = failure is OperationCanceledException ? _failed?.Cause ?? failure : failure;
                 // The client cannot create a batch until it has connected: fail all waiting calls now, not one by one.
-                if (!isSent) FailAll(failure);
-                var isKnown = failure is EventHubsException
+                if (under.Count == 0) FailAll(cause);
+                foreach (var call in under) call.Fail(cause, isPossiblyStored);
+            }
+            finally
+            {
+                batch?.Dispose();
+            }
+
+            async Task SendAsync()
+            {
+                try
                 {
-                    Reason: EventHubsException.FailureReason.MessageSizeExceeded or EventHubsException.FailureReason.ResourceNotFound,
-                };
-                foreach (var call in under) call.Fail(failure, possiblyStored: isSent && !isKnown);
+                    await sender._client.SendAsync(batch, deadline.Token);
+                }
+                catch (Exception failure) when (!AmqpFailures.IsRefusal(failure))
+                {
+                    isPossiblyStored = true;
+                    throw;
+                }
+            }
+        }
+
+        private async Task RetryAsync(Func<Task> attempt, CancellationToken deadline)
+        {
+            for (var count = 0; ; count++)
+            {
+                if (_failed is var (_, at, pause) && pause - sender._time.GetElapsedTime(at) is var left && left > TimeSpan.Zero)
+                    await Task.Delay(left, sender._time, deadline);
+                deadline.ThrowIfCancellationRequested();
+                try
+                {
+                    await attempt();
+                    _failed = null;
+                    return;
+                }
+                catch (Exception failure) when (!deadline.IsCancellationRequested && AmqpFailures.IsTransient(failure))
+                {
+                    _failed = (failure, sender._time.GetTimestamp(), AmqpFailures.PauseAfter(failure, count, partition));
+                    if (AmqpFailures.IsThrottling(failure)) sender._health.Throttled(failure.Message);
+                }
             }
         }
 
@@ -167,7 +212,8 @@ internal sealed class AmqpSender : IHubSender
                     if (next.Call.Failure is null && sender._time.GetElapsedTime(next.Call.Since) < sender._options.ProduceTimeout)
                         return true;
                     _waiting.Dequeue();
-                    next.Call.Fail(new TimeoutException("the hub did not accept them in time"), possiblyStored: false);
+                    next.Call.Fail(
+                        _failed?.Cause ?? new TimeoutException("the hub did not accept them in time"), possiblyStored: false);
                 }
 
                 return false;

@@ -3,13 +3,14 @@ using Azure.Messaging.EventHubs;
 using Azure.Messaging.EventHubs.Consumer;
 using Azure.Messaging.EventHubs.Primitives;
 using Microsoft.Extensions.Logging;
+using Orleans.Streams;
 using AzureReceiver = Azure.Messaging.EventHubs.Primitives.PartitionReceiver;
 
 namespace ActiveActive.EventHubs.Amqp;
 
 /// <summary>Azure Event Hubs through Microsoft's own client: managed identity, web sockets, proxies, every tier.</summary>
 internal sealed class AmqpTransport(
-    EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time, ILogger logger) : IHubTransport
+    EventHubStreamOptions options, EventHubMetrics metrics, HubHealth health, TimeProvider time, ILogger logger) : IHubTransport
 {
     private readonly AmqpHub _hub = AmqpHub.From(options);
 
@@ -35,7 +36,8 @@ internal sealed class AmqpTransport(
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new HubUnavailableException(failure is OperationCanceledException ? "it does not answer" : failure.Message);
+            throw new HubUnavailableException(AmqpFailures.Explain(
+                failure, options.Direction == StreamProviderDirection.WriteOnly ? AmqpFailures.Sender : AmqpFailures.Receiver));
         }
     }
 
@@ -61,7 +63,7 @@ internal sealed class AmqpTransport(
         }
     }
 
-    public IHubSender CreateSender() => new AmqpSender(_hub, options, metrics, time);
+    public IHubSender CreateSender() => new AmqpSender(_hub, options, metrics, health, time);
 
     public IHubReader CreateReader() => new AmqpReader(_hub, options, time, logger);
 

@@ -71,6 +71,7 @@ public static class EventHubStreamsHostingExtensions
         services.AddOptions<EventHubStreamOptions>(name).Configure(configure);
         services.AddSingleton(provider => EventHubStreamOptionsValidator.Create(provider, name));
         services.AddKeyedSingleton(name, (provider, _) => EventHubAdapterFactory.Create(provider, name));
+        services.AddKeyedSingleton(name, (provider, _) => provider.GetRequiredKeyedService<EventHubAdapterFactory>(name).Health);
     }
 
     private static IQueueAdapterFactory Factory(IServiceProvider services, string name) =>

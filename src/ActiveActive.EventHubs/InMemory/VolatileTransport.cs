@@ -88,6 +88,7 @@ internal sealed class VolatileTransport(
                 : CancellationTokenSource.CreateLinkedTokenSource(stop, way.Standing);
             try
             {
+                buffer.Reach(buffer.Next); // whatever stops reading here has also stopped the queries before it
                 while (true)
                 {
                     var events = await hub.ReadAsync(partition, buffer.Next, ended.Token).ConfigureAwait(false);
@@ -112,7 +113,7 @@ internal sealed class VolatileTransport(
             }
             catch (Exception failure) when (failure is HubUnavailableException or OperationCanceledException)
             {
-                buffer.Fail(failure.Message);
+                buffer.Fail(failure is HubUnavailableException ? failure.Message : "the connection to the hub was lost.");
             }
         }
 

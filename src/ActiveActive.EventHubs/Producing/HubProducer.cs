@@ -14,13 +14,14 @@ namespace ActiveActive.EventHubs.Producing;
 /// outcome, because a disposed producer reports nothing more. Thread-safe.
 /// </summary>
 internal sealed partial class HubProducer(
-    HubConnection connection, EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time, ILogger logger)
+    HubConnection connection, EventHubStreamOptions options, EventHubMetrics metrics, HubHealth health, TimeProvider time, ILogger logger)
     : IHubSender
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
+    private readonly KafkaDiagnostics _diagnostics = new(time);
     private readonly ConcurrentDictionary<Sending, IProducer<byte[], byte[]>> _underWay = new();
     private IProducer<byte[], byte[]>? _producer;
     private bool _isOneByOne;
@@ -112,8 +113,8 @@ internal sealed partial class HubProducer(
         ErrorCode.MsgSizeTooLarge when outcome == CallOutcome.NotApplied => TooLarge(),
         ErrorCode.MsgSizeTooLarge => new OutcomeUnknownException($"{connection}: not all of {events} events were stored.", TooLarge()),
         _ when outcome == CallOutcome.NotApplied =>
-            new HubUnavailableException($"{connection}: {events} events were not stored: {failure.Reason}"),
-        _ => new OutcomeUnknownException($"{connection}: {events} events may or may not be stored: {failure.Reason}"),
+            new HubUnavailableException($"{connection}: {events} events were not stored: {_diagnostics.Explain(failure)}"),
+        _ => new OutcomeUnknownException($"{connection}: {events} events may or may not be stored: {_diagnostics.Explain(failure)}"),
     };
 
     private InvalidRequestException TooLarge() => new(
@@ -142,10 +143,17 @@ internal sealed partial class HubProducer(
         RequestTimeoutMs = (int)Math.Min(60_000, options.ProduceTimeout.TotalMilliseconds),
         RetryBackoffMs = 50,
         RetryBackoffMaxMs = 500,
+        StatisticsIntervalMs = 2_000, // the only place where the client tells of throttling
     }))
+        .SetStatisticsHandler((_, statistics) =>
+        {
+            if (KafkaDiagnostics.ThrottleMilliseconds(statistics) is > 0 and var delay)
+                health.Throttled($"it delays its answers by up to {delay} ms");
+        })
         .SetLogHandler((_, entry) => ClientLogged(logger, connection.Hub, entry.Facility, entry.Message))
         .SetErrorHandler((producer, error) =>
         {
+            _diagnostics.Note(error);
             ClientFailed(logger, connection.Hub, error.Code, error.Reason);
             // Reported as fatal only here: later delivery reports and rejections look like transient errors.
             if (error.IsFatal) Replace(producer, error);

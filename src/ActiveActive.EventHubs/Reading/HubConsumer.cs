@@ -24,6 +24,7 @@ internal sealed partial class HubConsumer : IHubReader
     private readonly HubConnection _connection;
     private readonly EventHubStreamOptions _options;
     private readonly ILogger _logger;
+    private readonly KafkaDiagnostics _diagnostics;
     private readonly ConcurrentDictionary<int, PartitionBuffer> _buffers = new();
     private readonly IConsumer<byte[], byte[]> _consumer;
     private readonly IAdminClient _admin;
@@ -34,15 +35,17 @@ internal sealed partial class HubConsumer : IHubReader
     private Task<HubIdentity>? _identity;
     private volatile bool _stopping;
 
-    public HubConsumer(HubConnection connection, EventHubStreamOptions options, ILogger logger)
+    public HubConsumer(HubConnection connection, EventHubStreamOptions options, TimeProvider time, ILogger logger)
     {
         (_connection, _options, _logger) = (connection, options, logger);
+        _diagnostics = new KafkaDiagnostics(time);
         _consumer = new ConsumerBuilder<byte[], byte[]>(connection.Configure(new ConsumerConfig
         {
             // librdkafka requires a group name even if no group is used.
             GroupId = "$Default",
             EnableAutoCommit = false,
             EnableAutoOffsetStore = false,
+            EnablePartitionEof = true, // the only sign that an idle partition can be read
             AutoOffsetReset = AutoOffsetReset.Error,
             ConsumeResultFields = "headers", // beside key, value and place
             FetchMinBytes = 1,
@@ -73,10 +76,10 @@ internal sealed partial class HubConsumer : IHubReader
         {
             return await asking.WaitAsync(cancellationToken);
         }
-        catch (KafkaException)
+        catch (KafkaException failure)
         {
             ForgetIdentity(asking);
-            throw;
+            throw Explained(failure);
         }
     }
 
@@ -85,8 +88,15 @@ internal sealed partial class HubConsumer : IHubReader
     public Task<LogBounds> LogBoundsAsync(int partition, CancellationToken cancellationToken) => BlockingCall.RunAsync(
         () =>
         {
-            var found = _consumer.QueryWatermarkOffsets(new TopicPartition(_connection.Hub, partition), _options.RequestTimeout);
-            return new LogBounds(found.Low.Value, found.High.Value);
+            try
+            {
+                var found = _consumer.QueryWatermarkOffsets(new TopicPartition(_connection.Hub, partition), _options.RequestTimeout);
+                return new LogBounds(found.Low.Value, found.High.Value);
+            }
+            catch (KafkaException failure)
+            {
+                throw Explained(failure);
+            }
         },
         cancellationToken);
 
@@ -138,7 +148,11 @@ internal sealed partial class HubConsumer : IHubReader
                 var result = _consumer.Consume(Poll);
                 for (var taken = 1; result is not null; taken++)
                 {
-                    if (result.Message is { } message && _buffers.TryGetValue(result.Partition.Value, out var buffer))
+                    if (result.IsPartitionEOF)
+                    {
+                        _buffers.GetValueOrDefault(result.Partition.Value)?.Reach(result.Offset.Value);
+                    }
+                    else if (result.Message is { } message && _buffers.TryGetValue(result.Partition.Value, out var buffer))
                     {
                         touched.Add(buffer);
                         var stream = EventEnvelope.StreamOf(message, result.Partition.Value, buffer.LastStream);
@@ -175,8 +189,11 @@ internal sealed partial class HubConsumer : IHubReader
                 _consumer.IncrementalUnassign([new TopicPartition(_connection.Hub, partition)]);
     }
 
+    private KafkaException Explained(KafkaException failure) => new(new Error(failure.Error.Code, _diagnostics.Explain(failure.Error)));
+
     private void OnClientError(Error error)
     {
+        _diagnostics.Note(error);
         ClientFailed(_logger, _connection.Hub, error.Code, error.Reason);
         // Losing one of several connections is normal; after losing all, the hub may have been recreated.
         if (error.IsFatal || error.Code == ErrorCode.Local_AllBrokersDown)
@@ -188,7 +205,7 @@ internal sealed partial class HubConsumer : IHubReader
         ForgetIdentity(null);
         foreach (var (number, buffer) in _buffers)
             if (partition is null || partition == number)
-                buffer.Fail($"{error.Code}: {error.Reason}");
+                buffer.Fail($"{error.Code}: {_diagnostics.Explain(error)}");
     }
 
     private void ForgetIdentity(Task<HubIdentity>? asked)

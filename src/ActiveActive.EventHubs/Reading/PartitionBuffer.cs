@@ -13,7 +13,9 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
     private TaskCompletionSource? _waiting;
     private long _bytes;
     private long _next = start;
+    private long _end;
     private bool _full;
+    private bool _isAnswered;
     private string? _fault;
 
     /// <summary>Whether the partition should be paused.</summary>
@@ -23,6 +25,26 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
         {
             lock (_gate)
                 return _full;
+        }
+    }
+
+    /// <summary>Whether the hub has delivered events, or said that it has none, and nothing has failed since.</summary>
+    public bool IsWorking
+    {
+        get
+        {
+            lock (_gate)
+                return _isAnswered && _fault is null;
+        }
+    }
+
+    /// <summary>How far the log has been fetched: <see cref="Next"/>, or its end if that was reached.</summary>
+    public long Position
+    {
+        get
+        {
+            lock (_gate)
+                return Math.Max(_next, _end);
         }
     }
 
@@ -60,11 +82,19 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
             if (_fault is not null || _full || single.Offset < _next)
                 return _full;
             LastStream = stream;
+            _isAnswered = true;
             _events.Enqueue((stream, single));
             _next = single.Offset + 1;
             _bytes += single.Payload.Length;
             return _full = _bytes >= maxBytes;
         }
+    }
+
+    /// <summary>The hub has answered, and has no further event before an offset. In Kafka, not every offset holds an event.</summary>
+    public void Reach(long offset)
+    {
+        lock (_gate)
+            (_isAnswered, _end) = (true, offset);
     }
 
     /// <summary>Wakes any waiting reader.</summary>

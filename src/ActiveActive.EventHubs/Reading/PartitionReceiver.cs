@@ -23,6 +23,7 @@ internal sealed partial class PartitionReceiver(
     private PartitionBuffer? _buffer;
     private int _generation = -1;
     private long _next;
+    private bool _isFailing;
 
     /// <summary>
     /// The partition is looked up at the first read: the agent calls this only once, and the hub may be unreachable then.
@@ -44,6 +45,8 @@ internal sealed partial class PartitionReceiver(
             var readable = buffer.WhenReadable().WaitAsync(readers.Options.PollWait, readers.Time, cancellationToken);
             // An idle partition times out every second, and a throw costs more than the rest of the poll.
             await readable.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            if (_isFailing && buffer.IsWorking)
+                Recover();
             if (!readable.IsCompletedSuccessfully)
                 return Nothing;
             var taken = buffer.Take(readers.Options.MaxBatchBytes, out var resume);
@@ -79,6 +82,7 @@ internal sealed partial class PartitionReceiver(
             readers.Consumer.Stop(partition);
         _buffer = null;
         readers.Metrics.NoLongerReading(partition);
+        Recover();
         using var deadline = new CancellationTokenSource(timeout, readers.Time);
         await readers.Checkpoints.FlushAsync(partition, deadline.Token);
         GivenBack(readers.Logger, readers.Provider, partition);
@@ -102,13 +106,13 @@ internal sealed partial class PartitionReceiver(
             _next = start.Offset;
             _figures.Seen(bounds.End);
             _figures.Consumed(start.Offset);
-            _buffer = readers.Consumer.Start(hub, start.Offset);
+            _figures.Buffer = _buffer = readers.Consumer.Start(hub, start.Offset);
             Started(readers.Logger, readers.Provider, hub, start.Offset, bounds.Start, bounds.End);
             return true;
         }
         catch (Exception failure) when (failure is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {
-            readers.Metrics.ReadFailed(partition);
+            Fail(failure.Message);
             CannotStart(readers.Logger, readers.Provider, partition, failure.Message);
             await Task.Delay(RetryAfter, readers.Time, cancellationToken);
             return false;
@@ -133,10 +137,24 @@ internal sealed partial class PartitionReceiver(
 
     private void Stop(string fault)
     {
-        readers.Metrics.ReadFailed(partition);
+        Fail(fault);
         Stopped(readers.Logger, readers.Provider, partition, _next, fault);
         readers.Consumer.Stop(partition);
-        _buffer = null;
+        _figures.Buffer = _buffer = null;
+    }
+
+    private void Fail(string error)
+    {
+        _isFailing = true;
+        readers.Metrics.ReadFailed(partition);
+        readers.Health.ReadFailed(partition, error);
+    }
+
+    /// <summary>A start does not count: a hub may answer every query and still refuse to be read.</summary>
+    private void Recover()
+    {
+        _isFailing = false;
+        readers.Health.ReadRecovered(partition);
     }
 
     /// <summary>
@@ -187,7 +205,7 @@ internal sealed partial class PartitionReceiver(
 /// <summary>What the readers of all partitions of one provider share.</summary>
 internal sealed record EventHubReaders(
     string Provider, EventHubStreamOptions Options, IHubReader Consumer, ICheckpointStore Store, CheckpointWriter Checkpoints,
-    IHubFailurePolicy? Application, Serializer Serializer, EventHubMetrics Metrics, TimeProvider Time, ILogger Logger);
+    IHubFailurePolicy? Application, Serializer Serializer, EventHubMetrics Metrics, HubHealth Health, TimeProvider Time, ILogger Logger);
 
 /// <summary>Decides where to read from. Pure.</summary>
 /// <param name="Offset">The next offset to read.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using ActiveActive.EventHubs.Delivery;
-using ActiveActive.EventHubs.Transport;
+using ActiveActive.EventHubs.Reading;
 
 namespace ActiveActive.EventHubs;
 
@@ -17,6 +17,7 @@ internal sealed class EventHubMetrics : IDisposable
     private readonly Counter<long> _produced;
     private readonly Counter<long> _producedBytes;
     private readonly RareEvents _produceFailures;
+    private readonly RareEvents _throttled;
     private readonly Histogram<double> _produceSeconds;
     private readonly Counter<long> _fetched;
     private readonly Counter<long> _fetchedBytes;
@@ -38,6 +39,9 @@ internal sealed class EventHubMetrics : IDisposable
         _produceFailures = new RareEvents(
             _meter, "activeactive.hub.produce.failures", "{event}", "Events that were refused or whose outcome is unknown, by outcome.");
         foreach (var outcome in new[] { CallOutcome.NotApplied, CallOutcome.Unknown }) _produceFailures.Expect(_provider, Outcome(outcome));
+        _throttled = new RareEvents(
+            _meter, "activeactive.hub.produce.throttled", "{time}", "Times the hub refused or delayed events for its throughput limit.");
+        _throttled.Expect(_provider);
         _produceSeconds = _meter.CreateHistogram<double>(
             "activeactive.hub.produce.duration", "s", "From the call to the hub's acknowledgement.", null, Seconds);
         _fetched = _meter.CreateCounter<long>("activeactive.hub.fetched.events", "{event}", "Events read from the hub.");
@@ -67,6 +71,8 @@ internal sealed class EventHubMetrics : IDisposable
 
     public void ProduceFailed(CallOutcome outcome, int events) =>
         _produceFailures.Add(events, _provider, Outcome(outcome));
+
+    public void Throttled() => _throttled.Add(1, _provider);
 
     public void Fetched(int partition, int events, long bytes)
     {
@@ -105,6 +111,9 @@ internal sealed class EventHubMetrics : IDisposable
 
         public PartitionCache Cache => cache;
 
+        /// <summary>Where its events arrive; null while it is not being read.</summary>
+        public PartitionBuffer? Buffer { get; set; }
+
         public long Lag => Math.Max(0, Interlocked.Read(ref _logEnd) - Interlocked.Read(ref _consumedTo));
 
         /// <summary>As reported by the hub.</summary>
@@ -117,44 +126,5 @@ internal sealed class EventHubMetrics : IDisposable
         }
 
         public void Consumed(long nextOffset) => Interlocked.Exchange(ref _consumedTo, nextOffset);
-    }
-}
-
-/// <summary>
-/// Polls the log end of the partitions read here. Fetched events reveal it only while reading makes progress, and the backlog matters most
-/// when it does not.
-/// </summary>
-internal sealed class LogEndWatch : IAsyncDisposable
-{
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
-
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _running;
-
-    public LogEndWatch(IHubReader reader, EventHubMetrics metrics, TimeProvider time) =>
-        _running = Task.Run(() => RunAsync(reader, metrics, time, _stopping.Token));
-
-    /// <summary>Idempotent: a container may call it again.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync();
-        await _running;
-    }
-
-    private static async Task RunAsync(IHubReader reader, EventHubMetrics metrics, TimeProvider time, CancellationToken stopping)
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            try
-            {
-                await Task.Delay(Period, time, stopping);
-                // Sequential, so an unresponsive hub is queried only once per round.
-                foreach (var (partition, figures) in metrics.Read) figures.Seen((await reader.LogBoundsAsync(partition, stopping)).End);
-            }
-            catch (Exception)
-            {
-                // Its readers notice and report it.
-            }
-        }
     }
 }

@@ -9,7 +9,7 @@ namespace ActiveActive.EventHubs.Transport;
 
 /// <summary>Apache Kafka, Redpanda, and the Kafka endpoint of Event Hubs, through librdkafka.</summary>
 internal sealed class KafkaTransport(
-    EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time, ILogger logger) : IHubTransport
+    EventHubStreamOptions options, EventHubMetrics metrics, HubHealth health, TimeProvider time, ILogger logger) : IHubTransport
 {
     private readonly HubConnection _connection = HubConnection.From(options);
 
@@ -24,9 +24,9 @@ internal sealed class KafkaTransport(
         return await await Task.WhenAny(asking, unreachable.Task);
     }
 
-    public IHubSender CreateSender() => new HubProducer(_connection, options, metrics, time, logger);
+    public IHubSender CreateSender() => new HubProducer(_connection, options, metrics, health, time, logger);
 
-    public IHubReader CreateReader() => new HubConsumer(_connection, options, logger);
+    public IHubReader CreateReader() => new HubConsumer(_connection, options, time, logger);
 
     public override string ToString() => _connection.ToString();
 

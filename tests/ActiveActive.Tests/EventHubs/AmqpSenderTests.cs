@@ -1,6 +1,4 @@
-using System.Diagnostics.Metrics;
 using ActiveActive.EventHubs;
-using ActiveActive.EventHubs.Amqp;
 using ActiveActive.EventHubs.Events;
 using ActiveActive.EventHubs.Transport;
 using ActiveActive.Replication;
@@ -17,10 +15,9 @@ public sealed class AmqpSenderTests
     {
         var cancelled = TestContext.Current.CancellationToken;
         await using var broker = RunningBroker.WithTopic("orders", 1);
-        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        using var metrics = new EventHubMetrics("test", services.GetRequiredService<IMeterFactory>());
         var options = new EventHubStreamOptions { Protocol = HubProtocol.Amqp, Hub = "orders", ConnectionString = broker.ConnectionString };
-        using var sender = new AmqpSender(AmqpHub.From(options), options, metrics, TimeProvider.System);
+        using var clients = new HubClients(options);
+        using var sender = clients.Transport.CreateSender();
         HubMessage[] messages = [new(StreamId.Create("orders", "1"), EventEncoding.Raw, [1])];
         using var turn = new ManualResetEventSlim();
         var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -50,10 +47,9 @@ public sealed class AmqpSenderTests
     public async Task Send_MoreThanTheHubTakes_SaysThatItIsTooLarge()
     {
         await using var broker = RunningBroker.With(o => o with { Topics = [new("orders", 1, new())], MaxMessageBytes = 256 << 10 });
-        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        using var metrics = new EventHubMetrics("test", services.GetRequiredService<IMeterFactory>());
         var options = new EventHubStreamOptions { Protocol = HubProtocol.Amqp, Hub = "orders", ConnectionString = broker.ConnectionString };
-        using var sender = new AmqpSender(AmqpHub.From(options), options, metrics, TimeProvider.System);
+        using var clients = new HubClients(options);
+        using var sender = clients.Transport.CreateSender();
         static HubMessage Event(int bytes) => new(StreamId.Create("orders", "1"), EventEncoding.Raw, new byte[bytes]);
 
         await sender.SendAsync(0, [Event(HubRoom.UsualPack)]);

@@ -1,12 +1,9 @@
-using System.Diagnostics.Metrics;
 using System.Net;
 using ActiveActive.EventHubs;
 using ActiveActive.EventHubs.Options;
 using ActiveActive.EventHubs.Producing;
 using ActiveActive.Tests.LocalBroker;
 using Confluent.Kafka;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.EventHubs;
 
@@ -26,9 +23,8 @@ public sealed class HubProducerTests
         await using var fresh = Broker(relay.Port);
         relay.Target = old.Port;
         var options = new EventHubStreamOptions { BootstrapServers = $"127.0.0.1:{relay.Port}", Hub = Hub };
-        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        using var metrics = new EventHubMetrics("test", services.GetRequiredService<IMeterFactory>());
-        using var producer = new HubProducer(HubConnection.From(options), options, metrics, TimeProvider.System, NullLogger.Instance);
+        using var clients = new HubClients(options);
+        using var producer = Producer(options, clients);
         await SendAsync(producer, 1);
         await SendAsync(producer, 2);
 
@@ -60,9 +56,8 @@ public sealed class HubProducerTests
         await using var old = Broker(relay.Port, Partitions);
         relay.Target = old.Port;
         var options = new EventHubStreamOptions { BootstrapServers = $"127.0.0.1:{relay.Port}", Hub = Hub };
-        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        using var metrics = new EventHubMetrics("test", services.GetRequiredService<IMeterFactory>());
-        using var producer = new HubProducer(HubConnection.From(options), options, metrics, TimeProvider.System, NullLogger.Instance);
+        using var clients = new HubClients(options);
+        using var producer = Producer(options, clients);
         var over = false;
         var writers = Enumerable.Range(0, 4 * Partitions).Select(n => Task.Run(async () =>
         {
@@ -97,9 +92,8 @@ public sealed class HubProducerTests
         await using var broker = RunningBroker.With(options => options with { Topics = [new(Hub, 1, new())], MaxBatchBytes = 100_000 });
         var options = new EventHubStreamOptions
         { BootstrapServers = broker.BootstrapServers, Hub = Hub, Linger = TimeSpan.FromMilliseconds(50) };
-        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        using var metrics = new EventHubMetrics("test", services.GetRequiredService<IMeterFactory>());
-        using var producer = new HubProducer(HubConnection.From(options), options, metrics, TimeProvider.System, NullLogger.Instance);
+        using var clients = new HubClients(options);
+        using var producer = Producer(options, clients);
         Message<byte[], byte[]> Event(int bytes) => new() { Value = new byte[bytes] };
 
         await producer.SendAsync(0, [.. Enumerable.Range(0, 10).Select(_ => Event(30_000))])
@@ -110,6 +104,9 @@ public sealed class HubProducerTests
         Assert.Equal(("event", CallOutcome.NotApplied), (refused.Field, refused.Outcome));
         Assert.Equal([.. Enumerable.Repeat(30_000, 10), 1], broker.Consume(new(Hub, 0, 0), 11).Select(m => m.Message.Value.Length));
     }
+
+    private static HubProducer Producer(EventHubStreamOptions options, HubClients clients) =>
+        new(HubConnection.From(options), options, clients.Metrics, clients.Health, TimeProvider.System, clients.Log);
 
     private static async Task UntilSentAsync(HubProducer producer)
     {

@@ -37,6 +37,8 @@ internal sealed class HubSilos : IAsyncDisposable
 
     public IGrainFactory Grains => _silos[0].Services.GetRequiredService<IGrainFactory>();
 
+    public HubHealth Health => _silos[0].Services.GetRequiredKeyedService<HubHealth>(Provider);
+
     public static async Task<HubSilos> StartAsync(
         HubProtocol protocol, int silos = 1, int partitions = 4, Action<EventHubStreamOptions>? configure = null,
         IHubFailurePolicy? policy = null, RunningBroker? broker = null)

@@ -44,10 +44,11 @@ internal sealed class RunningBroker : IAsyncDisposable
         new(options => options with { Topics = [new(name, partitions, settings ?? new TopicSettings())] });
 
     /// <summary>Stops the broker and starts it again with the same data and port.</summary>
-    public async Task RestartAsync()
+    public async Task RestartAsync(Func<Task>? meanwhile = null)
     {
         var port = Port;
         await _server.DisposeAsync();
+        if (meanwhile is not null) await meanwhile();
         _server = Start(port);
     }
 
