@@ -112,8 +112,8 @@ tests:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
               runbook: docs/alerts.md#replicationstorenotpowersafe
-              summary: 'The store of site b acknowledges writes before flushing them'
-              description: A power failure would lose an unknown number of acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet).
+              summary: 'The store of site b is not known to flush writes before it acknowledges them'
+              description: A power failure may lose acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet); for a store that hides its settings, set Store:Durability.
       - { eval_time: 10m, alertname: ReplicationTombstonesNotCollected, exp_alerts: [] }
       - eval_time: 15m
         alertname: ReplicationTombstonesNotCollected
@@ -167,3 +167,21 @@ tests:
               runbook: docs/alerts.md#replicationeventsrefused
               summary: 'Site b rejected events from site a: Forged'
               description: UnknownKey means that a new key has not reached all silos, and the partition is waiting for it. Forged or misplaced events mean that someone unauthorized can write to the hub.
+
+  - name: a site that reads nothing is noticed, however few writes wait
+    interval: 1m
+    input_series:
+      - series: 'activeactive_replication_unconfirmed_age_milliseconds{site="a",instance="a-1"}'
+        values: 0 900 60000+60000x4
+      - series: 'activeactive_replication_unconfirmed_age_milliseconds{site="b",instance="b-1"}'
+        values: 900x6
+    alert_rule_test:
+      - { eval_time: 2m, alertname: ReplicationNotConfirmed, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: ReplicationNotConfirmed
+        exp_alerts:
+          - exp_labels: { site: a, severity: warning }
+            exp_annotations:
+              runbook: docs/alerts.md#replicationnotconfirmed
+              summary: 'No other site has confirmed the writes of site a for 3m 0s'
+              description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'client doctor'.

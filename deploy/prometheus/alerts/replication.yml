@@ -108,14 +108,23 @@ groups:
           summary: 'Losing site {{ $labels.site }} now would lose {{ $value | printf "%.0f" }} grains and events{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: They are acknowledged there but not known to have reached the other site. 'client replication status' lists them by grain type.
 
+      - alert: ReplicationNotConfirmed
+        expr: (max by (site) (activeactive_replication_unconfirmed_age_milliseconds) > 30000) / 1000
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#replicationnotconfirmed
+          summary: 'No other site has confirmed the writes of site {{ $labels.site }} for {{ $value | humanizeDuration }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'client doctor'.
+
       - alert: ReplicationStoreNotPowerSafe
         expr: min by (site) (activeactive_replication_store_durability) < 2
         for: 5m
         labels: { severity: warning }
         annotations:
           runbook: docs/alerts.md#replicationstorenotpowersafe
-          summary: 'The store of site {{ $labels.site }} acknowledges writes before flushing them'
-          description: A power failure would lose an unknown number of acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet).
+          summary: 'The store of site {{ $labels.site }} is not known to flush writes before it acknowledges them'
+          description: A power failure may lose acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet); for a store that hides its settings, set Store:Durability.
 
       - alert: ReplicationEventsRefused
         expr: sum by (site, origin, reason) (increase(activeactive_replication_refused_events_total[10m])) > 0

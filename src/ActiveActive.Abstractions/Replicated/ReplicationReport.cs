@@ -128,6 +128,10 @@ public sealed record LossFigures
     /// <summary>The same by grain type. Types in parentheses stand for what is not counted by type.</summary>
     [Id(6)]
     public required IReadOnlyList<LossOfType> Types { get; init; }
+
+    /// <summary>How long the oldest of <see cref="UnconfirmedEvents"/> has waited, in ms, to within seconds; 0 if there is none.</summary>
+    [Id(7)]
+    public long UnconfirmedMilliseconds { get; init; }
 }
 
 /// <summary>What was shipped of one grain type.</summary>

@@ -186,6 +186,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
         catch (ActiveActiveException refusal)
         {
+            IRefusalLog.Tell(_context, refusal);
             // An activation failure takes seconds to reach callers; a deactivation does not. Waiters get the reason given here, or are
             // forwarded to another activation if there is none.
             _context.Deactivate(
@@ -286,6 +287,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         catch (ActiveActiveException error)
         {
             step?.OnFailed(error);
+            IRefusalLog.Tell(_context, error);
             throw;
         }
     }

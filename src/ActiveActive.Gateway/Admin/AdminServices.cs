@@ -11,6 +11,7 @@ using ActiveActive.Gateway.Admin.Replication;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Gateway.Admin.World;
 using ActiveActive.Gateway.Hosting;
+using ActiveActive.Operations;
 using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin;
@@ -56,6 +57,7 @@ internal static class AdminServices
             .AddSingleton<DrillMetrics>().AddSingleton<DrillHands>().AddSingleton<DrillFaults>().AddSingleton<DrillDesk>();
         // The desk stops first, and with it the running drill.
         services.AddHostedService<DrillWatch>().AddHostedService(s => s.GetRequiredService<DrillDesk>());
-        services.AddSingleton<DoctorReader>();
+        Checkup.AddTo(services);
+        services.AddSingleton<SiteCheckups>().AddSingleton<DoctorReader>();
     }
 }

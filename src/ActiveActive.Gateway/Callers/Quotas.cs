@@ -53,7 +53,8 @@ internal sealed class Quotas : IDisposable
         if (lease.IsAcquired) return next(context);
         _refused.Add(1, new KeyValuePair<string, object?>("quota", kind));
         var refusal = ProblemMap.Of(ErrorSlugs.Overloaded, $"This {kind} has used up its quota of requests.");
-        return (refusal with { RetryAfterSeconds = (int)Math.Ceiling(_options.Period.TotalSeconds) }).WriteAsync(context);
+        return (refusal with { RetryAfterSeconds = (int)Math.Ceiling(_options.Period.TotalSeconds), IsOfGatewayLimit = true })
+            .WriteAsync(context);
     }
 }
 

@@ -36,14 +36,18 @@ function wrongCard() {
     h('p', null, h('strong', null, capital(f.what)), f.since && muted(` ${since(f.since)}`)), h('p', null, capital(f.remedy)),
     f.follows.length > 0 && h('details', null, h('summary', null, `${plural(f.follows.length, 'thing follows', 'things follow')} from it`),
       h('ul', null, f.follows.map(text => h('li', null, text)))));
+  const notes = state.doctor?.notes ?? [];
   return [heading('wrong', 'What is wrong', findings?.length > 0 && pill(plural(findings.length, 'thing'), 'down')),
-    !findings ? notKnown('doctor') : findings.length === 0 ? h('p', null, 'Nothing.') : findings.map(item)];
+    !findings ? notKnown('doctor') : findings.length === 0 ? h('p', null, 'Nothing.') : findings.map(item),
+    notes.length > 0 && h('details', null, h('summary', null, `${plural(notes.length, 'note')} on what is over or needs nothing`),
+      h('ul', null, notes.map(n => h('li', null, capital(n.what), muted(` (${n.remedy})`)))))];
 }
 
 // What only this site has: a figure, its tone, and what else there is to say.
 function lossOf(site) {
   const report = reportOf(site), alone = allGroups().filter(g => g.inSync.length === 1 && g.inSync[0] === site);
-  const lost = report?.lostIfDied, isLate = lost?.total > 0 && lost.confirmedMillisecondsAgo > CONFIRMED_WITHIN;
+  const lost = report?.lostIfDied, waited = Math.max(lost?.confirmedMillisecondsAgo ?? 0, lost?.unconfirmedMilliseconds ?? 0);
+  const isLate = lost?.total > 0 && waited > CONFIRMED_WITHIN;
   const isStuck = report?.outbox.oldestMilliseconds > CONFIRMED_WITHIN || (lost?.total > 0 && !siteIds().every(reportOf));
   const areGroupsKnown = Boolean(state.ownership) && (allGroups().length > 0 || state.ownership.unknown.length === 0);
   const writes = !lost ? 'not known' : !lost.isComplete ? `at least ${plural(lost.total, 'write')}`
@@ -51,10 +55,11 @@ function lossOf(site) {
   const notes = [
     lost?.total > 0 && lost.types.filter(t => t.outboxGrains + t.unconfirmedEvents > 0)
       .map(t => `${number(t.outboxGrains + t.unconfirmedEvents)} of ${t.type}`).join(', '),
-    isLate && `not confirmed for ${duration(lost.confirmedMillisecondsAgo)}`,
+    isLate && `not confirmed for ${duration(waited)}`,
     alone.length > 0 && `the latest writes of ${groupsInWords(alone)} of strong state, which only its store has`,
     !areGroupsKnown && 'of strong state it is not known',
-    lost?.powerLossTakesMore && 'more after a loss of power: its store does not flush each write',
+    lost?.powerLossTakesMore && (report.store.durability === 'unknown' ? 'whether a loss of power takes more is unknown'
+      : 'more after a loss of power: its store does not flush each write'),
   ].filter(Boolean);
   const isBad = !lost?.isComplete || isLate || isStuck || alone.length > 0;
   return { writes, notes, tone: isBad ? 'warn' : lost.total > 0 || notes.length > 0 ? 'plain' : 'up' };

@@ -95,7 +95,7 @@ function flow(site) {
   const views = gateways().filter(g => g.reachable).map(g => g.sites.find(s => s.site === site)?.calls).filter(Boolean);
   const perSecond = sum(views.map(v => v.callsPerSecond));
   return {
-    perSecond, failed: sum(views.map(v => v.failuresPerSecond)),
+    perSecond, failed: sum(views.map(v => v.failuresPerSecond + (v.rejectionsPerSecond ?? 0))),
     mean: perSecond > 0 ? sum(views.map(v => v.meanMilliseconds * v.callsPerSecond)) / perSecond : 0,
   };
 }

@@ -29,6 +29,13 @@ internal sealed class CallMeter
         if (_sites.TryGetValue(site, out var window)) window.Record(Now(), took, failed);
     }
 
+    /// <summary>Counts a call that its caller saw fail, though no site failed it: it met a limit, or nobody could take it.</summary>
+    /// <param name="site">The site that refused it; the gateway's own if none was asked.</param>
+    public void Reject(SiteId site)
+    {
+        if (_sites.TryGetValue(site, out var window)) window.Reject(Now());
+    }
+
     /// <summary>A site's calls in the last full seconds.</summary>
     public SiteCalls Report(SiteId site) =>
         _sites.TryGetValue(site, out var window) ? window.Report(Now()) : new SiteCalls(0, 0, 0, [], []);
@@ -47,8 +54,7 @@ internal sealed class CallMeter
         {
             lock (_lock)
             {
-                ref var bucket = ref _buckets[second % _buckets.Length];
-                if (bucket.Second != second + 1) bucket = new Bucket { Second = second + 1 };
+                ref var bucket = ref At(second);
                 bucket.Calls++;
                 if (failed) bucket.Failures++;
                 if (took is not { } time) return;
@@ -57,8 +63,14 @@ internal sealed class CallMeter
             }
         }
 
+        public void Reject(long second)
+        {
+            lock (_lock) At(second).Rejections++;
+        }
+
         public SiteCalls Report(long now)
         {
+            var rejections = new int[Seconds];
             var calls = new int[Seconds];
             var failures = new int[Seconds];
             double rate = 0, failureRate = 0, timed = 0, milliseconds = 0;
@@ -72,6 +84,7 @@ internal sealed class CallMeter
                     if (bucket.Second != second + 1) continue;
                     calls[i] = bucket.Calls;
                     failures[i] = bucket.Failures;
+                    rejections[i] = bucket.Rejections;
                     if (i < Seconds - RateSeconds) continue;
                     rate += bucket.Calls;
                     failureRate += bucket.Failures;
@@ -81,7 +94,17 @@ internal sealed class CallMeter
             }
 
             return new SiteCalls(
-                rate / RateSeconds, failureRate / RateSeconds, timed > 0 ? Math.Round(milliseconds / timed, 2) : 0, calls, failures);
+                rate / RateSeconds, failureRate / RateSeconds, timed > 0 ? Math.Round(milliseconds / timed, 2) : 0, calls, failures)
+            {
+                RejectionsPerSecond = rejections.TakeLast(RateSeconds).Sum() / (double)RateSeconds, Rejections = rejections,
+            };
+        }
+
+        private ref Bucket At(long second)
+        {
+            ref var bucket = ref _buckets[second % _buckets.Length];
+            if (bucket.Second != second + 1) bucket = new Bucket { Second = second + 1 };
+            return ref bucket;
         }
 
         /// <summary>One second; <see cref="Second"/> is its number plus one, so that an empty bucket matches none.</summary>
@@ -90,6 +113,7 @@ internal sealed class CallMeter
             public long Second;
             public int Calls;
             public int Failures;
+            public int Rejections;
             public int Timed;
             public double Milliseconds;
         }
@@ -103,4 +127,14 @@ internal sealed class CallMeter
 /// <param name="Calls">Calls in each of the last sixty full seconds, oldest first.</param>
 /// <param name="Failures">Failures in each of them.</param>
 internal sealed record SiteCalls(
-    double CallsPerSecond, double FailuresPerSecond, double MeanMilliseconds, IReadOnlyList<int> Calls, IReadOnlyList<int> Failures);
+    double CallsPerSecond, double FailuresPerSecond, double MeanMilliseconds, IReadOnlyList<int> Calls, IReadOnlyList<int> Failures)
+{
+    /// <summary>
+    /// Further calls that ended with 429 or 5xx. They are apart because they do not speak against the site: shifts and failover ignore
+    /// them.
+    /// </summary>
+    public double RejectionsPerSecond { get; init; }
+
+    /// <summary>The same in each of the last sixty full seconds; null from an earlier release.</summary>
+    public IReadOnlyList<int>? Rejections { get; init; }
+}

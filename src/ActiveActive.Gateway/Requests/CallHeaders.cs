@@ -171,6 +171,9 @@ internal sealed class RouteNote(SiteId home, SessionToken session)
     /// <summary>Why that site.</summary>
     public string Reason { get; private set; } = ByGateway;
 
+    /// <summary>Whether that site has been charged with a failure.</summary>
+    public bool IsCountedAsFailed { get; set; }
+
     /// <summary>The session of the request, with what the request added to it.</summary>
     public SessionToken Session { get; private set; } = session;
 

@@ -67,6 +67,7 @@ internal static class CallRouting
             if (!scope.Site.IsNone)
             {
                 note.Executed(scope.Site, RouteReasons.Text(scope.Reason));
+                note.IsCountedAsFailed = failed;
                 if (!context.RequestAborted.IsCancellationRequested)
                     meter.Record(scope.Site, scope.Attempts > 1 ? null : time.GetElapsedTime(begun), failed);
             }

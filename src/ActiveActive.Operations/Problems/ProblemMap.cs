@@ -186,15 +186,20 @@ internal sealed record Problem
     /// <summary>Seconds to wait before trying again; sent as <c>Retry-After</c>.</summary>
     [JsonIgnore]
     public int? RetryAfterSeconds { get; init; }
+
+    /// <summary>Whether the gateway turned the request away at a limit of its own.</summary>
+    [JsonIgnore]
+    public bool IsOfGatewayLimit { get; init; }
 }
 
 /// <summary>Sends problem documents.</summary>
 internal static class ProblemResponses
 {
-    /// <summary>Writes the problem as the response, keeping existing headers.</summary>
+    /// <summary>Writes the problem as the response, keeping existing headers. It stays among the request's features.</summary>
     public static Task WriteAsync(this Problem problem, HttpContext context)
     {
         var response = context.Response;
+        context.Features.Set(problem);
         response.StatusCode = problem.Status;
         response.Headers.CacheControl = "no-store";
         if (problem.RetryAfterSeconds is { } seconds) response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);

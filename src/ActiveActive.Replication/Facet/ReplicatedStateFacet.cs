@@ -115,6 +115,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         catch (ActiveActiveException error)
         {
             step?.OnFailed(error);
+            IRefusalLog.Tell(_context, error);
             if (error is not ConflictException && change.Task.IsCompleted) _runtime.Metrics.WriteFailed(error.Outcome);
             throw;
         }

@@ -167,6 +167,9 @@ internal sealed class ReplicationMetrics : IDisposable
             "activeactive.replication.unconfirmed", Unconfirmed, "{event}",
             "Events in the local hub that no other site has confirmed, by grain type.");
         _meter.CreateObservableGauge(
+            "activeactive.replication.unconfirmed.age", () => runtime.Watch.UnconfirmedMilliseconds, "ms",
+            "How long the oldest event in the local hub has waited for another site; 0 if none does.");
+        _meter.CreateObservableGauge(
             "activeactive.replication.loss", () => Counts().Sum(c => c.Dirty) + runtime.Watch.Read().Unconfirmed.Values.Sum(), "{item}",
             "What would be lost if the site died now: grains that wait and events that no other site is known to have.");
         _meter.CreateObservableGauge(

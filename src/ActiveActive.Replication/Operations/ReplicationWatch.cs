@@ -16,6 +16,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<SiteId, long> _heard = [];
+    private readonly UnconfirmedAges _ages = new();
     private readonly Lock _gate = new();
     private readonly long _started = runtime.Time.GetTimestamp();
     private volatile IReadOnlyList<PartitionCounts> _counts = [];
@@ -26,6 +27,15 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
 
     /// <summary>What the store's acknowledged writes survive; null before the first count.</summary>
     public StoreDurability? Durability => _counts.Count == 0 ? null : runtime.Store.Durability;
+
+    /// <summary>How long the oldest shipped event has waited for another site; 0 if none does.</summary>
+    public long UnconfirmedMilliseconds
+    {
+        get
+        {
+            lock (_gate) return _ages.Oldest is { } oldest ? (long)runtime.Time.GetElapsedTime(oldest).TotalMilliseconds : 0;
+        }
+    }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -39,6 +49,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
                     await CountAsync(cancellationToken);
                 runtime.StandIns.Tidy();
                 await Task.WhenAll(runtime.Peers.Select(peer => ConfirmAsync(peer, cancellationToken)));
+                NoteWaiting();
                 await timer.WaitForNextTickAsync(cancellationToken);
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -68,9 +79,18 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
             Repairs = runtime.AntiEntropy.Progress(), Unconfirmed = unconfirmed,
             IsComplete = relays.All(r => r.Unconfirmed.IsComplete),
             ConfirmedAgo = relays.Any(r => r.Unconfirmed.NeedsConfirmation) ? Ago() : null,
+            UnconfirmedMilliseconds = UnconfirmedMilliseconds,
             Owned = [.. relays.Select(r => r.Partition)],
             SilentGrains = runtime.Silent.Read(),
         };
+    }
+
+    private void NoteWaiting()
+    {
+        // With no other site, nobody is expected to confirm.
+        var waiting = runtime.Relay.Owned.Where(r => runtime.Peers.Any() && r.Unconfirmed.HasAny)
+            .ToDictionary(r => r.Partition, r => r.Head);
+        lock (_gate) _ages.Look(waiting, runtime.Time.GetTimestamp());
     }
 
     private long Ago()
@@ -118,8 +138,10 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
             for (var i = 0; i < relays.Length; i++)
             {
                 var number = BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(8 * i)..]);
-                if (number != ProgressHandler.Unknown && relays[i].Head.Incarnation is var counted
-                    && (counted.Length == 0 || counted == incarnation)) relays[i].Unconfirmed.Confirm(number);
+                var counted = relays[i].Head.Incarnation;
+                if (number == ProgressHandler.Unknown || (counted.Length > 0 && counted != incarnation)) continue;
+                relays[i].Unconfirmed.Confirm(number);
+                lock (_gate) _ages.Confirm(relays[i].Partition, number);
             }
 
             lock (_gate) _heard[peer] = runtime.Time.GetTimestamp();

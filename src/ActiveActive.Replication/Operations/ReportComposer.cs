@@ -26,7 +26,7 @@ internal static class ReportComposer
             Total = grains + events, OutboxGrains = grains, UnconfirmedEvents = events,
             IsComplete = everyoneAnswered && silos.All(s => s.IsComplete),
             PowerLossTakesMore = durability < StoreDurability.PowerLoss, ConfirmedMillisecondsAgo = silos.Max(s => s.ConfirmedAgo),
-            Types = types,
+            UnconfirmedMilliseconds = silos.Select(s => s.UnconfirmedMilliseconds).DefaultIfEmpty().Max(), Types = types,
         };
     }
 

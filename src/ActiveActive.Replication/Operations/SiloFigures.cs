@@ -42,6 +42,10 @@ internal sealed record SiloFigures
     /// <summary>Grains that do not accept another site's writes.</summary>
     [Id(9)]
     public string[] SilentGrains { get; init; } = [];
+
+    /// <summary>How long the oldest of <see cref="Unconfirmed"/> has waited, in ms.</summary>
+    [Id(10)]
+    public long UnconfirmedMilliseconds { get; init; }
 }
 
 /// <summary>What one silo has shipped, by grain type, since it started. Thread-safe.</summary>

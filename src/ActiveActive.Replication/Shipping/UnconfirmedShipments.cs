@@ -41,6 +41,15 @@ internal sealed class UnconfirmedShipments
         }
     }
 
+    /// <summary>Whether <see cref="CountInto"/> would count any.</summary>
+    public bool HasAny
+    {
+        get
+        {
+            lock (_gate) return _events.Count > 0 || _forgotten > 0 || (_confirmed >= 0 && _inheritedUpTo > _confirmed);
+        }
+    }
+
     /// <summary>Resets: this silo just got the partition, or its numbering restarted.</summary>
     public void Begin()
     {

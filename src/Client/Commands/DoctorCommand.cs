@@ -27,6 +27,9 @@ internal static class DoctorCommand
                     foreach (var follows in finding.GetProperty("follows").EnumerateArray())
                         console.WriteLine($"  so: {follows.GetString()}");
                 }
+
+                foreach (var note in GatewayReports.Items(found, "notes"))
+                    console.WriteLine($"note: {note.GetProperty("what").GetString()}\n  do: {note.GetProperty("remedy").GetString()}");
             });
             return findings.Length == 0 ? ClientProgram.Ok : ClientProgram.Failed;
         });

@@ -278,6 +278,54 @@ public sealed class DoctorTests
         Assert.Null(Assert.Single(Diagnosis.Of(found)).Drill);
     }
 
+    [Theory]
+    [InlineData("power-loss", true, null, null)]
+    [InlineData("process-death", false, "NotPowerSafe", null)]
+    [InlineData("unknown", false, "DurabilityUnknown", null)]
+    [InlineData("declared-power-loss", true, null, "DurabilityDeclared")]
+    [InlineData("declared-process-death", false, null, "DurabilityDeclared")]
+    public void AStoresDurability_IsStatedOnlyAsFarAsItIsKnown(string durability, bool isSafe, string? finding, string? note)
+    {
+        var site = Site("a");
+        var found = World() with
+        {
+            Replication = new(Now, [site with { Report = site.Report! with { Store = new("1", durability, isSafe, 10) } }]),
+        };
+
+        Assert.Equal((finding, note),
+            (Diagnosis.Of(found).SingleOrDefault()?.Kinds[0], Diagnosis.Notes(found).SingleOrDefault()?.Kinds[0]));
+    }
+
+    [Fact]
+    public void AConcernOfSeveralSilos_IsSaidOnce_AndFollowsFromTheSiteThatItIsAbout()
+    {
+        ProcessCheckup Cut(string silo, int age) =>
+            new(silo, Now, [new("LinkDown", "b", "has no connection to site b", "look", IsCurrent: true, TimeSpan.FromSeconds(age))]);
+        SiteCheckup[] checkups = [new("a", Now, Now, [Cut("a-2", 40), Cut("a-1", 30)])];
+
+        var alone = Assert.Single(Diagnosis.Of(World() with { Checkups = checkups }));
+        var effect = Assert.Single(Diagnosis.Of(World(healthOfB: "down") with { Checkups = checkups }));
+
+        Assert.Equal(("a-1 (like a-2) has no connection to site b", Now.AddSeconds(-40)), (alone.What, alone.Since));
+        Assert.Equal(["SiteDown", "LinkDown"], effect.Kinds);
+    }
+
+    [Fact]
+    public void SilosThatDoNotSayHowTheyAre_AreNotTakenForWell() => Assert.Equal(
+        "the silos of site b do not say how they are: no answer came in time",
+        Assert.Single(Diagnosis.Of(World() with { Checkups = [new("b", Now, Now, []) { Unknown = "no answer came in time" }] })).What);
+
+    /// <summary>F26, F27 and F33.</summary>
+    [Fact]
+    public void AnOlderGatewayWithAnotherPolicy_IsAFinding_ItsReleaseAndADrainAreNotes()
+    {
+        var peer = new PeerReport("gateway-b", "", Reachable: true, "no site c", new() { Name = "gateway-b", Site = "b", Policy = Policy });
+        var found = World() with { Traffic = World().Traffic! with { Peers = [peer], Policy = Policy with { Drained = ["b"] } } };
+
+        Assert.Equal(["PolicyDiffers"], Assert.Single(Diagnosis.Of(found)).Kinds);
+        Assert.Equal(["Drained", "EarlierRelease"], Diagnosis.Notes(found).SelectMany(note => note.Kinds));
+    }
+
     private static DrillRun Drill(string target) =>
         new() { Id = "1", Drill = "loss", Gateway = "gateway-a", By = "ann", Faults = [new DrillFault("kill", target, 30, null)] };
 

@@ -46,7 +46,7 @@ internal sealed class RunningGateway : IAsyncDisposable
     /// <param name="sites">The sites; the first is the gateway's own.</param>
     /// <param name="folder">Folder of an earlier run; null makes a new one.</param>
     /// <param name="settings">Further settings, e.g. <c>Gateway:MaxQueuedRequests=0</c>.</param>
-    public static async Task<RunningGateway> StartAsync(IReadOnlyList<ShopSite> sites, string? folder = null, params string[] settings)
+    public static async Task<RunningGateway> StartAsync(IReadOnlyList<IGatewaySite> sites, string? folder = null, params string[] settings)
     {
         folder ??= TestFolder.Create();
         var home = sites[0];
@@ -94,4 +94,14 @@ internal sealed class RunningGateway : IAsyncDisposable
         Admin.Dispose();
         await Host.DisposeAsync();
     }
+}
+
+/// <summary>A site that a <see cref="RunningGateway"/> can call.</summary>
+internal interface IGatewaySite
+{
+    SiteId Site { get; }
+
+    string ClusterId { get; }
+
+    void Connect(IClientBuilder client);
 }

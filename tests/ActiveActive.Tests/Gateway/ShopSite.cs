@@ -9,7 +9,7 @@ namespace ActiveActive.Tests.Gateway;
 /// One in-process silo that serves the shop as a site. Unlike <c>TwoSites</c>, it has a fixed client port for gateways, and a test can
 /// fail a single read or write of its storage.
 /// </summary>
-internal sealed class ShopSite : IAsyncDisposable
+internal sealed class ShopSite : IGatewaySite, IAsyncDisposable
 {
     private readonly int _siloPort;
     private readonly int _gatewayPort;

@@ -17,20 +17,37 @@ public sealed class AlertTests
     private static readonly Trouble[] Troubles =
     [
         new("a stranger", MeetStrangerAsync,
-            "SiteLinkRefused", "ReplicationEventsRefused", "ReplicationEventsParked", "ReplicationParkedNearlyFull", "OperatorsRefused"),
+            "SiteLinkRefused", "ReplicationEventsRefused", "ReplicationEventsParked", "ReplicationParkedNearlyFull", "OperatorsRefused")
+        { Findings = ["LinkRefused", "EventsRefused", "EventsParked", "ParkedFull", "OperatorsRefused"] },
         new("the link is cut, and a hub silent", LoseLinkAndHubAsync,
             "SiteLinkDown", "OwnershipStoreSilent", "ReplicationNotCompared", "ReplicationTombstonesNotCollected",
-            "ReplicationConflictsLost", "ReplicationOutboxAging", "ReplicationOutboxNearlyFull", "HubReaderBehind", "HubCacheFull"),
-        new("a gateway does not find a site", LoseSiteAtOneGatewayAsync, "TrafficSitePartlyDown"),
-        new("a store does not flush", WeakenStoreAsync, "ReplicationStoreNotPowerSafe"),
-        new("the arbiter is silent", LoseArbiterAsync, "OwnershipChangesOften", "OwnershipGroupsUnowned", "OwnershipWritesRefused"),
-        new("the hub is silent for long", KeepWritingAsync, "HubNotWritten"),
+                "ReplicationNotConfirmed",
+            "ReplicationConflictsLost", "ReplicationOutboxAging", "ReplicationOutboxNearlyFull", "HubReaderBehind", "HubCacheFull")
+        {
+            Findings =
+            [
+                "LinkDown", "StoreUnanswered", "GroupsAlone", "ConflictsLost", "WritesWait",
+                "WritesUnconfirmed", "OutboxFull", "HubCacheFull",
+            ],
+        },
+        new("a gateway does not find a site", LoseSiteAtOneGatewayAsync, "TrafficSitePartlyDown")
+        { Findings = ["SiteUnreached"] },
+        new("a store does not flush", WeakenStoreAsync, "ReplicationStoreNotPowerSafe")
+        { Findings = ["NotPowerSafe"] },
+        new("the arbiter is silent", LoseArbiterAsync, "OwnershipChangesOften", "OwnershipGroupsUnowned", "OwnershipWritesRefused")
+        { Findings = ["ArbiterAway", "ArbiterUnanswered", "GroupsLost", "CallsFail"] },
+        new("the hub is silent for long", KeepWritingAsync, "HubNotWritten")
+        { Findings = ["HubNotWritten"] },
         new("the hub is back", HealHubAsync, "ReplicationLagHigh"),
-        new("the hub has lost its events", EraseHubAsync, "ReplicationEventsMissing", "ReplicationStateNotReceived"),
+        new("the hub has lost its events", EraseHubAsync, "ReplicationEventsMissing", "ReplicationStateNotReceived")
+        { Findings = ["EventsMissing", "StateMissing"] },
         new("a store is silent", LoseStoreAsync,
-            "StoreTakesNoWrites", "TrafficSiteNotServing", "TrafficOutcomesUnknown", "OwnershipGroupsInOneStore"),
-        new("a store damages what it holds", DamageAsync, "ReplicationDifferedSilently", "HubEventsRefusedForLong"),
-        new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake"),
+            "StoreTakesNoWrites", "TrafficSiteNotServing", "TrafficOutcomesUnknown", "OwnershipGroupsInOneStore")
+        { Findings = ["StoreUnwell"] },
+        new("a store damages what it holds", DamageAsync, "ReplicationDifferedSilently", "HubEventsRefusedForLong")
+        { Findings = ["StateDamaged", "HubBlocked"] },
+        new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake")
+        { Findings = ["SiteDown", "HubNotRead"] },
     ];
 
     /// <summary>Alerts that cannot be triggered here, and why. Their rules are tested on recorded series.</summary>

@@ -53,17 +53,20 @@ internal sealed class WatchedWorld : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps a fault going until every expected receiver has been alerted.</summary>
+    /// <summary>Keeps a fault going until every expected receiver has been alerted, and the doctor has seen it.</summary>
     public async Task SufferAsync(Trouble trouble)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var making = trouble.MakeAsync(this, enough.Token);
-        await Until.HoldsAsync($"alerts of trouble '{trouble.Name}'", () =>
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        await Until.HoldsAsync($"alerts of trouble '{trouble.Name}'", async () =>
         {
-            if (making.IsFaulted) making.GetAwaiter().GetResult();
+            if (making.IsFaulted) await making;
+            if (!trouble.Findings.All(found.Contains)) found.UnionWith(await AskDoctorAsync());
             var untold = trouble.Alerts.Where(a => !_inbox!.Told.ContainsKey((HurriedAlerts.Receivers[a], a))).ToArray();
-            return Task.FromResult(
-                untold.Length == 0 ? null : $"untold are {string.Join(", ", untold)}; told was {string.Join(", ", _inbox!.Told.Keys)}");
+            if (untold.Length > 0) return $"untold are {string.Join(", ", untold)}; told was {string.Join(", ", _inbox!.Told.Keys)}";
+            return trouble.Findings.All(found.Contains) ? null
+                : $"the doctor lacks {string.Join(", ", trouble.Findings.Except(found))}; it found {string.Join(", ", found)}";
         });
         await enough.CancelAsync();
         await making.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -123,10 +126,22 @@ internal sealed class WatchedWorld : IAsyncDisposable
         if (_inbox is not null) await _inbox.DisposeAsync();
         if (Environment.GetEnvironmentVariable("KEEP_WORLDS") is null) Directory.Delete(_folder, recursive: true);
     }
+
+    /// <summary>The kinds of its findings and notes.</summary>
+    private async Task<IEnumerable<string>> AskDoctorAsync()
+    {
+        using var answer = await Access.SendAsync(HttpMethod.Get, $"{Access.Addresses.Admins["a"]}/admin/doctor", withKey: true);
+        var found = JsonNode.Parse(await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;
+        return found["findings"]!.AsArray().Concat(found["notes"]!.AsArray()).SelectMany(f => f!["kinds"]!.AsArray().GetValues<string>());
+    }
 }
 
 /// <summary>Something that goes wrong in a world.</summary>
 /// <param name="Name">What.</param>
 /// <param name="MakeAsync">Makes it, and goes on making it until it is told to stop.</param>
 /// <param name="Alerts">What has to be told of it.</param>
-internal sealed record Trouble(string Name, Func<WatchedWorld, CancellationToken, Task> MakeAsync, params string[] Alerts);
+internal sealed record Trouble(string Name, Func<WatchedWorld, CancellationToken, Task> MakeAsync, params string[] Alerts)
+{
+    /// <summary>What <c>client doctor</c> has to name.</summary>
+    public string[] Findings { get; init; } = [];
+}

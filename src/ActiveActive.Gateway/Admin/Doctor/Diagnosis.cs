@@ -1,9 +1,9 @@
-using System.Globalization;
 using ActiveActive.Drills.Runs;
 using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Traffic;
 using ActiveActive.World;
+using static ActiveActive.Operations.Watches;
 
 namespace ActiveActive.Gateway.Admin.Doctor;
 
@@ -14,6 +14,9 @@ namespace ActiveActive.Gateway.Admin.Doctor;
 /// <param name="Follows">Effects that end with it.</param>
 internal sealed record Finding(string What, DateTimeOffset? Since, string Remedy, IReadOnlyList<string> Follows)
 {
+    /// <summary>The stable names of the cause and then of each effect, as in <c>docs/doctor.md</c>.</summary>
+    public IReadOnlyList<string> Kinds { get; init; } = [];
+
     /// <summary>Name of the drill that is the cause; null when none is.</summary>
     public string? Drill { get; init; }
 
@@ -24,16 +27,13 @@ internal sealed record Finding(string What, DateTimeOffset? Since, string Remedy
 /// <summary>Finds out what is wrong: causes first, each with its effects. Pure.</summary>
 internal static class Diagnosis
 {
-    /// <summary>Writes that have waited less are just in flight.</summary>
-    private const long PatientMilliseconds = 10_000;
-
     /// <summary>Fewer late responses are noise: a grain's first activation, a busy moment. Alerts ignore them too.</summary>
     private const int FewLateCalls = 10;
 
     /// <summary>Everything that is wrong; nothing when all is well.</summary>
     public static IReadOnlyList<Finding> Of(Examination found)
     {
-        Symptom[] symptoms = [.. Look(found).OrderBy(s => s.Sign)];
+        Symptom[] symptoms = [.. Look(found).Where(s => !s.IsNote).OrderBy(s => s.Sign)];
         var root = new int[symptoms.Length];
         for (var i = 0; i < symptoms.Length; i++)
         {
@@ -51,20 +51,24 @@ internal static class Diagnosis
             findings.Add(new Finding(cause.What, cause.Since ?? follows.Min(f => f.Since), cause.Remedy, [.. follows.Select(f => f.What)])
             {
                 Drill = cause.Sign == Sign.Drill ? found.Drill!.Drill : null, LastWords = cause.LastWords,
+                Kinds = [cause.Kind, .. follows.Select(f => f.Kind)],
             });
         }
 
         return findings;
     }
 
-    /// <summary>A count with its noun, in words.</summary>
-    public static string Count(long number, string thing) =>
-        string.Create(CultureInfo.InvariantCulture, $"{number:N0} {thing}{(number == 1 ? "" : "s")}");
+    /// <summary>What is over, or needs no action, newest first.</summary>
+    public static IReadOnlyList<Finding> Notes(Examination found) =>
+    [
+        .. Look(found).Where(s => s.IsNote).OrderByDescending(s => s.Since)
+            .Select(s => new Finding(s.What, s.Since, s.Remedy, []) { Kinds = [s.Kind] }),
+    ];
 
     private static IEnumerable<Symptom> Look(Examination found) =>
     [
-        .. Drilled(found), .. Injected(found), .. Sites(found), .. Lost(found), .. Processes(found), .. Owned(found), .. Replicated(found),
-        .. Unknown(found),
+        .. Drilled(found), .. Injected(found), .. Sites(found), .. Lost(found), .. Gateways(found), .. Processes(found),
+        .. StateSymptoms.Of(found), .. ProcessSymptoms.Of(found), .. Unknown(found),
     ];
 
     private static IEnumerable<Symptom> Drilled(Examination found)
@@ -168,13 +172,24 @@ internal static class Diagnosis
         }
     }
 
+    private static IEnumerable<Symptom> Gateways(Examination found)
+    {
+        foreach (var peer in (found.Traffic?.Peers ?? []).Where(p => !p.Reachable || p.Error is not null))
+            yield return peer.Reachable
+                ? new(Sign.PolicyDiffers, "", $"{peer.Peer} has a traffic policy that the other gateway rejects: {peer.Error}",
+                    "give all gateways the same Clusters and the same version")
+                : new(Sign.GatewayDown, found.World?.Gateways.FirstOrDefault(g => g.Name == peer.Peer)?.Site ?? "",
+                    $"{peer.Peer} does not answer the other gateway: {peer.Error}", "check its log, and restart it")
+                { Process = peer.Peer };
+        foreach (var site in found.Traffic?.Policy.Drained ?? [])
+            yield return new(Sign.Drained, site, $"site {site} is drained", $"to give it callers again: client undrain {site}")
+            {
+                IsNote = true,
+            };
+    }
+
     private static IEnumerable<Symptom> Processes(Examination found)
     {
-        foreach (var (gateway, error) in found.SilentGateways())
-            yield return new(
-                Sign.GatewayDown, found.World?.Gateways.FirstOrDefault(g => g.Name == gateway)?.Site ?? "",
-                $"{gateway} does not answer the other gateway: {error}", "check its log, and restart it")
-            { Process = gateway };
         if (found.World is not { } world) yield break;
         foreach (var (sign, processes) in new[]
         {
@@ -220,117 +235,4 @@ internal static class Diagnosis
                 found.Views().Select(v => v.Site).FirstOrDefault(s => u.StartsWith($"site {s}:", StringComparison.Ordinal)) ?? "",
             $"the status of strong state is incomplete: {u}", "check that site's silos")),
     ];
-
-    private static IEnumerable<Symptom> Owned(Examination found)
-    {
-        if (found.Ownership is not { Groups.Count: > 0 } ownership) yield break;
-        var unowned = ownership.Groups.Count(g => !g.IsLive);
-        if (unowned > 0)
-            yield return new(
-                Sign.GroupsUnowned, "",
-                $"{unowned} of {ownership.Groups.Count} groups of strong state have no live owner, and take no calls",
-                found.Traffic?.Policy.Failover is { Mode: FailoverMode.Manual or FailoverMode.Assisted }
-                    ? "if their site is lost, have another one take them over: client failover to"
-                    : "another silo takes them over within seconds; if not, see: client ownership show");
-        if (ownership.Groups.Select(g => g.FullState).OfType<string>().ToArray() is [var full, .. var others])
-            yield return new(
-                Sign.StateFull, "",
-                $"the strong state {full} remembers too many results, and refuses operations with an id"
-                + (others.Length > 0 ? $"; so do states of {Count(others.Length, "other group")}" : ""),
-                "shorten Strong:ResultRetention, raise Strong:MaxResultsPerState, or spread the load over more grains");
-        string[] sites = [.. ownership.Groups.SelectMany(g => g.InSync).Concat(found.Views().Select(v => v.Site)).Distinct()];
-        foreach (var site in sites)
-            if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)
-                yield return new(
-                    Sign.GroupsAlone, site,
-                    $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
-                    "bring back that store, or the site link; it is refilled automatically");
-    }
-
-    private static IEnumerable<Symptom> Replicated(Examination found)
-    {
-        foreach (var (id, report, unknown) in found.Replication?.Sites ?? [])
-        {
-            var site = id.Value;
-            if (report is null)
-            {
-                // A site without replication has nothing to report.
-                if (unknown?.Contains("runs without replicated state", StringComparison.Ordinal) != true)
-                    yield return new(Sign.NotReported, site, $"site {site} does not report its replication status: {unknown}",
-                        "check its silos");
-                continue;
-            }
-
-            if (report.Outbox.OldestMilliseconds > PatientMilliseconds)
-                yield return new(
-                    Sign.WritesWait, site, $"site {site} cannot send its writes: {found.LossWith(site)}",
-                    "check its hub, and its silos' logs for the hub's error")
-                { Since = report.At.AddMilliseconds(-report.Outbox.OldestMilliseconds) };
-            if (report.Parked.Events > 0)
-                yield return new(
-                    Sign.EventsParked, site, $"site {site} could not apply {Count(report.Parked.Events, "event")}, so the sites differ",
-                    "see why with: client replication parked, then retry: client replication replay");
-            if (report.SilentGrains.Count > 0)
-                yield return new(
-                    Sign.GrainsSilent, site,
-                    $"grains of site {site} are active and do not answer, such as {report.SilentGrains[0]}; what the other site writes is "
-                    + "stored without them",
-                    "check what their code waits for: a blocked thread, a lock, a hung service");
-            foreach (var received in report.Received.Where(r => r.StatePending > 0))
-                yield return new(
-                    Sign.StateMissing, site,
-                    $"site {site} is still fetching missing state from site {received.Origin}: {Count(received.StatePending, "partition")}",
-                    "wait; if the number does not fall, check the site link");
-            if (!report.Store.IsPowerSafe)
-                yield return new(
-                    Sign.NotPowerSafe, site, $"the store of site {site} acknowledges before it flushes: a power failure loses writes",
-                    "set appendfsync always (Redis), or have Garnet wait for commits");
-        }
-    }
-}
-
-/// <summary>A snapshot of what operators can query. Null means nobody answered.</summary>
-internal sealed record Examination(DateTimeOffset At)
-{
-    public WorldDocument? World { get; init; }
-
-    public TrafficDocument? Traffic { get; init; }
-
-    public ReplicationDocument? Replication { get; init; }
-
-    public OwnershipDocument? Ownership { get; init; }
-
-    public IReadOnlyList<FaultStatus> Faults { get; init; } = [];
-
-    /// <summary>Local world processes that exited on their own.</summary>
-    public IReadOnlyList<EndedProcess> Ended { get; init; } = [];
-
-    /// <summary>The running drill; null if none is known.</summary>
-    public DrillRun? Drill { get; init; }
-
-    /// <summary>How all gateways that answer see the sites; the one that was asked comes first.</summary>
-    public IEnumerable<(string Site, string Health, SiteTrouble? Trouble)> Views() =>
-        (Traffic?.Sites ?? []).Concat((Traffic?.Peers ?? []).Where(p => p.Reachable).SelectMany(p => p.Report?.Sites ?? []))
-        .Select(s => (s.Site, s.Health, s.Trouble));
-
-    /// <summary>Gateways that the queried one cannot reach, and why.</summary>
-    public IEnumerable<(string Gateway, string Error)> SilentGateways() =>
-        (Traffic?.Peers ?? []).Where(p => !p.Reachable).Select(p => (p.Peer, p.Error ?? ""));
-
-    /// <summary>Queries that nobody answered, and why.</summary>
-    public IReadOnlyList<(string What, string Error)> Unanswered { get; init; } = [];
-
-    /// <summary>Whether every site has fully reported what would be lost with it.</summary>
-    public bool IsLossKnown =>
-        Replication is { Sites.Count: > 0 } said && said.Sites.All(s => s.Report is { LostIfDied.IsComplete: true, SilentSilos.Count: 0 });
-
-    /// <summary>Why the arbiter cannot be asked; null when it can, or when that is not known.</summary>
-    /// <remarks>An installation without strong state has none, and needs none.</remarks>
-    public string? ArbiterTrouble =>
-        Traffic?.ArbiterTrouble is { } text && !text.Contains("have no arbiter", StringComparison.Ordinal) ? text : null;
-
-    /// <summary>What would be lost with a site, in words; empty when nothing is known to be.</summary>
-    public string LossWith(string site) =>
-        Replication?.Sites.FirstOrDefault(s => s.Site.Value == site)?.Report?.LostIfDied is { Total: > 0 } loss
-        ? $"{Diagnosis.Count(loss.Total, "write")} would be lost if {site} died now" : "";
 }

@@ -22,7 +22,8 @@ internal static class DoctorEndpoint
 /// <param name="At">When it was asked.</param>
 /// <param name="Summary">All of it in a sentence.</param>
 /// <param name="Findings">What is wrong, causes first; nothing when all is well.</param>
-internal sealed record DoctorDocument(DateTimeOffset At, string Summary, IReadOnlyList<Finding> Findings);
+/// <param name="Notes">What is over, or needs no action; <c>since</c> is when it last happened.</param>
+internal sealed record DoctorDocument(DateTimeOffset At, string Summary, IReadOnlyList<Finding> Findings, IReadOnlyList<Finding> Notes);
 
 /// <summary>Serializer contract: camel case.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
@@ -32,7 +33,7 @@ internal sealed partial class DoctorJson : JsonSerializerContext;
 /// <summary>Queries every source and reports what is wrong. All viewers share the result.</summary>
 internal sealed class DoctorReader(
     TrafficReader traffic, WorldReader world, ReplicationSites replication, OwnershipSites ownership, DrillBoard drills,
-    TimeProvider time, ControlClient? control = null)
+    SiteCheckups checkups, GatewayReporter reporter, TimeProvider time, ControlClient? control = null)
 {
     private readonly SharedAnswer<DoctorDocument> _answer = new(time);
 
@@ -45,7 +46,7 @@ internal sealed class DoctorReader(
         var (seen, replicated, owned) = (
             world.ReadAsync(CancellationToken.None), replication.ReadAsync(CancellationToken.None),
             ownership.ReadAsync(CancellationToken.None));
-        var drill = DrillAsync();
+        var (drill, checkedUp) = (DrillAsync(), checkups.ReadAsync());
         var found = new Examination(time.GetUtcNow())
         {
             Traffic = traffic.Read(), World = await TryAsync("what runs", seen),
@@ -53,9 +54,10 @@ internal sealed class DoctorReader(
             Ownership = await TryAsync("who owns strong state", owned), Unanswered = unanswered,
             Faults = await AskWorldAsync(control?.GetFaultsAsync(CancellationToken.None)),
             Ended = await AskWorldAsync(control?.GetEndedAsync(CancellationToken.None)), Drill = await drill,
+            Checkups = await checkedUp, Own = reporter.Report(),
         };
         var findings = Diagnosis.Of(found);
-        return new DoctorDocument(found.At, findings.Count == 0 ? Well(found) : findings[0].What, findings);
+        return new DoctorDocument(found.At, findings.Count == 0 ? Well(found) : findings[0].What, findings, Diagnosis.Notes(found));
 
         async Task<T?> TryAsync<T>(string what, Task<T> ask) where T : class
         {

@@ -24,15 +24,30 @@ internal enum Sign
     NotServing,
     SiloDown,
     GatewayDown,
+
+    /// <summary>As its cluster sees it, while <see cref="SiloDown"/> is a supervisor's word.</summary>
+    SiloAway,
+    ArbiterSlow,
+    LinkDown,
+    HubFails,
     GroupsUnowned,
     GroupsAlone,
     WritesWait,
+    WritesUnconfirmed,
     NotReported,
     EventsParked,
     GrainsSilent,
     StateMissing,
     NotPowerSafe,
+    DurabilityUnknown,
+    DurabilityDeclared,
     StateFull,
+    PolicyDiffers,
+    Drained,
+
+    /// <summary>Any other concern of a process; <see cref="Symptom.Kind"/> says which.</summary>
+    Concern,
+    CallsFail,
 }
 
 /// <summary>One symptom.</summary>
@@ -42,6 +57,15 @@ internal enum Sign
 /// <param name="Remedy">What to do.</param>
 internal sealed record Symptom(Sign Sign, string Site, string What, string Remedy)
 {
+    /// <summary>Its stable name.</summary>
+    public string Kind { get; init; } = Sign.ToString();
+
+    /// <summary>Whether it is over, or needs no action. It is then neither a cause nor an effect.</summary>
+    public bool IsNote { get; init; }
+
+    /// <summary>The site whose store, hub or link it is about.</summary>
+    public string About { get; init; } = Site;
+
     /// <summary>Since when; null when nobody knows.</summary>
     public DateTimeOffset? Since { get; init; }
 
@@ -61,24 +85,39 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
     public IReadOnlyList<string> LastWords { get; init; } = [];
 
     /// <summary>Whether this symptom causes the other one.</summary>
-    public bool Explains(Symptom other) => Sign switch
+    public bool Explains(Symptom other) => (other.Sign == Sign.CallsFail && FailsCalls) || Sign switch
     {
         Sign.Drill => Acts.Any(act => act.IsSameAs(other) || (act.Sign < other.Sign && act.Explains(other))
             || (act.Sign == Sign.SiloDown && other.Sign == Sign.NotServing && act.Site == other.Site)),
         Sign.Injected => (other.Site.Length > 0 && Targets.Contains($"site:{other.Site}"))
             || Targets.Contains(other.Process)
-            || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway && Targets.Any(t => t.StartsWith("arbiter", StringComparison.Ordinal)))
-            || (other.Sign is Sign.GroupsAlone or Sign.StateMissing && Targets.Any(t => t.StartsWith("link:", StringComparison.Ordinal))),
-        Sign.SiteDown => other.Site == Site || other.Sign == Sign.GroupsUnowned,
+            || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway or Sign.ArbiterSlow && Hits("arbiter"))
+            || ((other.Sign == Sign.LinkDown || other.NeedsTheLink) && Hits("link:")),
+        Sign.SiteDown => other.Site == Site || other.About == Site || other.Sign is Sign.GroupsUnowned or Sign.WritesUnconfirmed,
         Sign.SiteLost => other.Sign == Sign.GroupsUnowned,
-        Sign.ArbitersDown => other.Sign == Sign.ArbiterAway,
-        Sign.ArbiterAway => other.Sign is Sign.GroupsUnowned or Sign.GroupsAlone,
-        Sign.StoreDown or Sign.StoreUnwell => other.Sign == Sign.GroupsUnowned || (other.Site == Site
-            && other.Sign is Sign.StoreUnwell or Sign.NotServing or Sign.GroupsAlone or Sign.NotReported or Sign.SiloDown),
-        Sign.HubDown => other.Site == Site && other.Sign == Sign.WritesWait,
-        Sign.SiloDown => (other.Site == Site && other.Sign == Sign.NotReported) || other.Sign == Sign.GroupsUnowned,
+        Sign.ArbitersDown => other.Sign is Sign.ArbiterAway or Sign.ArbiterSlow,
+        Sign.ArbiterAway => other.Sign is Sign.GroupsUnowned or Sign.GroupsAlone or Sign.ArbiterSlow || other.Kind == "GroupsLost",
+        Sign.StoreDown or Sign.StoreUnwell => other.Sign == Sign.GroupsUnowned || (other.About == Site && other.Kind == "StoreUnanswered")
+            || (other.Site == Site
+                ? other.Sign is Sign.StoreUnwell or Sign.NotServing or Sign.GroupsAlone or Sign.NotReported or Sign.SiloDown
+                : other.Sign == Sign.WritesUnconfirmed),
+        Sign.HubDown or Sign.HubFails => other.About == About
+            && (other.Sign is Sign.HubFails or Sign.WritesWait or Sign.WritesUnconfirmed || other.Kind == "OutboxFull"),
+        Sign.SiloDown or Sign.SiloAway => other.Sign == Sign.GroupsUnowned
+            || (other.Site == Site && (other.Sign == Sign.NotReported || (other.Sign == Sign.SiloAway && other.Process == Process))),
+        Sign.ArbiterSlow => other.Site == Site && other.Kind == "GroupsLost",
+        Sign.LinkDown => other.NeedsTheLink,
+        Sign.StateFull => other.Kind == "GrainOverloaded",
         _ => false,
     };
+
+    private bool FailsCalls => Sign is Sign.SiteDown or Sign.ArbiterAway or Sign.StoreDown or Sign.StoreUnwell or Sign.SiloDown
+        or Sign.SiloAway or Sign.GroupsUnowned or Sign.StateFull || Kind is "GrainOverloaded" or "IssuerWithoutKeys";
+
+    private bool NeedsTheLink => Sign is Sign.GroupsAlone or Sign.StateMissing or Sign.WritesUnconfirmed
+        || Kind is "NotCompared" or "RemoteAckMissed" || (Kind == "StoreUnanswered" && About != Site);
+
+    private bool Hits(string prefix) => Targets.Any(target => target.StartsWith(prefix, StringComparison.Ordinal));
 
     private bool IsSameAs(Symptom other) => Sign == other.Sign
         && (Sign == Sign.Injected

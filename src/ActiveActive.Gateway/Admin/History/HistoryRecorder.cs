@@ -84,7 +84,7 @@ internal sealed partial class HistoryRecorder(
         return new(
             site.Value,
             seen.Sum(s => s.Calls.Calls.TakeLast(seconds).Sum()) / (double)seconds,
-            seen.Sum(s => s.Calls.Failures.TakeLast(seconds).Sum()) / (double)seconds,
+            seen.Sum(s => s.Calls.Failures.TakeLast(seconds).Concat(s.Calls.Rejections?.TakeLast(seconds) ?? []).Sum()) / (double)seconds,
             TrafficWatch.MeanMilliseconds(seen) is { } mean ? Math.Round(mean, 2) : null, null, null);
     }
 

@@ -19,7 +19,7 @@ internal sealed record Sample(DateTimeOffset At, IReadOnlyList<SiteSample> Sites
 /// <summary>One site in a sample. Null is "not known", which a chart must not draw as zero.</summary>
 /// <param name="Site">The site.</param>
 /// <param name="Calls">Calls a second, through all gateways that answer.</param>
-/// <param name="Failures">Those of them that the site failed.</param>
+/// <param name="Failures">Calls a second that failed or were rejected there.</param>
 /// <param name="Milliseconds">Their mean duration; null without calls.</param>
 /// <param name="LagMilliseconds">See <see cref="LagGauge"/>.</param>
 /// <param name="Lost">Writes that would be lost if the site died.</param>

@@ -160,11 +160,17 @@ internal sealed record GatewayReport
 
     /// <summary>The sites as it sees them.</summary>
     public IReadOnlyList<SiteReport> Sites { get; set; } = [];
+
+    /// <summary>What is wrong with it, or was lately; null from an earlier release.</summary>
+    public IReadOnlyList<Concern>? Concerns { get; set; }
 }
 
 /// <summary>Says what this gateway sees.</summary>
-internal sealed class GatewayReporter(GatewaySettings settings, ITrafficControl control, CallMeter meter, TimeProvider time)
+internal sealed class GatewayReporter(
+    GatewaySettings settings, ITrafficControl control, CallMeter meter, Checkup checkup, TimeProvider time)
 {
+    private const int MostConcerns = 16;
+
     /// <summary>The current report, from one snapshot.</summary>
     public GatewayReport Report()
     {
@@ -178,6 +184,8 @@ internal sealed class GatewayReporter(GatewaySettings settings, ITrafficControl 
             Dashboard = settings.Dashboard is null ? null : settings.Gateway.DashboardUrl,
             At = now,
             Policy = PolicyDocument.From(snapshot.Policy),
+            // A report is sent as a request's body, which has a limit.
+            Concerns = [.. checkup.Read().OrderByDescending(concern => concern.IsCurrent).Take(MostConcerns)],
             Sites =
             [
                 .. snapshot.Sites.Select(s => new SiteReport(

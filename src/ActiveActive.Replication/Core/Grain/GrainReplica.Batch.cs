@@ -257,7 +257,8 @@ public sealed partial class GrainReplica<T>
         foreach (var change in refused)
         {
             change.Complete(ChangeOutcome.NotApplied, new OverloadedException(
-                "the outbox of this partition is full: the hub has not accepted writes for too long.", TimeSpan.FromSeconds(5)));
+                "the outbox of this partition is full (Replication:MaxDirtyGrains): the hub has not accepted writes for too long.",
+                TimeSpan.FromSeconds(5)));
         }
     }
 

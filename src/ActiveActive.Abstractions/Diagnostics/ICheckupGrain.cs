@@ -1,0 +1,42 @@
+using Orleans;
+using Orleans.Concurrency;
+
+namespace ActiveActive;
+
+/// <summary>Asks every silo of a site what concerns it, for <c>client doctor</c>. Any key.</summary>
+[Alias("aa.ICheckupGrain")]
+internal interface ICheckupGrain : IGrainWithIntegerKey
+{
+    /// <summary>The grain type. A silo whose manifest lacks it runs an earlier release.</summary>
+    const string Type = "aa.checkup";
+
+    /// <summary>Answers within a few seconds, however many silos do not.</summary>
+    [ReadOnly, Alias("Get")]
+    Task<ProcessCheckup[]> GetAsync();
+}
+
+/// <summary>What is known of one silo or gateway.</summary>
+/// <param name="Name">Its name; empty for what concerns the whole site.</param>
+/// <param name="At">Its clock when it answered; null if it did not.</param>
+/// <param name="Concerns">What is wrong with it, or was lately.</param>
+[GenerateSerializer, Immutable, Alias("aa.ProcessCheckup")]
+internal sealed record ProcessCheckup(
+    [property: Id(0)] string Name, [property: Id(1)] DateTimeOffset? At, [property: Id(2)] Concern[] Concerns);
+
+/// <summary>Something that is wrong with a process, or was lately.</summary>
+/// <remarks>It travels in words, so that an older gateway can show what a newer silo has learned to notice.</remarks>
+/// <param name="Kind">Its stable name, as in <c>docs/doctor.md</c>.</param>
+/// <param name="Subject">What tells two of a kind apart, e.g. the other site; may be empty.</param>
+/// <param name="What">Completes a sentence whose subject is the process.</param>
+/// <param name="Remedy">What to do.</param>
+/// <param name="IsCurrent">False if it is over, or needs no action.</param>
+/// <param name="Age">How long it has lasted; if it is not current, how long ago it last happened.</param>
+[GenerateSerializer, Immutable, Alias("aa.Concern")]
+internal sealed record Concern(
+    [property: Id(0)] string Kind, [property: Id(1)] string Subject, [property: Id(2)] string What, [property: Id(3)] string Remedy,
+    [property: Id(4)] bool IsCurrent, [property: Id(5)] TimeSpan Age)
+{
+    /// <summary>Stands for the concerns of what cannot tell any.</summary>
+    public static Concern OfEarlierRelease { get; } = new(
+        "EarlierRelease", "", "runs an earlier release, which does not report on itself", "finish the update", IsCurrent: false, default);
+}

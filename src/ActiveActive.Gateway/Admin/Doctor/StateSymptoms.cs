@@ -1,0 +1,99 @@
+using ActiveActive.Traffic;
+using static ActiveActive.Operations.Watches;
+
+namespace ActiveActive.Gateway.Admin.Doctor;
+
+/// <summary>What the sites' reports on strong and replicated state show. Pure.</summary>
+internal static class StateSymptoms
+{
+    /// <summary>Writes that have waited less are just in flight.</summary>
+    private const long PatientMilliseconds = 10_000;
+
+    public static IEnumerable<Symptom> Of(Examination found) => [.. Owned(found), .. Replicated(found)];
+
+    private static IEnumerable<Symptom> Owned(Examination found)
+    {
+        if (found.Ownership is not { Groups.Count: > 0 } ownership) yield break;
+        var unowned = ownership.Groups.Count(g => !g.IsLive);
+        if (unowned > 0)
+            yield return new(
+                Sign.GroupsUnowned, "",
+                $"{unowned} of {ownership.Groups.Count} groups of strong state have no live owner, and take no calls",
+                found.Traffic?.Policy.Failover is { Mode: FailoverMode.Manual or FailoverMode.Assisted }
+                    ? "if their site is lost, have another one take them over: client failover to"
+                    : "another silo takes them over within seconds; if not, see: client ownership show");
+        if (ownership.Groups.Select(g => g.FullState).OfType<string>().ToArray() is [var full, .. var others])
+            yield return new(
+                Sign.StateFull, "",
+                $"the strong state {full} remembers too many results, and refuses operations with an id"
+                + (others.Length > 0 ? $"; so do states of {Count(others.Length, "other group")}" : ""),
+                "shorten Strong:ResultRetention, raise Strong:MaxResultsPerState, or spread the load over more grains");
+        string[] sites = [.. ownership.Groups.SelectMany(g => g.InSync).Concat(found.Views().Select(v => v.Site)).Distinct()];
+        foreach (var site in sites)
+            if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)
+                yield return new(
+                    Sign.GroupsAlone, site,
+                    $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
+                    "bring back that store, or the site link; it is refilled automatically");
+    }
+
+    private static IEnumerable<Symptom> Replicated(Examination found)
+    {
+        foreach (var (id, report, unknown) in found.Replication?.Sites ?? [])
+        {
+            var site = id.Value;
+            if (report is null)
+            {
+                // A site without replication has nothing to report.
+                if (unknown?.Contains("runs without replicated state", StringComparison.Ordinal) != true)
+                    yield return new(Sign.NotReported, site, $"site {site} does not report its replication status: {unknown}",
+                        "check its silos");
+                continue;
+            }
+
+            if (report.Outbox.OldestMilliseconds > PatientMilliseconds)
+                yield return new(
+                    Sign.WritesWait, site, $"site {site} cannot send its writes: {found.LossWith(site)}",
+                    "check its hub, and its silos' logs for the hub's error")
+                { Since = report.At.AddMilliseconds(-report.Outbox.OldestMilliseconds) };
+            if (report.LostIfDied.UnconfirmedMilliseconds > PatientMilliseconds)
+                yield return new(
+                    Sign.WritesUnconfirmed, site, $"no other site confirms the writes that site {site} has sent: {found.LossWith(site)}",
+                    "check that the other site reads this site's hub (its silos' logs have the error), and the site link")
+                { Since = report.At.AddMilliseconds(-report.LostIfDied.UnconfirmedMilliseconds) };
+            if (report.Parked.Events > 0)
+                yield return new(
+                    Sign.EventsParked, site, $"site {site} could not apply {Count(report.Parked.Events, "event")}, so the sites differ",
+                    "see why with: client replication parked, then retry: client replication replay");
+            if (report.SilentGrains.Count > 0)
+                yield return new(
+                    Sign.GrainsSilent, site,
+                    $"grains of site {site} are active and do not answer, such as {report.SilentGrains[0]}; what the other site writes is "
+                    + "stored without them",
+                    "check what their code waits for: a blocked thread, a lock, a hung service");
+            foreach (var received in report.Received.Where(r => r.StatePending > 0))
+                yield return new(
+                    Sign.StateMissing, site,
+                    $"site {site} is still fetching missing state from site {received.Origin}: {Count(received.StatePending, "partition")}",
+                    "wait; if the number does not fall, check the site link");
+            if (Durability(site, report.Store) is { } store) yield return store;
+        }
+    }
+
+    /// <summary>What an operator has declared is a choice, and cannot be checked: it is only recalled.</summary>
+    private static Symptom? Durability(string site, ReplicationStoreFigures store) => store.Durability switch
+    {
+        "unknown" => new(
+            Sign.DurabilityUnknown, site, $"whether the store of site {site} keeps acknowledged writes is unknown: it hides its settings",
+            "allow CONFIG GET, or declare what its provider promises: Store:Durability"),
+        var name when name.StartsWith("declared-", StringComparison.Ordinal) => new(
+            Sign.DurabilityDeclared, site,
+            $"the store of site {site} is declared to {(store.IsPowerSafe ? "keep" : "lose")} its last writes in a power failure",
+            "nothing, if that is still what its provider says: Store:Durability")
+        { IsNote = true },
+        _ when !store.IsPowerSafe => new(
+            Sign.NotPowerSafe, site, $"the store of site {site} acknowledges before it flushes: a power failure loses writes",
+            "set appendfsync always (Redis), or have Garnet wait for commits"),
+        _ => null,
+    };
+}

@@ -1,0 +1,116 @@
+using ActiveActive.Arbitration;
+using ActiveActive.EventHubs;
+using ActiveActive.Replication;
+
+namespace ActiveActive.Tests.Doctor;
+
+/// <summary>Faults of two running sites, as a gateway's <c>/admin/doctor</c> tells them.</summary>
+public sealed class DoctorFaultTests
+{
+    /// <summary>Their instruments belong to the process, which here is shared with other tests.</summary>
+    private static readonly string[] OfOtherTests =
+        ["OperatorsRefused", "ConflictsLost", "StateDamaged", "ArbiterNotCompacted", "ActivationsFail", "CallsPileUp"];
+
+    [Fact]
+    public async Task Sites_ThatWork_HaveNoFinding()
+    {
+        await using var world = await Examined.StartAsync();
+        await world.Sites.A.Grains.GetGrain<ILimitedReplicated>("x").Write(1);
+        await world.Sites.B.Grains.GetGrain<ILimitedStrong>("x").Write(1);
+        await world.Sites.SettledAsync(TestContext.Current.CancellationToken);
+
+        await Until.HoldsAsync("all to be well", async () =>
+            (await world.AskAsync()).Findings.FirstOrDefault(finding => !finding.Kinds.All(OfOtherTests.Contains))?.What);
+    }
+
+    /// <summary>F15: the site link works, so the other site answers every question about its progress, with no progress.</summary>
+    [Fact]
+    public async Task Site_ThatReadsNothing_IsTheCauseOfUnconfirmedWrites_WithItsError()
+    {
+        await using var world = await Examined.StartAsync("Replication:ComparePeriod=01:00:00");
+        var hubs = world.Sites.A.Memory.World.Hubs;
+
+        hubs.Cut();
+        await world.Sites.A.Grains.GetGrain<ILimitedReplicated>("x").Write(1);
+
+        var finding = await world.FindingAsync("HubNotRead", "WritesUnconfirmed");
+        Assert.Matches(@"^b-1 cannot read the hub of site a: partition \d+: \S", finding.What);
+        Assert.Contains("no other site confirms the writes that site a has sent: 1 write would be lost if a died now", finding.Follows);
+        hubs.Heal();
+        await world.GoneAsync("HubNotRead", "WritesUnconfirmed");
+    }
+
+    /// <summary>F15.</summary>
+    [Fact]
+    public async Task Hub_ThatIsDown_IsTheCauseOfAFullOutbox()
+    {
+        await using var world = await Examined.StartAsync("Replication:MaxDirtyGrains=1");
+
+        world.Sites.A.Memory.Hub.Stop();
+        await world.Sites.A.Grains.GetGrain<ILimitedReplicated>("x").Write(1);
+
+        var finding = await world.FindingAsync("HubNotWritten", "WritesWait", "OutboxFull");
+        Assert.StartsWith("a-1 cannot write to its site's hub: ", finding.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Hub_ThatThrottles_IsNamedAsSuch()
+    {
+        await using var world = await Examined.StartAsync();
+        var hub = world.Sites.A.Services.GetRequiredKeyedService<HubHealth>(ReplicationStreams.WriterName);
+
+        await Until.HoldsAsync("the doctor to name throttling", async () =>
+        {
+            hub.Throttled("server busy");
+            return (await world.AskAsync()).Findings.Any(finding => finding.Kinds[0] == "HubThrottled"
+                && finding.Remedy.Contains("throughput units", StringComparison.Ordinal)) ? null : "it does not";
+        });
+    }
+
+    /// <summary>F6.</summary>
+    [Fact]
+    public async Task Sites_ThatAreCutApart_HaveUnconfirmedWritesAndMissAcknowledgements()
+    {
+        await using var world = await Examined.StartAsync("Replication:RemoteAckTimeout=00:00:01");
+
+        world.Sites.Cut();
+        await Assert.ThrowsAsync<RemoteAcknowledgementException>(world.Sites.A.Grains.GetGrain<ILimitedReplicated>("x").WriteToBoth);
+
+        await world.FindingAsync("RemoteAckMissed");
+        await world.FindingAsync("WritesUnconfirmed");
+    }
+
+    /// <summary>F12.</summary>
+    [Fact]
+    public async Task Store_ThatLostItsData_IsNamed()
+    {
+        await using var world = await Examined.StartAsync();
+        await world.AskAsync();
+
+        world.Sites.B.LoseStore();
+
+        Assert.Equal("b-1 found that the site's store may have lost data", (await world.FindingAsync("StoreLostData")).What);
+    }
+
+    /// <summary>F8 to F10.</summary>
+    [Fact]
+    public async Task Arbiter_ThatDoesNotAnswer_IsTheCauseOfWhatTheSilosSee()
+    {
+        await using var world = await Examined.StartAsync("Strong:LeaseDuration=00:00:05", "Strong:PeerSilence=00:00:01");
+
+        world.Sites.A.Memory.World.Arbiter.OnCall = _ => ArbiterFault.LoseRequest;
+
+        await world.FindingAsync("ArbiterAway", "ArbiterUnanswered", "GroupsLost");
+    }
+
+    /// <summary>F22.</summary>
+    [Fact]
+    public async Task Clock_ThatIsAhead_IsNamed()
+    {
+        await using var world = await Examined.StartAsync();
+
+        world.Sites.B.Clock.Advance(TimeSpan.FromMinutes(10));
+
+        Assert.Matches(@"^b-1 has a clock that is \d{3} seconds ahead of", (await world.FindingAsync("ClockSkew")).What);
+    }
+}
