@@ -51,6 +51,7 @@ public static class ActiveActiveScopes
 
     private static Task Refuse(HttpContext context, string[] scopes)
     {
+        if (!context.User.IsKnown() && context.Features.Get<TokenRejection>() is { } rejection) return rejection.WriteAsync(context);
         var (isKnown, wanted) = (context.User.IsKnown(), string.Join(" or ", scopes));
         var credential = scopes.Length == 0 ? "token or key" : $"token or key with the scope {wanted}";
         context.Response.Headers.WWWAuthenticate = isKnown ? "Bearer error=\"insufficient_scope\""

@@ -1,7 +1,10 @@
 using System.Security.Claims;
 using ActiveActive.Gateway.Hosting;
+using ActiveActive.Gateway.Issuers;
 using ActiveActive.Operations;
 using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authentication.JwtBearer;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.HttpOverrides;
 
 namespace ActiveActive.Gateway.Callers;
@@ -34,13 +37,14 @@ internal static class CallerIdentity
             options.Schemes.Where(scheme => scheme.Name != Scheme).ToArray() is [var only] ? only.Name : Scheme);
         TokenIssuer.AddAuthentication(services).AddJwtBearer(Scheme, options =>
         {
-            if (callers.Issuer is { } issuer) issuer.Apply(options);
-            else (options.MapInboundClaims, options.TokenValidationParameters) = (false, callers.RuleTokens!);
-            options.Events.OnMessageReceived = received =>
+            (options.MapInboundClaims, options.SaveToken) = (false, false);
+            if (callers.RuleTokens is not null) options.TokenValidationParameters = callers.RuleTokens;
+            options.Events.OnMessageReceived = received => CheckAsync(received, callers);
+            options.Events.OnChallenge = challenge =>
             {
-                // A key is not a token, and must not wait for an issuer that is down.
-                if (KeyOf(received.Request, callers) is not null) received.NoResult();
-                return Task.CompletedTask;
+                if (challenge.HttpContext.Features.Get<TokenRejection>() is not { } rejection) return Task.CompletedTask;
+                challenge.HandleResponse();
+                return rejection.WriteAsync(challenge.HttpContext);
             };
         });
     }
@@ -63,6 +67,8 @@ internal static class CallerIdentity
                     context.User = user;
                 await next(context);
             });
+        if (app.Services.GetRequiredService<TokenIssuers>().Callers is { } checker)
+            app.Use((context, next) => AfterRejectionAsync(context, next, checker));
         if (callers.Quota.PerCaller > 0) app.Use(quotas.ByCallerAsync);
         if (callers.Issuer is not null) app.UseAuthorization();
     }
@@ -75,9 +81,42 @@ internal static class CallerIdentity
     public static string? Subject(this ClaimsPrincipal user) =>
         user.IsKnown() ? user.FindFirstValue("sub") ?? user.FindFirstValue(ClaimTypes.NameIdentifier) : null;
 
-    /// <summary>Issuers write scopes as <c>scope</c> or <c>scp</c>, as a list or separated by spaces.</summary>
-    public static bool HasScope(this ClaimsPrincipal user, string scope) => user.IsKnown() && user.HasClaim(claim =>
-        claim.Type is "scope" or "scp" or "http://schemas.microsoft.com/identity/claims/scope" && claim.Value.Split(' ').Contains(scope));
+    /// <summary>Issuers write scopes as a list, or separated by spaces.</summary>
+    public static bool HasScope(this ClaimsPrincipal user, string scope) =>
+        user.IsKnown() && user.HasClaim(claim => ScopeClaims.IsUsual(claim) && claim.Value.Split(' ').Contains(scope));
+
+    /// <summary>Decides about an issuer's tokens. Those for rules are left to the framework's handler.</summary>
+    private static async Task CheckAsync(MessageReceivedContext received, CallerSettings callers)
+    {
+        var (context, bearer) = (received.HttpContext, OperationsKeyMiddleware.BearerOf(received.Request));
+        if (bearer is null || KeyOf(context.Request, callers) is not null
+            || context.RequestServices.GetRequiredService<GatewayFiles>().Key.Matches(bearer))
+        {
+            received.NoResult();
+            return;
+        }
+
+        if (context.RequestServices.GetRequiredService<TokenIssuers>().Callers is not { } checker) return;
+        var result = await checker.CheckAsync(bearer, isForUs: true, context.RequestAborted);
+        if (result.Identity is not { } caller)
+        {
+            context.Features.Set(result.Rejection);
+            received.NoResult();
+            return;
+        }
+
+        received.Principal = new ClaimsPrincipal(callers.Scopes?.Apply(caller, TokenChecker.ClaimsOf(result.Token!)) ?? caller);
+        received.Success();
+    }
+
+    /// <summary>A token that cannot be checked may be valid: serving its sender as anonymous would silently be the wrong answer.</summary>
+    private static Task AfterRejectionAsync(HttpContext context, RequestDelegate next, TokenChecker checker)
+    {
+        if (context.Features.Get<TokenRejection>() is not { } rejection || context.User.IsKnown()) return next(context);
+        checker.Note(rejection, context);
+        return rejection.IsUndecided && context.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null
+            ? rejection.WriteAsync(context) : next(context);
+    }
 
     private static CallerKey? KeyOf(HttpRequest request, CallerSettings callers) =>
         OperationsKeyMiddleware.BearerOf(request) is { } bearer ? callers.Keys.FirstOrDefault(known => known.Key.Matches(bearer)) : null;

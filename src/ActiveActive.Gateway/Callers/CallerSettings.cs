@@ -13,9 +13,10 @@ namespace ActiveActive.Gateway.Callers;
 /// <param name="Quota">The per-caller quota.</param>
 /// <param name="RuleTokens">Checks tokens by <c>Gateway:TokenKeysFile</c>; null without that. Their issuer is not checked, so they serve
 /// the rules of the traffic policy and give no scope.</param>
+/// <param name="Scopes">Where the issuer's tokens have their scopes; null for the usual claims.</param>
 internal sealed record CallerSettings(
     IReadOnlyList<IPNetwork> Proxies, TokenIssuer? Issuer, IReadOnlyList<CallerKey> Keys, QuotaOptions Quota,
-    TokenValidationParameters? RuleTokens)
+    TokenValidationParameters? RuleTokens, ScopeClaims? Scopes)
 {
     /// <summary>Lines of <c>--help</c>.</summary>
     public static IEnumerable<OptionHelp> Help =>
@@ -41,16 +42,18 @@ internal sealed record CallerSettings(
             if (NamedKey.Open($"Callers:Keys:{name}:File", named.File, problems) is { } key)
                 keys.Add(new CallerKey(name, key, named.Scopes.Replace(',', ' ')));
         options.Quota.Validate(problems);
-        var issuer = TokenIssuer.Read("Callers", options.Issuer, options.Audience, options.AuthorityFile, problems);
+        var issuer = TokenIssuer.Read("Callers", options, options.Audience, problems);
         problems.Require(
             issuer is null || gateway.TokenKeysFile.Length == 0, "Gateway:TokenKeysFile", gateway.TokenKeysFile,
             "Callers:Issuer takes its place: remove it.");
         var ruleTokens = ReadKeys(gateway.TokenKeysFile, problems) is not { } signing ? null : new TokenValidationParameters
         {
             IssuerSigningKeys = signing, ValidateIssuer = false, AuthenticationType = CallerIdentity.ForRulesOnly,
-            ValidateAudience = gateway.TokenAudience.Length > 0, ValidAudience = gateway.TokenAudience,
+            ValidateAudience = gateway.TokenAudience.Length > 0, ValidAudience = gateway.TokenAudience, ClockSkew = options.ClockSkew,
         };
-        return new CallerSettings(proxies, issuer, keys, options.Quota, ruleTokens);
+        var scopes = options is { ScopeClaim: ScopeClaims.Usual, ScopePrefix: "" }
+            ? null : new ScopeClaims(options.ScopeClaim, options.ScopePrefix);
+        return new CallerSettings(proxies, issuer, keys, options.Quota, ruleTokens, scopes);
     }
 
     private static IList<SecurityKey>? ReadKeys(string path, ConfigurationProblems problems)
@@ -74,16 +77,16 @@ internal sealed record CallerSettings(
         }
     }
 
-    private sealed class CallerOptions
+    private sealed class CallerOptions : IssuerOptions
     {
-        [Description("address of the OpenID Connect issuer of callers' tokens")]
-        public string Issuer { get; set; } = "";
-
-        [Description("required audience of callers' tokens")]
+        [Description("required audience of callers' tokens, or several separated by commas")]
         public string Audience { get; set; } = "";
 
-        [Description("PEM file of the CA of the issuer's certificate; default: the machine's trust store")]
-        public string AuthorityFile { get; set; } = "";
+        [Description("claims with a caller's scopes, separated by commas: names, or paths such as realm_access.roles")]
+        public string ScopeClaim { get; set; } = ScopeClaims.Usual;
+
+        [Description("what the issuer puts before each scope, e.g. shop/; scopes without it do not count")]
+        public string ScopePrefix { get; set; } = "";
 
         public Dictionary<string, KeyOptions> Keys { get; set; } = [];
 

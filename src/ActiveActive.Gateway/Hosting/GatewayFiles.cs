@@ -14,6 +14,9 @@ internal sealed record GatewayFiles(
     /// <summary>What the console's charts show.</summary>
     public string HistoryFile => Path.Combine(Path.GetDirectoryName(AuditFile)!, "history.jsonl");
 
+    /// <summary>The keys of the issuer of <c>callers</c> or <c>operators</c>.</summary>
+    public string IssuerFile(string use) => Path.Combine(Path.GetDirectoryName(AuditFile)!, $"issuer-{use}.json");
+
     /// <summary>Reads the keys, creates the admin key if it is missing, and creates the data folder.</summary>
     /// <exception cref="ConfigurationException">A file cannot be used.</exception>
     public static GatewayFiles Open(GatewaySettings settings)

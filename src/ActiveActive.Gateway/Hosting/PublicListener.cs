@@ -2,6 +2,7 @@ using ActiveActive.Gateway.Admin;
 using ActiveActive.Gateway.Callers;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Dns;
+using ActiveActive.Gateway.Issuers;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
@@ -31,6 +32,7 @@ internal static class PublicListener
             services => new Leaving(
                 gateway.LeaveTime, services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<Leaving>>()));
         builder.Services.AddHostedService(services => services.GetRequiredService<Leaving>());
+        builder.Services.AddSingleton<TokenIssuers>().AddHostedService(services => services.GetRequiredService<TokenIssuers>());
         builder.Services.AddCallers(settings.Callers);
         builder.Services.AddSingleton(new CallerAccess(settings.Callers.HasCredentials, settings.Public.IsLoopback));
         builder.Services.AddSingleton(TimeProvider.System).AddSingleton(settings.Sites);

@@ -40,6 +40,13 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
     {
         var who = access.Keys.FirstOrDefault(known => known.Key.Matches(bearer))?.Identity(byCookie: false)
             ?? await access.IdentifyAsync(context);
+        if (who is null && context.Features.Get<TokenRejection>() is { } rejection)
+        {
+            if (!rejection.IsUndecided) refusals.Note(context, Refusals.WrongCredential, rejection.Detail);
+            await rejection.WriteAsync(context);
+            return;
+        }
+
         await (who is null ? RefuseWrong(context, "the key in Authorization is wrong.") : Admit(context, who));
     }
 
@@ -68,6 +75,7 @@ internal sealed class OperationsKeyMiddleware(RequestDelegate next, OperatorAcce
         if (access.Needed(context) is var needed && who.Role < needed)
         {
             var detail = $"this needs the role '{Word(needed)}', and {who.Name} has '{Word(who.Role)}'.";
+            if (context.Features.Get<TokenRejection>() is { } why) detail += $" {why.Detail}";
             refusals.Note(context, Refusals.MissingRole, detail);
             return ProblemMap.Of(ErrorSlugs.Forbidden, detail).WriteAsync(context);
         }

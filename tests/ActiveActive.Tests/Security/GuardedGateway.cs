@@ -23,7 +23,7 @@ public sealed class GuardedGateway(ShopGateway shop) : IAsyncLifetime
         Gateway = await RunningGateway.StartAsync(
             shop.Sites, null, $"Callers:Issuer={Issuer.Url}", "Callers:Audience=shop", "Gateway:DashboardUrl=http://127.0.0.1:0",
             $"Callers:Keys:staff:File={File("staff")}", "Callers:Keys:staff:Scopes=shop.manage",
-            $"Operators:Issuer={Issuer.Url}", "Operators:ClientId=console",
+            $"Operators:Issuer={Issuer.Url}", "Operators:ClientId=console", "Callers:IssuerTimeout=1m", "Operators:IssuerTimeout=1m",
             $"Operators:Keys:lena:File={File("look")}", "Operators:Keys:lena:Role=look",
             $"Operators:Keys:otto:File={File("operate")}", "Operators:Keys:otto:Role=operate",
             $"Operators:Keys:leaver:File={File("leaver")}", "Operators:Keys:leaver:Role=break");

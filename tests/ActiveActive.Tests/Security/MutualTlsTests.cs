@@ -81,7 +81,8 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
     {
         await using var issuer = new TestIssuer(0);
         await issuer.StartAsync(default);
-        await using var app = await StartGatewayAsync("own", $"Callers:Issuer={issuer.Url}", "Callers:Audience=ballots");
+        await using var app = await StartGatewayAsync(
+            "own", $"Callers:Issuer={issuer.Url}", "Callers:Audience=ballots", "Callers:IssuerTimeout=1m");
         await app.Services.GetRequiredService<IMultiClusterClient>().WaitForSiteAsync(default, LastResort.Limit);
         using var http = Secrets.Http(app.Urls.Single());
         var (ann, bob) =
@@ -93,6 +94,8 @@ public sealed class MutualTlsTests(SecuredSilo site) : IClassFixture<SecuredSilo
         Assert.Equal("forbidden", (await Answer.SendAsync(http, "GET", "/scope", null, bob)).Text("type"));
         Assert.Equal("unauthorized", (await Answer.SendAsync(http, "GET", "/scope")).Text("type"));
         Assert.Equal("unauthorized", (await Answer.SendAsync(http, "GET", "/policy")).Text("type"));
+        var stray = await Answer.SendAsync(http, "GET", "/policy", null, $"Authorization: Bearer {issuer.Token("ann", "shop")}");
+        Assert.Equal((401, "The token's 'aud' is 'shop', not 'ballots'."), (stray.Status, stray.Text("detail")));
         await app.StopAsync();
     }
 

@@ -121,7 +121,7 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
             shop.Sites, null, $"Operators:Issuer=http://127.0.0.1:{FreePorts.Take()}", "Operators:ClientId=console");
 
         Assert.Equal(200, await LookAsync(gateway.Admin));
-        Assert.Equal(401, await LookAsync(gateway.Admin, Bearer(guarded.Issuer.Token("ann", "console", roles: "break"))));
+        Assert.Equal(503, await LookAsync(gateway.Admin, Bearer(guarded.Issuer.Token("ann", "console", roles: "break"))));
         Assert.Contains("?key=", (await Answer.SendAsync(gateway.Public, "GET", $"{gateway.Admin.BaseAddress}")).Text("detail"),
             StringComparison.Ordinal);
     }

@@ -79,6 +79,9 @@ public sealed class PlainTextTests : IDisposable
     [InlineData("gateway", "Gateway:AdminUrl=https://127.0.0.1:8090", "Tls:CertificateFile")]
     [InlineData("gateway", "Callers:Issuer=http://login.example", "only on loopback")]
     [InlineData("gateway", "Callers:Issuer=https://login.example", "Callers:Audience")]
+    [InlineData("gateway", "Callers:ClockSkew=1h", "a duration from")]
+    [InlineData("gateway", "Operators:KeyRefresh=10ms", "a duration from")]
+    [InlineData("gateway", "Operators:RolesFrom=profile", "Operators:RolesFrom")]
     [InlineData("gateway", "Operators:ClientId=console", "Operators:Issuer")]
     [InlineData("gateway", "Operators:Keys:ann:File=hunter2", "Operators:Keys:ann:Role")]
     public void Setting_ThatCannotBeSafe_IsRefusedWithItsRemedy(string host, string setting, string told)

@@ -40,22 +40,16 @@ internal sealed record OperatorSettings(
             "Operators:ClientSecretFile", options.ClientSecretFile, problems,
             () => new WatchedFiles<string>(() => [File.ReadAllText(options.ClientSecretFile)], texts => texts[0].Trim()));
         return new OperatorSettings(
-            options, keys, TokenIssuer.Read("Operators", options.Issuer, audience, options.AuthorityFile, problems), secret);
+            options, keys, TokenIssuer.Read("Operators", options, audience, problems), secret);
     }
 }
 
 /// <summary>Section <c>Operators</c>.</summary>
-internal sealed class OperatorOptions
+internal sealed class OperatorOptions : IssuerOptions
 {
     public Dictionary<string, OperatorKeyOptions> Keys { get; set; } = [];
 
-    [Description("address of the OpenID Connect issuer of operators' tokens")]
-    public string Issuer { get; set; } = "";
-
-    [Description("PEM file of the CA of the issuer's certificate; default: the machine's trust store")]
-    public string AuthorityFile { get; set; } = "";
-
-    [Description("required audience of operators' tokens; by default Operators:ClientId")]
+    [Description("required audience of operators' tokens, or several separated by commas; by default Operators:ClientId")]
     public string Audience { get; set; } = "";
 
     [Description("the console's client id at the issuer; enables single sign-on")]
@@ -67,10 +61,16 @@ internal sealed class OperatorOptions
     [Description("address of the console as browsers see it, if behind a proxy")]
     public string ConsoleUrl { get; set; } = "";
 
+    [Description("scopes that the console asks for, separated by spaces; openid is always among them")]
+    public string Scopes { get; set; } = "openid profile";
+
+    [Description("where a sign-in finds Operators:RoleClaim: IdToken, AccessToken or UserInfo")]
+    public RoleSource RolesFrom { get; set; }
+
     [Description("claim that names an operator in the audit log")]
     public string NameClaim { get; set; } = "sub";
 
-    [Description("claim with an operator's roles or groups")]
+    [Description("claim with an operator's roles or groups: a name, or a path such as realm_access.roles")]
     public string RoleClaim { get; set; } = "roles";
 
     [Description("claim value that grants the role look")]
@@ -81,6 +81,14 @@ internal sealed class OperatorOptions
 
     [Description("claim value that grants the role break")]
     public string Break { get; set; } = "break";
+}
+
+/// <summary>Where the issuer puts the roles of somebody who signs in.</summary>
+internal enum RoleSource
+{
+    IdToken,
+    AccessToken,
+    UserInfo,
 }
 
 /// <summary>Section <c>Operators:Keys:{name}</c>.</summary>
