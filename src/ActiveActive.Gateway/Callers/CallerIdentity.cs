@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Issuers;
+using ActiveActive.Gateway.Issuers.Core;
 using ActiveActive.Operations;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
@@ -40,12 +41,6 @@ internal static class CallerIdentity
             (options.MapInboundClaims, options.SaveToken) = (false, false);
             if (callers.RuleTokens is not null) options.TokenValidationParameters = callers.RuleTokens;
             options.Events.OnMessageReceived = received => CheckAsync(received, callers);
-            options.Events.OnChallenge = challenge =>
-            {
-                if (challenge.HttpContext.Features.Get<TokenRejection>() is not { } rejection) return Task.CompletedTask;
-                challenge.HandleResponse();
-                return rejection.WriteAsync(challenge.HttpContext);
-            };
         });
     }
 
@@ -68,7 +63,8 @@ internal static class CallerIdentity
                 await next(context);
             });
         if (app.Services.GetRequiredService<TokenIssuers>().Callers is { } checker)
-            app.Use((context, next) => AfterRejectionAsync(context, next, checker));
+            app.Use((context, next) => context.Features.Get<TokenRejection>() is { } rejection && !context.User.IsKnown()
+                ? AfterRejectionAsync(context, next, rejection, checker) : next(context));
         if (callers.Quota.PerCaller > 0) app.Use(quotas.ByCallerAsync);
         if (callers.Issuer is not null) app.UseAuthorization();
     }
@@ -109,13 +105,25 @@ internal static class CallerIdentity
         received.Success();
     }
 
-    /// <summary>A token that cannot be checked may be valid: serving its sender as anonymous would silently be the wrong answer.</summary>
-    private static Task AfterRejectionAsync(HttpContext context, RequestDelegate next, TokenChecker checker)
+    /// <summary>Notes a token's rejection, and gives its reason where the request is refused without one.</summary>
+    private static async Task AfterRejectionAsync(HttpContext context, RequestDelegate next, TokenRejection rejection, TokenChecker checker)
     {
-        if (context.Features.Get<TokenRejection>() is not { } rejection || context.User.IsKnown()) return next(context);
         checker.Note(rejection, context);
-        return rejection.IsUndecided && context.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null
-            ? rejection.WriteAsync(context) : next(context);
+        // A token that cannot be checked may be valid: serving its sender as anonymous would silently be the wrong answer.
+        if (rejection.IsUndecided && context.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null)
+        {
+            await rejection.WriteAsync(context);
+            return;
+        }
+
+        await next(context);
+        var response = context.Response;
+        // The framework's authorization answers with a bare status, through whichever scheme is the application's default.
+        if (response is not { StatusCode: StatusCodes.Status401Unauthorized, HasStarted: false, ContentType: null }) return;
+        // Another issuer's token may be meant for that scheme, which then knows better what is wrong with it.
+        var isExplained = rejection.Reason == RejectionReasons.Issuer
+            && $"{response.Headers.WWWAuthenticate}".Contains("error_description", StringComparison.Ordinal);
+        if (!isExplained) await rejection.WriteAsync(context);
     }
 
     private static CallerKey? KeyOf(HttpRequest request, CallerSettings callers) =>
