@@ -85,18 +85,23 @@ internal sealed class CodeFlow(OperatorSettings operators, TokenChecker checker,
             _ => id,
         };
         if (id.ValueKind == JsonValueKind.Undefined || _claims.Identify(id, roles) is not { } who)
+        {
             await FailAsync(received, "the issuer's token endpoint sent no ID token with a subject.");
-        else if (who.Role == OperatorRole.None) await RefuseAsync(received);
-        else begin(received, who);
+            return;
+        }
+
+        begin(received, who);
+        if (who.Role == OperatorRole.None) await RefuseAsync(received);
     }
 
-    /// <summary>Without a session, so that a role granted a minute later counts at once.</summary>
-    private Task RefuseAsync(TicketReceivedContext received)
+    /// <summary>Answers here: the console would send somebody without a role to the issuer again.</summary>
+    private async Task RefuseAsync(TicketReceivedContext received)
     {
         received.HandleResponse();
+        await received.HttpContext.SignInAsync(received.Options.SignInScheme, received.Principal!, received.Properties);
         var detail = $"{_claims.NoRole} It was looked for in {_own.RolesFrom} (Operators:RolesFrom), and may need Operators:Scopes.";
         checker.Note(new TokenRejection(RejectionReasons.NoRole, detail), received.HttpContext);
-        return ProblemMap.Of(ErrorSlugs.Forbidden, detail).WriteAsync(received.HttpContext);
+        await ProblemMap.Of(ErrorSlugs.Forbidden, detail).WriteAsync(received.HttpContext);
     }
 
     private Task FailAsync(HandleRequestContext<RemoteAuthenticationOptions> failed, string reason)

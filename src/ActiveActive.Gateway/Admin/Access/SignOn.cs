@@ -135,10 +135,12 @@ internal sealed partial class SignOn(
             return null;
         // Only a forged session ends later, and renewing it would let a retired key outlive its rotation.
         if (end > time.GetUtcNow() + SessionLife + TokenIssuer.LargestClockSkew) return null;
+        var role = Enum.Parse<OperatorRole>(user.FindFirstValue(RoleClaim)!);
+        // Opening the console asks the issuer again, so that a role granted since counts at once.
+        if (role == OperatorRole.None && context.Request.Path == "/") return null;
         // The end stays. The console asks every second, so it has the new seal before the old key is dropped.
         if (session.GetString(SealedWith) != _seal.KeyId) await context.SignInAsync(Session, user, Until(end));
-        return new OperatorIdentity(
-            user.FindFirstValue(NameClaim)!, Enum.Parse<OperatorRole>(user.FindFirstValue(RoleClaim)!), ByCookie: true);
+        return new OperatorIdentity(user.FindFirstValue(NameClaim)!, role, ByCookie: true);
     }
 
     private AuthenticationProperties Until(DateTimeOffset end) => new() { ExpiresUtc = end, Items = { [SealedWith] = _seal.KeyId } };

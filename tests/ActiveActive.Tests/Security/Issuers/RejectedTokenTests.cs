@@ -93,12 +93,13 @@ public sealed class RejectedTokenTests(ShopGateway shop) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task SignIn_WithoutARole_SaysWhereItLookedAndLeavesNoSession()
+    public async Task SignIn_WithoutARole_SaysWhereItLookedAndWorksOnceOneIsGranted()
     {
         using var browser = Browser(_gateway.Admin.BaseAddress);
         _issuer.IdToken = _ => """{"aud":"console","sub":"otto"}""";
 
         Assert.Matches("^403 .*Operators:RoleClaim.*Operators:RolesFrom", await browser.SignInAsync());
+        Assert.Matches("^403 .*user:otto", await browser.WhoAsync());
         Assert.Matches("^403 .*Operators:RoleClaim", (await _gateway.SessionAsync(_issuer.Token(_issuer.IdToken([])))).Who());
 
         _issuer.IdToken = _ => Otto;
