@@ -46,6 +46,11 @@ internal static partial class BrokerCommand
     };
     private static readonly Option<string[]> Sasl = new("--sasl")
     { Description = "user:passwordfile. Every connection must then log in. Repeatable." };
+    private static readonly Option<int?> ThroughputUnits = new("--throughput-units")
+    {
+        Description = "Throttle writers as Event Hubs does: each unit allows 1 MB or 1,000 events a second, for all topics together. Above "
+            + "that, AMQP clients get ServiceBusy, and Kafka clients late answers. Default: no limit.",
+    };
 
     /// <summary>The parser would accept a policy's number in place of its name.</summary>
     static BrokerCommand() =>
@@ -58,6 +63,7 @@ internal static partial class BrokerCommand
             + "consumer groups, no transactions.")
         {
             Port, Listener, AmqpPort, ConsumerGroups, Data, Topics, RetentionMilliseconds, RetentionBytes, SegmentBytes, Fsync, Sasl,
+            ThroughputUnits,
         };
         command.SetAction((parsed, _) => ServeAsync(parsed, output, errors));
         var result = command.Parse(args);
@@ -122,6 +128,12 @@ internal static partial class BrokerCommand
             Defaults = new TopicSettings(
                 parsed.GetValue(RetentionMilliseconds), parsed.GetValue(RetentionBytes), parsed.GetValue(SegmentBytes)),
             Fsync = parsed.GetValue(Fsync),
+            Throughput = parsed.GetValue(ThroughputUnits) switch
+            {
+                null => null,
+                > 0 and { } units => new ThroughputLimit(units, TimeProvider.System),
+                var wrong => throw new FormatException($"--throughput-units {wrong}: 1 or more is expected; leave it out for no limit"),
+            },
             Users = (parsed.GetValue(Sasl) ?? []).Select(text => text.Split(':', 2)).GroupBy(user => user[0])
             .ToDictionary(user => user.Key, user => ReadPassword(user.Last())),
         };

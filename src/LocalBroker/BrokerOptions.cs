@@ -1,5 +1,6 @@
 using System.Net;
 using ActiveActive.LocalBroker.Log;
+using ActiveActive.LocalBroker.Server;
 
 namespace ActiveActive.LocalBroker;
 
@@ -34,6 +35,9 @@ internal sealed record BrokerOptions
 
     /// <summary>Passwords by user name. When there is one, every connection must log in (SASL PLAIN).</summary>
     public IReadOnlyDictionary<string, string> Users { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>How much may be written; null for no limit.</summary>
+    public ThroughputLimit? Throughput { get; init; }
 
     public int MaxConnections { get; init; } = 1024;
 

@@ -85,7 +85,7 @@ internal sealed class AmqpEndpoint(TopicStore store, BrokerOptions options, Time
             context.Complete(new Error(ErrorCode.NotFound) { Description = $"The messaging entity '{address}' could not be found." });
         else if (isFromClient)
             context.Complete(
-                new EventWriter(message => partition ?? PartitionFor(topic, AmqpMessages.KeyOf(message)), options.MaxBatchBytes, time),
+                new EventWriter(message => partition ?? PartitionFor(topic, AmqpMessages.KeyOf(message)), options, time),
                 Credit);
         else
             Read(context, partition!, group);

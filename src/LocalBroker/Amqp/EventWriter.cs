@@ -8,7 +8,7 @@ using ErrorCode = ActiveActive.LocalBroker.Protocol.ErrorCode;
 namespace ActiveActive.LocalBroker.Amqp;
 
 /// <summary>Appends a link's messages in order, and acknowledges each when the log allows.</summary>
-internal sealed class EventWriter(Func<Message, PartitionLog> partitionOf, int maxBytes, TimeProvider time) : LinkEndpoint
+internal sealed class EventWriter(Func<Message, PartitionLog> partitionOf, BrokerOptions options, TimeProvider time) : LinkEndpoint
 {
     public override void OnMessage(MessageContext messageContext)
     {
@@ -23,10 +23,12 @@ internal sealed class EventWriter(Func<Message, PartitionLog> partitionOf, int m
             return;
         }
 
-        if (bytes.Length > maxBytes)
+        if (bytes.Length > options.MaxBatchBytes)
         {
-            messageContext.Complete(
-                new Error(global::Amqp.ErrorCode.MessageSizeExceeded) { Description = $"at most {maxBytes} bytes are accepted." });
+            messageContext.Complete(new Error(global::Amqp.ErrorCode.MessageSizeExceeded)
+            {
+                Description = $"at most {options.MaxBatchBytes} bytes are accepted.",
+            });
             return;
         }
 
@@ -39,7 +41,15 @@ internal sealed class EventWriter(Func<Message, PartitionLog> partitionOf, int m
             return;
         }
 
-        var (_, _, durable) = partition.Append(RecordBatch.TryRead(bytes)!.Value, bytes);
+        var batch = RecordBatch.TryRead(bytes)!.Value;
+        if (options.Throughput?.TryTake(batch.LastOffsetDelta + 1, bytes.Length) == false)
+        {
+            messageContext.Complete(
+                new Error("com.microsoft:server-busy") { Description = "the throughput units are used up; wait 4 seconds and try again." });
+            return;
+        }
+
+        var (_, _, durable) = partition.Append(batch, bytes);
         _ = ConfirmAsync(messageContext, durable);
     }
 

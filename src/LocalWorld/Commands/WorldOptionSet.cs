@@ -39,6 +39,9 @@ internal sealed class WorldOptionSet
     private readonly Option<string?> _gateway = new("--gateway-program") { Description = "The gateway to run (Gateway.dll), likewise." };
     private readonly Option<string?> _hub = new("--hub-program") { Description = "The hub to run (LocalBroker.dll), likewise." };
 
+    private readonly Option<int?> _hubUnits = new("--hub-throughput-units")
+    { Description = "Throttle each site's hub as Event Hubs does: a unit allows 1 MB or 1,000 events a second. Default: no limit." };
+
     private readonly Option<string?> _arbiter = new("--arbiter-program")
     { Description = "The arbiter member to run (LocalArbiter.dll), likewise." };
 
@@ -83,6 +86,10 @@ internal sealed class WorldOptionSet
         {
             if (result.GetValueOrDefault<int?>() is < 1 or > 65435) result.AddError("--port must be from 1 to 65435.");
         });
+        _hubUnits.Validators.Add(result =>
+        {
+            if (result.GetValueOrDefault<int?>() is < 1) result.AddError("--hub-throughput-units must be 1 or more.");
+        });
         foreach (var settings in (Option<string[]>[])[_siloSettings, _gatewaySettings])
             settings.Validators.Add(result =>
             {
@@ -106,7 +113,7 @@ internal sealed class WorldOptionSet
         foreach (var option in new Option[]
         {
             _silos, _profile, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId, _ownSilos, _gateway,
-            _hub, _arbiter,
+            _hub, _hubUnits, _arbiter,
         })
             command.Options.Add(option);
     }
@@ -125,6 +132,7 @@ internal sealed class WorldOptionSet
         OwnSilos = parsed.GetValue(_ownSilos),
         GatewayProgram = parsed.GetValue(_gateway),
         HubProgram = parsed.GetValue(_hub),
+        HubThroughputUnits = parsed.GetValue(_hubUnits),
         ArbiterProgram = parsed.GetValue(_arbiter),
         AlertsFolder = parsed.GetValue(_alerts),
         StartWithin = TimeSpan.FromSeconds(parsed.GetValue(_startWithin)),

@@ -58,6 +58,9 @@ internal sealed record WorldOptions
     /// <summary>The hub program; null for the one built beside this program.</summary>
     public string? HubProgram { get; init; }
 
+    /// <summary>Throughput units of each site's hub; null for no limit.</summary>
+    public int? HubThroughputUnits { get; init; }
+
     /// <summary>The arbiter program; null for the one built beside this program.</summary>
     public string? ArbiterProgram { get; init; }
 

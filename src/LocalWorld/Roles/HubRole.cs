@@ -55,6 +55,7 @@ internal sealed class HubRole : IWorldRole
                 "--topics", $"{ApplicationHub}:{ApplicationPartitions}",
                 "--sasl", $"{SitePlan.HubUser}:{site.HubKeyFile}", "--retention-bytes", Text(RetentionBytes), "--segment-bytes",
                 Text(RetentionBytes / 4),
+                .. plan.Options.HubThroughputUnits is { } units ? ["--throughput-units", Text(units)] : Array.Empty<string>(),
             ],
             DataFolder = folder,
             Endpoint = site.HubServers,

@@ -27,6 +27,7 @@ public sealed class BrokerCommandTests
     [InlineData("with ports up to 65535", "--listener", "9092=relay:99999")]
     [InlineData("[address:]port[=host:port] is expected", "--port", "70000")]
     [InlineData("'7' not recognized", "--fsync", "7")]
+    [InlineData("--throughput-units 0: 1 or more is expected", "--throughput-units", "0")]
     public async Task Option_ThatCannotWork_IsRefusedWithItsRemedy(string expected, params string[] args)
     {
         using var output = new StringWriter();
