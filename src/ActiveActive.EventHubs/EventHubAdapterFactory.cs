@@ -52,6 +52,8 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
 
     public HubHealth Health { get; }
 
+    public EventHubMetrics Metrics => _metrics;
+
     private bool Reads => _options.Direction is StreamProviderDirection.ReadOnly or StreamProviderDirection.ReadWrite;
 
     private bool Writes => _options.Direction is StreamProviderDirection.WriteOnly or StreamProviderDirection.ReadWrite;
@@ -79,7 +81,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
                 _name, _options, _transport.CreateReader(), store,
                 new CheckpointWriter(store, _options.CheckpointInterval, _time, _logger),
                 Service<IHubFailurePolicy>(), serializer, _metrics, Health, _time, _logger);
-            _watch = new LogEndWatch(_readers.Consumer, _metrics, Health, _time);
+            _watch = new LogEndWatch(_readers);
         }
 
         return new EventHubAdapter(

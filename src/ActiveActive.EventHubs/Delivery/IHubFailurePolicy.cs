@@ -14,9 +14,9 @@ public interface IHubFailurePolicy
     ValueTask<UndeliverableDecision> OnUndeliverableAsync(UndeliverableEvent undeliverable, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Events between the checkpoint and the start of the log are gone (retention), or the log ends before the checkpoint (it lost data, or
-    /// was recreated on a broker that reports no identity). Once this returns, reading resumes at the start of the log; as long as it
-    /// throws, the partition waits.
+    /// Events between the checkpoint and the start of the log are gone (retention); or the log ends before the checkpoint, or holds another
+    /// event in place of the last one read (it lost data, or was recreated on a broker that reports no identity). Once this returns,
+    /// reading resumes at the start of the log; as long as it throws, the partition waits.
     /// </summary>
     ValueTask OnGapAsync(HubGap gap, CancellationToken cancellationToken);
 
@@ -62,5 +62,5 @@ public sealed class UnreadableEventException(string message, Exception? inner = 
 /// <param name="Wanted">The offset that should have been read next.</param>
 /// <param name="LogStart">The first offset the hub has; reading resumes there.</param>
 /// <param name="LogEnd">The next offset the hub will assign. Below <paramref name="Wanted"/> if the log was truncated below the read
-/// position.</param>
+/// position, unless it has grown back since.</param>
 public readonly record struct HubGap(HubPartition Partition, long Wanted, long LogStart, long LogEnd);

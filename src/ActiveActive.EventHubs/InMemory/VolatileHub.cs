@@ -46,6 +46,9 @@ internal sealed class VolatileHub
         Clear();
     });
 
+    /// <summary>Drops a partition's events from an offset on, as a power loss does to a broker that had not flushed them.</summary>
+    public void LoseTail(int partition, long from) => Change(() => _partitions[partition].Truncate(from));
+
     /// <summary>Creates a provider's transport to it.</summary>
     /// <param name="way">The network between them; null for a provider in the hub's own site.</param>
     /// <param name="options">The provider's settings.</param>
@@ -153,6 +156,13 @@ internal sealed class VolatileLog(long most)
     {
         var first = (int)(offset - Start);
         return first >= _events.Count ? [] : _events.GetRange(first, Math.Min(MaxBatch, _events.Count - first));
+    }
+
+    public void Truncate(long from)
+    {
+        var kept = (int)Math.Clamp(from - Start, 0, _events.Count);
+        _bytes -= _events.Skip(kept).Sum(lost => (long)lost.Event.Payload.Length);
+        _events.RemoveRange(kept, _events.Count - kept);
     }
 
     /// <summary>Drops the oldest in bulk: removing one from the front shifts all others.</summary>

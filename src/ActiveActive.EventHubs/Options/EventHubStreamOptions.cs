@@ -165,6 +165,9 @@ public sealed class EventHubStreamOptions
     /// </summary>
     public Action<ClientConfig>? ConfigureClient { get; set; }
 
+    /// <summary>How often the partitions that are read are asked for their ends.</summary>
+    internal TimeSpan LogEndPeriod { get; set; } = TimeSpan.FromSeconds(5);
+
     /// <summary>The in-process hub; null for a remote one.</summary>
     internal VolatileHub? Memory { get; set; }
 

@@ -20,12 +20,20 @@ internal sealed partial class HubProducer(
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
 
+    /// <summary>Limits how often denied access creates a new producer.</summary>
+    private static readonly TimeSpan DeniedPause = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private readonly KafkaDiagnostics _diagnostics = new(time);
     private readonly ConcurrentDictionary<Sending, IProducer<byte[], byte[]>> _underWay = new();
     private IProducer<byte[], byte[]>? _producer;
+    private KafkaIdentityWatch? _watch;
+    private volatile bool _isOutdated;
     private bool _isOneByOne;
     private bool _disposed;
+
+    /// <summary>Whether the hub was recreated since this producer first wrote to it.</summary>
+    public bool IsOutdated => _isOutdated;
 
     /// <inheritdoc/>
     public Task SendAsync(int partition, IReadOnlyList<HubMessage> messages)
@@ -76,7 +84,13 @@ internal sealed partial class HubProducer(
             return;
         }
 
-        if (failure.IsFatal)
+        if (failure.Code == ErrorCode.PolicyViolation)
+            health.Throttled("it reports a policy violation, as Event Hubs does when it would have to delay an answer for too long");
+        // After one denial the client refuses the topic by itself for minutes, even if access is granted meanwhile.
+        var isDenied = failure.Code == ErrorCode.TopicAuthorizationFailed;
+        if (isDenied)
+            await Task.Delay(DeniedPause, time, CancellationToken.None);
+        if (failure.IsFatal || isDenied)
             Replace(producer, failure);
         if (failure.Code == ErrorCode.MsgSizeTooLarge && !isOneByOne
             && messages.All(message => message.Value.Length < options.MaxEventBytes))
@@ -101,7 +115,18 @@ internal sealed partial class HubProducer(
         IProducer<byte[], byte[]>? producer;
         lock (_gate)
             (_disposed, producer, _producer) = (true, _producer, null);
+        _watch?.Dispose();
         if (producer is not null) End(producer);
+    }
+
+    /// <summary>What is in flight may be addressed to the old topic's leaders, and would wait for them until it times out.</summary>
+    private void OnRecreated()
+    {
+        IProducer<byte[], byte[]>? producer;
+        lock (_gate)
+            (_isOutdated, producer, _producer) = (true, _producer, null);
+        Recreated(logger, connection.Hub);
+        if (producer is not null) _ = BlockingCall.RunAsync(() => End(producer));
     }
 
     private ActiveActiveException Typed(Error failure, CallOutcome outcome, int events) => failure.Code switch
@@ -126,6 +151,7 @@ internal sealed partial class HubProducer(
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
+            _watch ??= new KafkaIdentityWatch(connection, options, time, OnRecreated);
             return (_producer ??= Build(), _isOneByOne);
         }
     }
@@ -266,6 +292,9 @@ internal sealed partial class HubProducer(
         "{Hub}: the hub rejects batches below {MaxEventBytes} bytes; sending events one by one from now on, which is slower. Raise its "
         + "max.message.bytes")]
     private static partial void TakesLess(ILogger logger, string hub, int maxEventBytes);
+
+    [LoggerMessage(LogLevel.Warning, "{Hub}: the hub was recreated; replacing the producer")]
+    private static partial void Recreated(ILogger logger, string hub);
 
     [LoggerMessage(LogLevel.Error,
         "{Hub}: replacing the producer after a fatal error; the outcome of sends in flight is unknown: {Reason}")]

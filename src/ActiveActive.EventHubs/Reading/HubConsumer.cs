@@ -3,7 +3,6 @@ using ActiveActive.EventHubs.Events;
 using ActiveActive.EventHubs.Options;
 using ActiveActive.EventHubs.Transport;
 using Confluent.Kafka;
-using Confluent.Kafka.Admin;
 using Microsoft.Extensions.Logging;
 using ErrorCode = Confluent.Kafka.ErrorCode;
 
@@ -12,7 +11,7 @@ namespace ActiveActive.EventHubs.Reading;
 /// <summary>
 /// Reads all partitions of one hub that this silo owns, with one librdkafka consumer and one thread. Partitions are assigned by the pulling
 /// agents, never by a consumer group. After all connections were lost, the hub may have been recreated: every partition is failed, and its
-/// receiver restarts with the identity it then finds. Thread-safe.
+/// receiver restarts with the identity it then finds. A recreated hub needs a new consumer (<see cref="IsOutdated"/>). Thread-safe.
 /// </summary>
 internal sealed partial class HubConsumer : IHubReader
 {
@@ -21,18 +20,22 @@ internal sealed partial class HubConsumer : IHubReader
     /// <summary>Maximum events buffered before their readers are notified.</summary>
     private const int MostTogether = 256;
 
+    private const string Recreated = "the hub was recreated";
+
     private readonly HubConnection _connection;
     private readonly EventHubStreamOptions _options;
     private readonly ILogger _logger;
     private readonly KafkaDiagnostics _diagnostics;
     private readonly ConcurrentDictionary<int, PartitionBuffer> _buffers = new();
     private readonly IConsumer<byte[], byte[]> _consumer;
-    private readonly IAdminClient _admin;
+    private readonly KafkaIdentityWatch _watch;
     private readonly Lock _identityGate = new();
     private readonly Lock _assignGate = new();
     private readonly HashSet<int> _assigned = [];
     private readonly Thread _thread;
     private Task<HubIdentity>? _identity;
+    private int _stops;
+    private volatile bool _isOutdated;
     private volatile bool _stopping;
 
     public HubConsumer(HubConnection connection, EventHubStreamOptions options, TimeProvider time, ILogger logger)
@@ -60,10 +63,17 @@ internal sealed partial class HubConsumer : IHubReader
             .SetLogHandler((_, entry) => ClientLogged(_logger, connection.Hub, entry.Facility, entry.Message))
             .SetErrorHandler((_, error) => OnClientError(error))
             .Build();
-        _admin = new DependentAdminClientBuilder(_consumer.Handle).Build();
+        _watch = new KafkaIdentityWatch(connection, options, time, () =>
+        {
+            _isOutdated = true;
+            Fail(null, Recreated);
+        });
         _thread = new Thread(Run) { IsBackground = true, Name = $"hub {connection.Hub}" };
         _thread.Start();
     }
+
+    /// <summary>Whether the hub was recreated since this consumer met it. It then reads no more.</summary>
+    public bool IsOutdated => _isOutdated;
 
     /// <summary>The hub's incarnation. Queried once for all partitions, and again after a lost connection.</summary>
     /// <exception cref="KafkaException">The hub does not answer, or does not exist.</exception>
@@ -71,15 +81,16 @@ internal sealed partial class HubConsumer : IHubReader
     {
         Task<HubIdentity> asking;
         lock (_identityGate)
-            asking = _identity ??= Task.Run(AskIdentityAsync, CancellationToken.None);
+            asking = _identity ??= Task.Run(_watch.AskAsync, CancellationToken.None);
         try
         {
-            return await asking.WaitAsync(cancellationToken);
+            var identity = await asking.WaitAsync(cancellationToken);
+            return _isOutdated ? throw new HubUnavailableException(Recreated) : identity;
         }
-        catch (KafkaException failure)
+        catch (Exception) when (asking.IsFaulted)
         {
             ForgetIdentity(asking);
-            throw Explained(failure);
+            throw;
         }
     }
 
@@ -95,7 +106,7 @@ internal sealed partial class HubConsumer : IHubReader
             }
             catch (KafkaException failure)
             {
-                throw Explained(failure);
+                throw new KafkaException(new Error(failure.Error.Code, _diagnostics.Explain(failure.Error)));
             }
         },
         cancellationToken);
@@ -105,14 +116,18 @@ internal sealed partial class HubConsumer : IHubReader
         var buffer = new PartitionBuffer(offset, 2 * _options.MaxBatchBytes);
         if (!_buffers.TryAdd(partition.Partition, buffer))
             throw new InvalidOperationException($"{_connection}: {partition} is read already");
-        Resume(partition.Partition);
+        // The receiver may have learnt the identity before the hub was recreated, even from the consumer before this one.
+        if (_isOutdated || _watch.Latest != partition.Hub) buffer.Fail(Recreated);
+        else Resume(partition.Partition);
         return buffer;
     }
 
     public void Stop(int partition)
     {
-        if (_buffers.TryRemove(partition, out _))
-            LeaveAlone(partition);
+        if (!_buffers.TryRemove(partition, out _))
+            return;
+        LeaveAlone(partition);
+        Interlocked.Increment(ref _stops);
     }
 
     /// <summary>
@@ -132,7 +147,7 @@ internal sealed partial class HubConsumer : IHubReader
             return;
         _stopping = true;
         _thread.Join();
-        _admin.Dispose();
+        _watch.Dispose();
         _consumer.Close();
         _consumer.Dispose();
     }
@@ -145,23 +160,9 @@ internal sealed partial class HubConsumer : IHubReader
             try
             {
                 // What was fetched together is delivered together: a delivery of one event costs about as much as one of many.
-                var result = _consumer.Consume(Poll);
-                for (var taken = 1; result is not null; taken++)
-                {
-                    if (result.IsPartitionEOF)
-                    {
-                        _buffers.GetValueOrDefault(result.Partition.Value)?.Reach(result.Offset.Value);
-                    }
-                    else if (result.Message is { } message && _buffers.TryGetValue(result.Partition.Value, out var buffer))
-                    {
-                        touched.Add(buffer);
-                        var stream = EventEnvelope.StreamOf(message, result.Partition.Value, buffer.LastStream);
-                        if (buffer.Add(stream, new HubEvent(result.Offset.Value, EventEnvelope.EncodingOf(message), message.Value ?? [])))
-                            LeaveAlone(result.Partition.Value);
-                    }
-
-                    result = taken < MostTogether ? _consumer.Consume(TimeSpan.Zero) : null;
-                }
+                var taken = 0;
+                while (taken < MostTogether && Take(taken == 0 ? Poll : TimeSpan.Zero, touched))
+                    taken++;
             }
             catch (ConsumeException failure)
             {
@@ -181,6 +182,46 @@ internal sealed partial class HubConsumer : IHubReader
         }
     }
 
+    /// <summary>Passes one result on to its partition's buffer; false if there was none.</summary>
+    private bool Take(TimeSpan wait, HashSet<PartitionBuffer> touched)
+    {
+        var stops = Volatile.Read(ref _stops);
+        if (_consumer.Consume(wait) is not { } result)
+            return false;
+        var partition = result.Partition.Value;
+        if (!_buffers.TryGetValue(partition, out var buffer))
+            return true;
+        if (stops != Volatile.Read(ref _stops))
+        {
+            // It may be left from an earlier reading of the partition, and would make this one skip ahead.
+            Refetch(partition);
+        }
+        else if (result.IsPartitionEOF)
+        {
+            buffer.Reach(result.Offset.Value);
+        }
+        else if (result.Message is { } message)
+        {
+            touched.Add(buffer);
+            var stream = EventEnvelope.StreamOf(message, partition, buffer.LastStream);
+            if (buffer.Add(stream, new HubEvent(result.Offset.Value, EventEnvelope.EncodingOf(message), message.Value ?? [])))
+                LeaveAlone(partition);
+        }
+
+        return true;
+    }
+
+    private void Refetch(int partition)
+    {
+        lock (_assignGate)
+        {
+            if (_stopping || !_assigned.Remove(partition))
+                return;
+            _consumer.IncrementalUnassign([new TopicPartition(_connection.Hub, partition)]);
+            Resume(partition);
+        }
+    }
+
     /// <summary>Stops reading a partition whose buffer is full or gone. A concurrent drain wins.</summary>
     private void LeaveAlone(int partition)
     {
@@ -188,8 +229,6 @@ internal sealed partial class HubConsumer : IHubReader
             if (!_stopping && (!_buffers.TryGetValue(partition, out var buffer) || buffer.IsFull) && _assigned.Remove(partition))
                 _consumer.IncrementalUnassign([new TopicPartition(_connection.Hub, partition)]);
     }
-
-    private KafkaException Explained(KafkaException failure) => new(new Error(failure.Error.Code, _diagnostics.Explain(failure.Error)));
 
     private void OnClientError(Error error)
     {
@@ -200,12 +239,14 @@ internal sealed partial class HubConsumer : IHubReader
             Fail(null, error);
     }
 
-    private void Fail(int? partition, Error error)
+    private void Fail(int? partition, Error error) => Fail(partition, $"{error.Code}: {_diagnostics.Explain(error)}");
+
+    private void Fail(int? partition, string reason)
     {
         ForgetIdentity(null);
         foreach (var (number, buffer) in _buffers)
             if (partition is null || partition == number)
-                buffer.Fail($"{error.Code}: {_diagnostics.Explain(error)}");
+                buffer.Fail(reason);
     }
 
     private void ForgetIdentity(Task<HubIdentity>? asked)
@@ -213,43 +254,6 @@ internal sealed partial class HubConsumer : IHubReader
         lock (_identityGate)
             if (asked is null || _identity == asked)
                 _identity = null;
-    }
-
-    private async Task<HubIdentity> AskIdentityAsync()
-    {
-        try
-        {
-            var cluster = await _admin.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = _options.RequestTimeout });
-            var topics = await _admin.DescribeTopicsAsync(
-                TopicCollection.OfTopicNames([_connection.Hub]), new DescribeTopicsOptions { RequestTimeout = _options.RequestTimeout });
-            var topic = topics.TopicDescriptions[0];
-            if (_options.PartitionCount is { } expected && topic.Partitions.Count != expected)
-                throw new KafkaException(
-                    new Error(ErrorCode.InvalidPartitions,
-                        $"the hub has {topic.Partitions.Count} partitions, {nameof(_options.PartitionCount)} says {expected}"));
-            return Identity(cluster.ClusterId, topic.TopicId);
-        }
-        catch (DescribeTopicsException failed) when (failed.Results.TopicDescriptions is [{ Error.IsError: true } missing])
-        {
-            throw new KafkaException(missing.Error);
-        }
-        catch (KafkaException unsupported)
-            when (unsupported.Error.Code is ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion)
-        {
-            return Identity(null, null);
-        }
-    }
-
-    /// <summary>Without a cluster id the address is used; without a topic id a recreated hub looks the same as the old one.</summary>
-    private HubIdentity Identity(string? clusterId, Uuid? topicId)
-    {
-        var cluster = string.IsNullOrEmpty(clusterId) ? _connection.Servers : clusterId;
-        if (topicId is null)
-            return new HubIdentity($"{cluster}/{_connection.Hub}");
-        // The client formats ids in base64, with an alphabet that varies by version: keep that out of a stored identity.
-        var id = Convert.FromBase64String(topicId.ToString().Replace('-', '+').Replace('_', '/').TrimEnd('=') + "==");
-        return new HubIdentity(
-            id.All(single => single == 0) ? $"{cluster}/{_connection.Hub}" : $"{cluster}/{_connection.Hub}/{Convert.ToHexStringLower(id)}");
     }
 
     [LoggerMessage(LogLevel.Debug, "{Hub}: consumer: {Facility} {Message}")]

@@ -25,6 +25,12 @@ internal sealed partial class PartitionReceiver(
     private long _next;
     private bool _isFailing;
 
+    /// <summary>A hash of the event before <see cref="_next"/>; null until that has been read.</summary>
+    private int? _lastRead;
+
+    /// <summary>The hub now holds another event in that one's place.</summary>
+    private bool _isRewritten;
+
     /// <summary>
     /// The partition is looked up at the first read: the agent calls this only once, and the hub may be unreachable then.
     /// </summary>
@@ -54,6 +60,8 @@ internal sealed partial class PartitionReceiver(
                 readers.Consumer.Resume(partition);
             if (taken.Count == 0 && buffer.Fault is { } fault)
                 Stop(fault);
+            else if (!TryDropOverlap(taken))
+                return Nothing;
             return Contain(taken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -97,16 +105,19 @@ internal sealed partial class PartitionReceiver(
             if (_reading is { } before && before != hub)
                 await ReportMadeAnewAsync(before, hub, cancellationToken);
             var wanted = hub == _reading ? _next : await readers.Store.ReadAsync(hub, cancellationToken) + 1;
-            var start = StartDecision.For(wanted, bounds.Start, bounds.End, readers.Options.StartWithoutCheckpoint);
+            var start = hub == _reading && _isRewritten ? new StartDecision(bounds.Start, Gap: true) : StartDecision.For(
+                wanted, bounds.Start, bounds.End, _reading is null ? readers.Options.StartWithoutCheckpoint : StartPosition.Earliest);
             if (start.Gap)
                 await ReportGapAsync(new HubGap(hub, wanted!.Value, bounds.Start, bounds.End), cancellationToken);
             if (hub != _reading || start.Offset < _next)
                 _generation++;
+            if (hub != _reading || start.Gap)
+                (_lastRead, _isRewritten) = (null, false);
             _reading = hub;
             _next = start.Offset;
             _figures.Seen(bounds.End);
             _figures.Consumed(start.Offset);
-            _figures.Buffer = _buffer = readers.Consumer.Start(hub, start.Offset);
+            _figures.Buffer = _buffer = readers.Consumer.Start(hub, Math.Max(bounds.Start, start.Offset - 1));
             Started(readers.Logger, readers.Provider, hub, start.Offset, bounds.Start, bounds.End);
             return true;
         }
@@ -117,6 +128,31 @@ internal sealed partial class PartitionReceiver(
             await Task.Delay(RetryAfter, readers.Time, cancellationToken);
             return false;
         }
+    }
+
+    /// <summary>
+    /// Reading starts one event early, to see that the hub still has that event. A hub that lost its latest events gives their offsets to
+    /// new ones; once it has grown back, its bounds do not show that, and the new events would be skipped.
+    /// </summary>
+    /// <returns>False if it has another, and reading must start over.</returns>
+    private bool TryDropOverlap(List<(StreamId Stream, HubEvent Event)> taken)
+    {
+        if (taken.Count == 0 || taken[0].Event.Offset >= _next)
+            return true;
+        var found = HashOf(taken[0]);
+        taken.RemoveAt(0);
+        _isRewritten = (_lastRead ??= found) != found;
+        if (_isRewritten)
+            Stop($"offset {_next - 1} holds another event than before: the hub has lost its latest events and reused their offsets");
+        return !_isRewritten;
+    }
+
+    private static int HashOf((StreamId Stream, HubEvent Event) single)
+    {
+        var hash = new HashCode();
+        hash.Add(single.Stream);
+        hash.AddBytes(single.Event.Payload);
+        return hash.ToHashCode();
     }
 
     private async Task ReportGapAsync(HubGap gap, CancellationToken cancellationToken)
@@ -174,6 +210,7 @@ internal sealed partial class PartitionReceiver(
         }
 
         _next = taken[^1].Event.Offset + 1;
+        _lastRead = HashOf(taken[^1]);
         _figures.Fetched(_next);
         readers.Metrics.Fetched(partition, taken.Count, taken.Sum(item => (long)item.Event.Payload.Length));
         return [.. containers.Select(
@@ -190,8 +227,8 @@ internal sealed partial class PartitionReceiver(
     private static partial void Stopped(ILogger logger, string provider, int partition, long offset, string reason);
 
     [LoggerMessage(LogLevel.Error,
-        "{Provider}: {Partition} should resume at offset {Wanted}, but the log holds {LogStart} to {LogEnd}: events are "
-        + "lost; resuming at {LogStart}")]
+        "{Provider}: {Partition} should resume at offset {Wanted}, but the log ({LogStart} to {LogEnd}) no longer continues there: events "
+        + "are lost; resuming at {LogStart}")]
     private static partial void GapFound(ILogger logger, string provider, HubPartition partition, long wanted, long logStart, long logEnd);
 
     [LoggerMessage(LogLevel.Error,

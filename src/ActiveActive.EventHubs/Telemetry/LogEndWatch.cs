@@ -9,14 +9,11 @@ namespace ActiveActive.EventHubs;
 /// </summary>
 internal sealed class LogEndWatch : IAsyncDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
-
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
     private Dictionary<PartitionBuffer, long> _behind = [];
 
-    public LogEndWatch(IHubReader reader, EventHubMetrics metrics, HubHealth health, TimeProvider time) =>
-        _running = Task.Run(() => RunAsync(reader, metrics, health, time, _stopping.Token));
+    public LogEndWatch(EventHubReaders readers) => _running = Task.Run(() => RunAsync(readers, _stopping.Token));
 
     /// <summary>Idempotent: a container may call it again.</summary>
     public async ValueTask DisposeAsync()
@@ -25,13 +22,13 @@ internal sealed class LogEndWatch : IAsyncDisposable
         await _running;
     }
 
-    private async Task RunAsync(IHubReader reader, EventHubMetrics metrics, HubHealth health, TimeProvider time, CancellationToken stopping)
+    private async Task RunAsync(EventHubReaders readers, CancellationToken stopping)
     {
         while (true)
         {
-            await Task.Delay(Period, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(readers.Options.LogEndPeriod, readers.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stopping.IsCancellationRequested) return;
-            health.Watched(await LookAsync(reader, metrics, stopping));
+            readers.Health.Watched(await LookAsync(readers.Consumer, readers.Metrics, stopping));
         }
     }
 

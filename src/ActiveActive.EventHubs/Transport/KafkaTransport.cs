@@ -24,9 +24,11 @@ internal sealed class KafkaTransport(
         return await await Task.WhenAny(asking, unreachable.Task);
     }
 
-    public IHubSender CreateSender() => new HubProducer(_connection, options, metrics, health, time, logger);
+    public IHubSender CreateSender() => new RenewingSender(
+        WhenOutdated<IHubSender, HubProducer>(() => new(_connection, options, metrics, health, time, logger), made => made.IsOutdated));
 
-    public IHubReader CreateReader() => new HubConsumer(_connection, options, time, logger);
+    public IHubReader CreateReader() => new RenewingReader(
+        WhenOutdated<IHubReader, HubConsumer>(() => new(_connection, options, time, logger), made => made.IsOutdated));
 
     public override string ToString() => _connection.ToString();
 
@@ -44,6 +46,25 @@ internal sealed class KafkaTransport(
         {
             throw new FormatException(refused.Message);
         }
+    }
+
+    /// <summary>A librdkafka client cannot follow a topic into its next incarnation.</summary>
+    private static Renewal<T> WhenOutdated<T, TClient>(Func<TClient> make, Func<TClient, bool> isOutdated)
+        where T : class
+        where TClient : T
+    {
+        var latest = make();
+        return new(latest, () => isOutdated(latest), () =>
+        {
+            try
+            {
+                return latest = make();
+            }
+            catch (InvalidOperationException)
+            {
+                return null; // a certificate is being replaced: the next call tries again
+            }
+        });
     }
 
     /// <param name="unreachable">Called when no server is reachable; the query itself continues until it times out.</param>

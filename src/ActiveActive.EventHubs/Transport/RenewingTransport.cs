@@ -80,7 +80,7 @@ internal sealed partial class RenewingTransport : IHubTransport
 
 /// <summary>A hub client and a way to replace it. Not thread-safe.</summary>
 /// <param name="First">The initial client.</param>
-/// <param name="IsDue">Whether the latest client's credentials are stale.</param>
+/// <param name="IsDue">Whether the latest client is outdated.</param>
 /// <param name="Make">Creates the next client; null to keep the current one.</param>
 internal sealed record Renewal<T>(T First, Func<bool> IsDue, Func<T?> Make)
     where T : class;
@@ -216,7 +216,7 @@ internal sealed class RenewingReader(Renewal<IHubReader> renewal) : IHubReader
         (var last, _reader) = (_reader, next);
         foreach (var (partition, buffer) in _buffers)
         {
-            buffer.Fail("the password or the certificates have changed");
+            buffer.Fail("the client is replaced, for new credentials or a recreated hub");
             last.Stop(partition);
         }
 

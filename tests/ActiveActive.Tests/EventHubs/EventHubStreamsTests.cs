@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text;
 using ActiveActive.EventHubs;
 using ActiveActive.Tests.LocalBroker;
@@ -10,16 +9,23 @@ using Orleans.Streams;
 namespace ActiveActive.Tests.EventHubs;
 
 /// <summary>Over Kafka's protocol.</summary>
-public sealed class KafkaStreamsTests() : HubStreamsConformance(HubProtocol.Kafka);
+public sealed class KafkaStreamsTests() : HubStreamsConformance(HubProtocol.Kafka)
+{
+    [Fact]
+    public Task Client_OverAmqp_Produces() => ProduceFromAClientAsync(HubProtocol.Amqp);
+}
 
 /// <summary>Over AMQP, with Microsoft's own client of Azure Event Hubs.</summary>
 public sealed class AmqpStreamsTests() : HubStreamsConformance(HubProtocol.Amqp)
 {
     [Fact]
+    public Task Client_OverKafka_Produces() => ProduceFromAClientAsync(HubProtocol.Kafka);
+
+    [Fact]
     public async Task Start_InAConsumerGroupThatDoesNotExist_IsRefused()
     {
         var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() => HubSilos.StartAsync(
-            HubProtocol.Amqp, configure: options => options.ConsumerGroup = "site-a"));
+            HubProtocol.Amqp, new LocalTestHub(1), configure: options => options.ConsumerGroup = "site-a"));
 
         Assert.Contains("no consumer group 'site-a': create it", refused.Message, StringComparison.Ordinal);
     }
@@ -30,7 +36,8 @@ public sealed class AmqpStreamsTests() : HubStreamsConformance(HubProtocol.Amqp)
     {
         var broker = RunningBroker.With(o => o with { Topics = [new(HubSilos.Hub, 1, new())], Regions = 2 });
 
-        var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() => HubSilos.StartAsync(HubProtocol.Amqp, broker: broker));
+        var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(
+            () => HubSilos.StartAsync(HubProtocol.Amqp, new LocalTestHub(broker)));
 
         Assert.Contains("is geo-replicated, so reading cannot resume after a restart", refused.Message, StringComparison.Ordinal);
     }
@@ -53,7 +60,7 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     public async Task Kill_OneOfTwoSilosInMidStream_LosesNoEventAndKeepsEachStreamsOrder()
     {
         const int Streams = 12, Each = 300;
-        await using var world = await HubSilos.StartAsync(protocol, silos: 2, partitions: 8);
+        await using var world = await StartAsync(silos: 2, partitions: 8);
         var producing = Enumerable.Range(0, Streams).Select(async i =>
         {
             for (var from = 0; from < Each; from += 50)
@@ -74,7 +81,7 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task Restart_OfAllSilos_GoesOnBehindTheCheckpoint()
     {
-        await using var world = await HubSilos.StartAsync(protocol, partitions: 1);
+        await using var world = await StartAsync(partitions: 1);
         await ProduceAsync(world, 0, 0, 100);
         await _journal.WhenAsync("100 events", () => Has(0, 100));
         await world.WhenAppliedAsync(99);
@@ -91,8 +98,8 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task HandlerFails_WithoutAPolicy_HoldsItsStreamAndTheCheckpointAndSkipsNothing()
     {
-        await using var world = await HubSilos.StartAsync(
-            protocol, partitions: 1, configure: options => options.MaxDeliveryTime = TimeSpan.FromMilliseconds(50));
+        await using var world = await StartAsync(
+            partitions: 1, configure: options => options.MaxDeliveryTime = TimeSpan.FromMilliseconds(50));
         var broken = true;
         _journal.OnEvent = (stream, number) => broken && stream == _journal.Stream(0) && number == 3
             ? throw new InvalidOperationException("refused by the test")
@@ -115,8 +122,8 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     public async Task HandlerFails_AndThePolicyParks_StopsThatEventOnly()
     {
         var policy = new ParkingPolicy();
-        await using var world = await HubSilos.StartAsync(
-            protocol, partitions: 1, configure: options => options.MaxDeliveryTime = TimeSpan.FromMilliseconds(50), policy: policy);
+        await using var world = await StartAsync(
+            partitions: 1, configure: options => options.MaxDeliveryTime = TimeSpan.FromMilliseconds(50), policy: policy);
         _journal.OnEvent = (_, number) => number == 3 ? throw new InvalidOperationException("refused by the test") : Task.CompletedTask;
         await ProduceAsync(world, 0, 0, 10);
 
@@ -136,9 +143,9 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     public async Task BadBytes_AmongGoodEvents_AreParkedAlone()
     {
         var policy = new ParkingPolicy();
-        await using var world = await HubSilos.StartAsync(
-            protocol, partitions: 1, configure: options => options.MaxDeliveryTime = TimeSpan.FromMilliseconds(50), policy: policy);
-        using (var producer = new ProducerBuilder<byte[], byte[]>(world.Broker.Producer()).Build())
+        await using var world = await StartAsync(
+            partitions: 1, configure: options => options.MaxDeliveryTime = TimeSpan.FromMilliseconds(50), policy: policy);
+        using (var producer = new ProducerBuilder<byte[], byte[]>(world.Server.Producer()).Build())
         {
             await producer.ProduceAsync(HubSilos.Hub, Foreign([0xff, 0x13, 0x37], 1), Cancelled);
             await producer.ProduceAsync(HubSilos.Hub, Foreign([1, 2, 3], 77), Cancelled);
@@ -162,15 +169,15 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task RawBytes_ToNumberedPartitions_ArriveUnchangedInTheirPartition()
     {
-        await using var world = await HubSilos.StartAsync(
-            protocol, silos: 2, partitions: 4, configure: options => options.Partitioner = NumberedPartitioner.Instance);
+        await using var world = await StartAsync(
+            silos: 2, partitions: 4, configure: options => options.Partitioner = NumberedPartitioner.Instance);
         for (var partition = 0; partition < 4; partition++)
             await Stream(world, partition).OnNextBatchAsync(
                 Enumerable.Range(0, 200).Select(number => new ReadOnlyMemory<byte>(BytesSinkGrain.Event(_journal, number))));
 
         await _journal.WhenAsync("200 events in each partition", () => Enumerable.Range(0, 4).All(partition => Has(partition, 200)));
 
-        var stored = world.Broker.Consume(new(HubSilos.Hub, 2, 0), 200);
+        var stored = world.Server.Consume(new(HubSilos.Hub, 2, 0), 200);
         Assert.Equal(Enumerable.Range(0, 200).Select(number => BytesSinkGrain.Event(_journal, number)),
             stored.Select(message => message.Message.Value));
         await Assert.ThrowsAsync<InvalidRequestException>(() => Stream(world, 4).OnNextAsync(new byte[] { 1 }));
@@ -183,10 +190,10 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task TypedEvents_InTheHub_CarryNoTypeName()
     {
-        await using var world = await HubSilos.StartAsync(protocol, partitions: 1);
+        await using var world = await StartAsync(partitions: 1);
         await ProduceAsync(world, 0, 7, 1);
 
-        var stored = world.Broker.Consume(new(HubSilos.Hub, 0, 0), 1)[0].Message;
+        var stored = world.Server.Consume(new(HubSilos.Hub, 0, 0), 1)[0].Message;
 
         var everything = Encoding.Latin1.GetString(
             [.. stored.Key ?? [], .. stored.Value, .. stored.Headers.SelectMany(header => header.GetValueBytes())]);
@@ -199,11 +206,11 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task BrokerRestarts_InMidStream_DelaysAndLosesNothing()
     {
-        await using var world = await HubSilos.StartAsync(protocol, partitions: 2);
+        await using var world = await StartAsync(partitions: 2);
         var producing = Enumerable.Range(0, 4).Select(i => ProduceAsync(world, i, 0, 500)).ToArray();
         await _journal.WhenAsync("the first events", () => _journal.Received(_journal.Stream(0)).Count > 50);
 
-        await world.Broker.RestartAsync();
+        await world.Server.RestartAsync();
 
         await Task.WhenAll(producing);
         await _journal.WhenAsync("all events", () => Enumerable.Range(0, 4).All(i => Has(i, 500)));
@@ -215,14 +222,13 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     public async Task HubMadeAnew_UnderTheReader_IsReadFromItsOwnBeginning()
     {
         var policy = new ParkingPolicy();
-        await using var world = await HubSilos.StartAsync(protocol, partitions: 1, policy: policy);
+        await using var world = await StartAsync(partitions: 1, policy: policy);
         await ProduceAsync(world, 0, 0, 50);
         await _journal.WhenAsync("50 events of the first life", () => Has(0, 50));
         var before = world.Partition();
 
-        Assert.Equal(ActiveActive.LocalBroker.Protocol.ErrorCode.None, world.Broker.Store.Delete(HubSilos.Hub));
-        world.Broker.Store.Create(HubSilos.Hub, 1, new());
-        await world.Broker.RestartAsync();
+        world.Server.Recreate();
+        await world.Server.RestartAsync();
         await ProduceAsync(world, 0, 50, 10);
 
         await _journal.WhenAsync("10 events of the second life", () => Has(0, 60));
@@ -237,23 +243,22 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     public async Task RetentionPassedTheCheckpoint_IsReportedAsAGapAndReadFromTheStart()
     {
         var policy = new ParkingPolicy();
-        var broker = RunningBroker.WithTopic(HubSilos.Hub, 1, new(RetentionBytes: 3000, SegmentBytes: 1024));
-        await using var world = await HubSilos.StartAsync(protocol, policy: policy, broker: broker);
+        await using var world = await HubSilos.StartAsync(protocol, CreateHub(1, isSmall: true), policy: policy);
         await ProduceAsync(world, 0, 0, 10);
         await _journal.WhenAsync("10 events", () => Has(0, 10));
         await world.WhenAppliedAsync(9);
         await world.StopAsync(0);
-        using (var producer = new ProducerBuilder<Null, byte[]>(broker.Producer()).Build())
+        using (var producer = new ProducerBuilder<Null, byte[]>(world.Server.Producer()).Build())
             for (var i = 0; i < 20; i++)
                 await producer.ProduceAsync(HubSilos.Hub, new() { Value = new byte[500] }, Cancelled);
-        broker.Store.ApplyRetention();
+        var first = world.Server.Trim();
 
         await world.AddSiloAsync();
         await ProduceAsync(world, 0, 10, 1);
 
         await _journal.WhenAsync("the event behind the gap", () => Has(0, 11));
         var gap = Assert.Single(policy.Gaps);
-        Assert.Equal((10L, broker.Store.Find(HubSilos.Hub)!.Partitions[0].StartOffset), (gap.Wanted, gap.LogStart));
+        Assert.Equal((10L, first), (gap.Wanted, gap.LogStart));
         Assert.True(gap.LogStart > gap.Wanted);
     }
 
@@ -262,7 +267,7 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     {
         var gate = new TaskCompletionSource();
         _journal.OnEvent = (_, _) => gate.Task;
-        await using var world = await HubSilos.StartAsync(protocol, partitions: 1, configure: options =>
+        await using var world = await StartAsync(partitions: 1, configure: options =>
         {
             options.Partitioner = NumberedPartitioner.Instance;
             (options.CacheBytes, options.MaxBatchBytes, options.MaxBatchEvents) = (64 << 10, 16 << 10, 10);
@@ -280,7 +285,7 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task Producer_WithoutAHub_FailsTypedAndKnown()
     {
-        await using var world = await HubSilos.StartAsync(protocol, partitions: 1, configure: options =>
+        await using var world = await StartAsync(partitions: 1, configure: options =>
         {
             (options.PartitionCount, options.ProduceTimeout, options.RequestTimeout) =
                 (1, TimeSpan.FromMilliseconds(300), TimeSpan.FromMilliseconds(300));
@@ -296,13 +301,13 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
         Assert.Equal(CallOutcome.NotApplied, failed.Outcome);
     }
 
+    [Fact]
+    public Task Client_OfTheCluster_Produces() => ProduceFromAClientAsync(protocol);
+
     /// <summary>During a migration, writers and readers may use different protocols.</summary>
-    [Theory]
-    [InlineData(HubProtocol.Kafka)]
-    [InlineData(HubProtocol.Amqp)]
-    public async Task Client_OfTheCluster_ProducesOverEitherProtocol(HubProtocol itsProtocol)
+    protected async Task ProduceFromAClientAsync(HubProtocol itsProtocol)
     {
-        await using var world = await HubSilos.StartAsync(protocol, partitions: 2);
+        await using var world = await StartAsync(partitions: 2);
         var builder = Host.CreateApplicationBuilder();
         builder.UseOrleansClient(client =>
         {
@@ -323,8 +328,8 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task Start_WithAnotherNumberOfPartitionsThanTheHubs_IsRefused()
     {
-        var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() => HubSilos.StartAsync(
-            protocol, partitions: 2,
+        var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() => StartAsync(
+            partitions: 2,
             configure: options => options.PartitionCount = 4));
 
         Assert.Contains("has 2 partitions, and PartitionCount says 4", refused.Message, StringComparison.Ordinal);
@@ -333,8 +338,8 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     [Fact]
     public async Task ApplicationCheckpoints_AreReadAndNeverWritten()
     {
-        await using var world = await HubSilos.StartAsync(
-            protocol, partitions: 1, configure: options => options.Checkpoints = CheckpointSource.Application);
+        await using var world = await StartAsync(
+            partitions: 1, configure: options => options.Checkpoints = CheckpointSource.Application);
         await ProduceAsync(world, 0, 0, 10);
         await _journal.WhenAsync("10 events", () => Has(0, 10));
         await world.StopAsync(0);
@@ -347,6 +352,14 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
         Assert.Equal([7, 8, 9], _journal.Received(_journal.Stream(0)).Skip(10));
         Assert.Equal(6, await world.CheckpointAsync());
     }
+
+    /// <param name="partitions">Its partitions.</param>
+    /// <param name="isSmall">Whether <see cref="TestHub.Trim"/> will be used.</param>
+    private protected virtual TestHub CreateHub(int partitions, bool isSmall = false) => new LocalTestHub(partitions, isSmall);
+
+    private Task<HubSilos> StartAsync(
+        int partitions, int silos = 1, Action<EventHubStreamOptions>? configure = null, IHubFailurePolicy? policy = null) =>
+        HubSilos.StartAsync(protocol, CreateHub(partitions), silos, configure, policy);
 
     /// <summary>Has a grain produce; repeated when its silo dies under it, as an application would.</summary>
     private async Task ProduceAsync(HubSilos world, int stream, int from, int count)
@@ -370,32 +383,5 @@ public abstract class HubStreamsConformance(HubProtocol protocol) : IDisposable
     {
         var received = _journal.Received(stream);
         Assert.Equal(received.Distinct().Order(), received.Distinct());
-    }
-
-    private sealed class ParkingPolicy : IHubFailurePolicy
-    {
-        public ConcurrentQueue<UndeliverableEvent> Parked { get; } = new();
-
-        public ConcurrentQueue<HubGap> Gaps { get; } = new();
-
-        public ValueTask<UndeliverableDecision> OnUndeliverableAsync(UndeliverableEvent undeliverable, CancellationToken cancellationToken)
-        {
-            Parked.Enqueue(undeliverable);
-            return ValueTask.FromResult(UndeliverableDecision.Parked);
-        }
-
-        public ConcurrentQueue<(HubPartition Before, HubPartition Now)> MadeAnew { get; } = new();
-
-        public ValueTask OnHubMadeAnewAsync(HubPartition before, HubPartition now, CancellationToken cancellationToken)
-        {
-            MadeAnew.Enqueue((before, now));
-            return ValueTask.CompletedTask;
-        }
-
-        public ValueTask OnGapAsync(HubGap gap, CancellationToken cancellationToken)
-        {
-            Gaps.Enqueue(gap);
-            return ValueTask.CompletedTask;
-        }
     }
 }

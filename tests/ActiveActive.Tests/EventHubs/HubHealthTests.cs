@@ -16,12 +16,13 @@ public sealed class HubHealthTests
     [InlineData(HubProtocol.Amqp)]
     public async Task Reading_WhileTheHubIsDown_FailsWithTheCauseUntilItIsBack(HubProtocol protocol)
     {
+        var hub = new LocalTestHub(partitions: 2);
         await using var world = await HubSilos.StartAsync(
-            protocol, partitions: 2, configure: options => options.PartitionCount = 2);
+            protocol, hub, configure: options => options.LogEndPeriod = TimeSpan.FromSeconds(0.3));
         var options = world.Silos[0].Services.GetRequiredService<Microsoft.Extensions.Options.IOptionsMonitor<EventHubStreamOptions>>();
         options.Get(HubSilos.Provider).RequestTimeout = TimeSpan.FromSeconds(1);
 
-        await world.Broker.RestartAsync(meanwhile: () => Until.AnswerAsync(
+        await hub.Broker.RestartAsync(meanwhile: () => Until.AnswerAsync(
             "the reader's error", () => Task.FromResult(world.Health.Reading),
             trouble => trouble?.Error.Contains("refused", StringComparison.OrdinalIgnoreCase) == true));
 

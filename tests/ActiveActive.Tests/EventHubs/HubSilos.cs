@@ -24,12 +24,15 @@ internal sealed class HubSilos : IAsyncDisposable
     private readonly List<IHost> _silos = [];
     private IPEndPoint? _primary;
 
-    private HubSilos(HubProtocol protocol, RunningBroker broker, Action<EventHubStreamOptions>? configure, IHubFailurePolicy? policy)
+    private HubSilos(HubProtocol protocol, TestHub server, Action<EventHubStreamOptions>? configure, IHubFailurePolicy? policy)
     {
-        (_protocol, Broker, _configure, _policy) = (protocol, broker, configure, policy);
+        (_protocol, Server, _configure, _policy) = (protocol, server, configure, policy);
     }
 
-    public RunningBroker Broker { get; }
+    public TestHub Server { get; }
+
+    /// <summary>The silos' warnings and errors.</summary>
+    public TestLog Log { get; } = new(most: 10_000);
 
     public WatchedCheckpoints Checkpoints { get; } = new();
 
@@ -39,11 +42,17 @@ internal sealed class HubSilos : IAsyncDisposable
 
     public HubHealth Health => _silos[0].Services.GetRequiredKeyedService<HubHealth>(Provider);
 
+    /// <summary>On the local broker.</summary>
+    public static Task<HubSilos> StartAsync(
+        HubProtocol protocol, int partitions = 4, Action<EventHubStreamOptions>? configure = null, IHubFailurePolicy? policy = null,
+        RunningBroker? broker = null) =>
+        StartAsync(protocol, new LocalTestHub(broker ?? RunningBroker.WithTopic(Hub, partitions)), 1, configure, policy);
+
     public static async Task<HubSilos> StartAsync(
-        HubProtocol protocol, int silos = 1, int partitions = 4, Action<EventHubStreamOptions>? configure = null,
-        IHubFailurePolicy? policy = null, RunningBroker? broker = null)
+        HubProtocol protocol, TestHub server, int silos = 1, Action<EventHubStreamOptions>? configure = null,
+        IHubFailurePolicy? policy = null)
     {
-        var world = new HubSilos(protocol, broker ?? RunningBroker.WithTopic(Hub, partitions), configure, policy);
+        var world = new HubSilos(protocol, server, configure, policy);
         try
         {
             for (var i = 0; i < silos; i++)
@@ -63,7 +72,7 @@ internal sealed class HubSilos : IAsyncDisposable
         if (_silos.Count == 0)
             _primary = new IPEndPoint(IPAddress.Loopback, siloPort);
         var builder = Host.CreateApplicationBuilder();
-        builder.Logging.ClearProviders();
+        builder.Logging.ClearProviders().AddProvider(Log).SetMinimumLevel(LogLevel.Warning);
         builder.UseOrleans(silo =>
         {
             silo.UseLocalhostClustering(siloPort, gatewayPort, _primary);
@@ -130,24 +139,20 @@ internal sealed class HubSilos : IAsyncDisposable
     public Task WhenAppliedAsync(long offset, int partition = 0) => Checkpoints.WhenAsync(Partition(partition), offset);
 
     /// <summary>A partition of the hub as it is now.</summary>
-    public HubPartition Partition(int partition = 0) =>
-        new(new HubIdentity(_protocol == HubProtocol.Amqp
-            ? $"127.0.0.1/{Hub}/{new DateTimeOffset(Broker.Store.Find(Hub)!.Created).ToUnixTimeMilliseconds()}"
-            : $"{Broker.Store.ClusterId}/{Hub}/{Broker.Store.Find(Hub)!.Id:N}"), partition);
+    public HubPartition Partition(int partition = 0) => new(Server.Identity(_protocol), partition);
 
     public async ValueTask DisposeAsync()
     {
         while (_silos.Count > 0)
             await StopAsync(_silos.Count - 1);
-        await Broker.DisposeAsync();
+        await Server.DisposeAsync();
     }
 
     /// <summary>For clients of either protocol.</summary>
     public void Reach(EventHubStreamOptions options, HubProtocol protocol)
     {
         options.Protocol = protocol;
-        if (protocol == HubProtocol.Amqp) options.ConnectionString = Broker.ConnectionString;
-        else options.BootstrapServers = Broker.BootstrapServers;
+        Server.Reach(options, protocol);
         options.Hub = Hub;
         options.RequestTimeout = TimeSpan.FromMinutes(1); // the first one of a process may take seconds
     }

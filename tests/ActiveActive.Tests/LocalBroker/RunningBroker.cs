@@ -23,6 +23,8 @@ internal sealed class RunningBroker : IAsyncDisposable
         _server = Start(FreePorts.Take());
     }
 
+    public string Folder => _folder;
+
     public int Port => new Uri(_server.Urls.Single()).Port;
 
     public string BootstrapServers => $"127.0.0.1:{Port}";
@@ -58,15 +60,20 @@ internal sealed class RunningBroker : IAsyncDisposable
         MessageTimeoutMs = (int)LastResort.Limit.TotalMilliseconds,
     };
 
-    public ConsumerConfig Consumer() => new()
+    public ConsumerConfig Consumer() => Consumer(BootstrapServers);
+
+    private static ConsumerConfig Consumer(string servers) => new()
     {
-        BootstrapServers = BootstrapServers, GroupId = "unused", EnableAutoCommit = false, AutoOffsetReset = AutoOffsetReset.Error,
+        BootstrapServers = servers, GroupId = "unused", EnableAutoCommit = false, AutoOffsetReset = AutoOffsetReset.Error,
     };
 
     /// <summary>Reads a partition from an offset on until it has so many messages.</summary>
-    public List<ConsumeResult<byte[], byte[]>> Consume(TopicPartitionOffset from, int count)
+    public List<ConsumeResult<byte[], byte[]>> Consume(TopicPartitionOffset from, int count) => Consume(BootstrapServers, from, count);
+
+    /// <summary>The same, from any broker.</summary>
+    public static List<ConsumeResult<byte[], byte[]>> Consume(string servers, TopicPartitionOffset from, int count)
     {
-        using var consumer = new ConsumerBuilder<byte[], byte[]>(Consumer()).Build();
+        using var consumer = new ConsumerBuilder<byte[], byte[]>(Consumer(servers)).Build();
         consumer.Assign(from);
         var got = new List<ConsumeResult<byte[], byte[]>>();
         while (got.Count < count)
