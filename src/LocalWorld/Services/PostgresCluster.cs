@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using ActiveActive.LocalWorld.Launch;
@@ -97,17 +99,23 @@ internal sealed record PostgresBinaries(string Folder, int Major)
 {
     private const string DebianRoot = "/usr/lib/postgresql";
 
-    /// <summary>All installed ones, newest first. Packages keep them off the path.</summary>
-    public static IReadOnlyList<PostgresBinaries> Installed() => !Directory.Exists(DebianRoot) ? [] :
+    /// <summary>All installed ones: those on the path in its order, then Debian's, which are kept off the path, newest first.</summary>
+    public static IReadOnlyList<PostgresBinaries> Installed() => Installed(Environment.GetEnvironmentVariable("PATH") ?? "", DebianRoot);
+
+    /// <inheritdoc cref="Installed()"/>
+    /// <param name="path">Folders, separated by colons.</param>
+    /// <param name="debianRoot">Has a folder for each major version.</param>
+    public static IReadOnlyList<PostgresBinaries> Installed(string path, string debianRoot) =>
     [
-        .. Directory.GetDirectories(DebianRoot)
-            .Where(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out _))
+        .. path.Split(':', StringSplitOptions.RemoveEmptyEntries).Select(Path.GetFullPath).Distinct().Where(HasServer)
+            .Select(folder => new PostgresBinaries(folder, AskMajor(folder))).Where(b => b.Major > 0),
+        .. (Directory.Exists(debianRoot) ? Directory.GetDirectories(debianRoot) : [])
+            .Where(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out _) && HasServer(Path.Combine(d, "bin")))
             .Select(d => new PostgresBinaries(Path.Combine(d, "bin"), int.Parse(Path.GetFileName(d), CultureInfo.InvariantCulture)))
-            .Where(b => File.Exists(b.Program("initdb")) && File.Exists(b.Program("postgres")))
             .OrderByDescending(b => b.Major),
     ];
 
-    /// <summary>The one to serve a data folder: that of the folder's version, or the newest for a new folder.</summary>
+    /// <summary>The one to serve a data folder: that of the folder's version, or the first for a new folder.</summary>
     /// <exception cref="WorldException">It is not installed.</exception>
     public static PostgresBinaries For(string dataFolder)
     {
@@ -115,7 +123,7 @@ internal sealed record PostgresBinaries(string Folder, int Major)
         if (installed.Count == 0)
             throw new WorldException(
                 "PostgreSQL is not installed; profile 'services' needs the packages redis-server and postgresql (apt-get install "
-                + "redis-server postgresql).");
+                + "redis-server postgresql), or initdb and postgres on the PATH.");
         var versionFile = Path.Combine(dataFolder, "PG_VERSION");
         if (!File.Exists(versionFile)) return installed[0];
         var version = File.ReadAllText(versionFile).Trim();
@@ -126,6 +134,27 @@ internal sealed record PostgresBinaries(string Folder, int Major)
 
     /// <summary>Full path of one of its programs.</summary>
     public string Program(string name) => Path.Combine(Folder, name);
+
+    private static bool HasServer(string folder) =>
+        File.Exists(Path.Combine(folder, "initdb")) && File.Exists(Path.Combine(folder, "postgres"));
+
+    /// <summary>Reads "postgres (PostgreSQL) 18.1"; 0 if the program does not run, or says something else.</summary>
+    private static int AskMajor(string folder)
+    {
+        try
+        {
+            using var process = Process.Start(ChildProcess.StartInfo(Path.Combine(folder, "postgres"), ["--version"]))!;
+            process.StandardInput.Close();
+            if (!process.WaitForExit(TimeSpan.FromSeconds(30))) process.Kill(entireProcessTree: true);
+            var version = process.StandardOutput.ReadToEnd().Split(' ').ElementAtOrDefault(2) ?? "";
+            var digits = string.Concat(version.TakeWhile(char.IsAsciiDigit));
+            return int.TryParse(digits, CultureInfo.InvariantCulture, out var major) ? major : 0;
+        }
+        catch (Win32Exception)
+        {
+            return 0;
+        }
+    }
 }
 
 /// <summary>The user for servers that refuse to run as root: <c>postgres</c> if it exists, otherwise <c>nobody</c>.</summary>
