@@ -86,16 +86,20 @@ internal sealed class StoreLink : IAsyncDisposable
 
     private void OnConnecting(EndPoint endpoint, ConnectionType type, Socket socket)
     {
-        if (!_isMade || type != ConnectionType.Interactive || IsReplicaInCluster(endpoint)) return;
+        if (!_isMade || type != ConnectionType.Interactive || IsUnused(endpoint)) return;
         _isOver = true;
         socket.Dispose();
     }
 
     private void OnFailed(object? sender, ConnectionFailedEventArgs failure)
     {
-        if (failure.ConnectionType == ConnectionType.Interactive && !IsReplicaInCluster(failure.EndPoint)) _isOver = true;
+        if (failure.ConnectionType == ConnectionType.Interactive && !IsUnused(failure.EndPoint)) _isOver = true;
     }
 
-    private bool IsReplicaInCluster(EndPoint? endpoint) =>
-        IsClustered && Array.Exists(Connection.GetServers(), server => server.IsReplica && server.EndPoint.Equals(endpoint));
+    /// <summary>
+    /// Whether it is a node of the cluster to which nothing is sent: a replica, or no node at all. A node that has met no other lists
+    /// itself as <c>:6379</c>, which the client library takes for the name of another host, without a port, and tries forever.
+    /// </summary>
+    private bool IsUnused(EndPoint? endpoint) => IsClustered && (endpoint is DnsEndPoint { Port: 0 }
+        || Array.Exists(Connection.GetServers(), server => server.IsReplica && server.EndPoint.Equals(endpoint)));
 }

@@ -115,6 +115,29 @@ internal class RedisProcess : StoreProcess
         await connection.GetServers()[0].ExecuteAsync("REPLICAOF", "NO", "ONE");
     }
 
+    /// <summary>Another server with everything that this one has now, and nothing that comes later.</summary>
+    public async Task<RedisProcess> LaggingCopyAsync()
+    {
+        var copy = new RedisProcess();
+        await copy.StartAsync();
+        await copy.FollowAsync(this);
+        await copy.PromoteAsync();
+        return copy;
+    }
+
+    /// <summary>Keeps a copy of all data for <see cref="GoBackAsync"/>.</summary>
+    public Task RememberAsync() =>
+        ExecuteAsync("EVAL", "for _, key in ipairs(redis.call('KEYS', '*')) do redis.call('COPY', key, key, 'DB', 1) end", 0);
+
+    /// <summary>Goes back to that copy without any sign: process, history, scripts and connections all stay.</summary>
+    public Task GoBackAsync() => ExecuteAsync("SWAPDB", 0, 1);
+
+    public async Task ExecuteAsync(string command, params object[] arguments)
+    {
+        await using var connection = await ConnectionMultiplexer.ConnectAsync($"{ConnectionString},allowAdmin=true,asyncTimeout=30000");
+        await connection.GetDatabase().ExecuteAsync(command, arguments);
+    }
+
     protected override (string, IEnumerable<string>) Command(string port, string folder) => (Tool.FindServer("redis-server")!,
         ["--port", port, "--bind", Host, "--dir", folder, "--appendonly", "yes", "--appendfsync", Flush, "--save", "",
             "--repl-diskless-sync-delay", "0", "--maxmemory-policy", "noeviction"]);
@@ -147,7 +170,8 @@ internal sealed class SentinelProcess(string service, RedisProcess master) : Red
 
 /// <summary>redis-server as a cluster of one node that has all slots: a script whose keys are not in one slot is refused.</summary>
 /// <param name="isEmpty">Whether it has none, until another one gives it some.</param>
-internal sealed class RedisClusterProcess(bool isEmpty = false) : RedisProcess
+/// <param name="knowsItsAddress">Whether it is told its address. A node that has met no other does not find that out.</param>
+internal sealed class RedisClusterProcess(bool isEmpty = false, bool knowsItsAddress = true) : RedisProcess
 {
     private readonly string _bus = $"{FreePorts.Take()}";
 
@@ -172,7 +196,7 @@ internal sealed class RedisClusterProcess(bool isEmpty = false) : RedisProcess
         var (program, arguments) = base.Command(port, folder);
         return (program,
             [.. arguments, "--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-port", _bus,
-                "--cluster-announce-ip", "127.0.0.1"]);
+                .. knowsItsAddress ? ["--cluster-announce-ip", "127.0.0.1"] : Array.Empty<string>()]);
     }
 
     protected override async Task PrepareAsync()
