@@ -73,6 +73,39 @@ public sealed class HandOverTests
         Assert.True(bench.Ownership.HasEnded);
     }
 
+    /// <summary>So whoever sees the group arrive also sees that it must not go back.</summary>
+    [Fact]
+    public void Leave_HandsAGroupOver_SaysInTheSameTransactionThatItIsLeaving()
+    {
+        var arbiter = NewArbiter();
+        var bench = Serving(arbiter);
+        PutSession(arbiter, B, "b-1", new("n9", 1, false));
+        bench.Run(TimeSpan.FromSeconds(1.5));
+
+        bench.Ownership.Leave(bench.Now);
+        bench.Collect();
+        arbiter.Apply(bench.TakeCommit().Transaction);
+
+        Assert.Equal("b-1", bench.Record.Holder!.Silo);
+        Assert.True(OwnershipRecords.DecodeSession(arbiter.Read(OwnershipKeys.Session(A, "a-1")).Value.Span).IsLeaving);
+    }
+
+    /// <summary>Both sites' only silos stop together: a group that is handed over would be handed back.</summary>
+    [Fact]
+    public void Leave_OnlyOtherSiloIsLeavingToo_KeepsTheGroupAndEnds()
+    {
+        var arbiter = NewArbiter();
+        var bench = Serving(arbiter);
+        PutSession(arbiter, B, "b-1", new("n9", 1, false) { IsLeaving = true });
+        bench.Run(TimeSpan.FromSeconds(1.5));
+
+        bench.Ownership.Leave(bench.Now);
+        bench.Run(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(Self, bench.Record.Holder);
+        Assert.True(bench.Ownership.HasEnded);
+    }
+
     /// <summary>With no successor, it waits briefly for one, not for its lease to expire.</summary>
     [Fact]
     public void Leave_NobodyIsLeft_EndsItsSessionAndTheNextRunServesAtOnce()

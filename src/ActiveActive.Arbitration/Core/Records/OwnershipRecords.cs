@@ -99,7 +99,12 @@ internal sealed class EpochJsonConverter : JsonConverter<Epoch>
 /// <param name="Nonce">Of the incarnation it belongs to.</param>
 /// <param name="Renewals">Number of the attempt that wrote it, so that the incarnation knows which of its transactions was applied.</param>
 /// <param name="IsTombstone">Ended, by a challenger or by itself: this incarnation can never renew again.</param>
-public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone);
+public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone)
+{
+    /// <summary>Whether the silo is stopping, and so is handed no groups. Older code neither says nor heeds this.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsLeaving { get; set; }
+}
 
 /// <summary>Who holds a group, and whose stores have all of it.</summary>
 /// <param name="Epoch">Rises with every change of holder.</param>

@@ -25,11 +25,12 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public bool EndsSession { get; private set; }
 
-    public void RenewSession(string key, ArbiterRevision expected, string nonce, bool end = false)
+    public void RenewSession(string key, ArbiterRevision expected, string nonce, bool end, bool isLeaving)
     {
         EndsSession = end;
         _keys.Add(key);
-        Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(new SessionRecord(nonce, attempt, end)));
+        var session = new SessionRecord(nonce, attempt, end) { IsLeaving = isLeaving && !end };
+        Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(session));
     }
 
     /// <summary>Ends another session at the revision at which it was seen idle.</summary>

@@ -108,4 +108,7 @@ internal sealed record SeenSession(
     public bool IsExpired(MonotonicTime now, LeaseTimings timings) => now - SeenAt >= timings.ChallengerSpan;
 
     public bool IsLive(MonotonicTime now, LeaseTimings timings) => !Record.IsTombstone && !IsExpired(now, timings);
+
+    /// <summary>Whether it may be handed a group. A stopping silo would hand it back.</summary>
+    public bool Stays(MonotonicTime now, LeaseTimings timings) => IsLive(now, timings) && !Record.IsLeaving;
 }

@@ -81,9 +81,9 @@ public sealed partial class SiloOwnership
         }
     }
 
-    /// <summary>Whether no other silo is live, and none appeared in the time a starting one takes to be seen.</summary>
+    /// <summary>Whether no other silo is live and stays, and none appeared in the time a starting one takes to be seen.</summary>
     private bool IsLast(MonotonicTime now) => now - _leavingSince >= _timings.RenewEvery && _view.ListedAt > _leavingSince
-        && !HasOtherSilos(now);
+        && !_view.Sessions.Any(s => s.Key != _sessionKey && s.Stays(now, _timings));
 
     /// <summary>
     /// Hands one group to a silo of this site that ranks first for it and has been up for a while: small, rare steps, never towards a
@@ -114,7 +114,7 @@ public sealed partial class SiloOwnership
             && (_isEnding || (_isLeaving && (_isLast ? _holders.Values.All(h => h.IsDrained) : _holders.Count == 0)));
         plan.RenewSession(
             _sessionKey, _hasSession ? _session : _view.Session(_self.Site, _self.Silo)?.Revision ?? ArbiterRevision.Absent, _self.Nonce,
-            isDone);
+            isDone, _isLeaving);
         if (_hasSession && !isDone)
         {
             CancelHopelessHandOvers(now);
@@ -164,7 +164,7 @@ public sealed partial class SiloOwnership
             if (_holders.TryGetValue(group, out var holder) && holder.Phase == HolderPhase.Draining)
             {
                 var isThere = _view.Session(target.Site, target.Silo) is { } session && session.Record.Nonce == target.Nonce
-                    && session.IsLive(now, _timings)
+                    && session.Stays(now, _timings)
                     && _view.Group(group).Record.InSync.Any(m => m.Site == target.Site);
                 if (isThere || IsInDoubt(group)) continue;
                 holder.Resume();
@@ -294,7 +294,7 @@ public sealed partial class SiloOwnership
     }
 
     private SiloIncarnation? Candidate(GroupId group, SiteId site, MonotonicTime now) => _view.Sessions
-        .Where(s => s.Site == site && s.Silo != _self.Silo && s.IsLive(now, _timings))
+        .Where(s => s.Site == site && s.Silo != _self.Silo && s.Stays(now, _timings))
         .OrderBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
         .Select(s => new SiloIncarnation(s.Site, s.Silo, s.Record.Nonce)).FirstOrDefault();
 
