@@ -131,6 +131,14 @@ public sealed class ScriptedStore : IAsyncDisposable
         if (!now.Continues(current.Facts)) await _lookout.LookAsync(current, isAnother: true, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Checks that the store still has what it acknowledged, and admits it again if not.</summary>
+    /// <exception cref="StoreException">The store did not answer, or was refused; not applied.</exception>
+    internal async Task AuditAsync(IStoreAudit audit, CancellationToken cancellationToken)
+    {
+        if (!await AskAsync(audit.HasAllAsync, cancellationToken).ConfigureAwait(false))
+            await ReadmitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Reads fields of a hash, outside any script.</summary>
     /// <exception cref="StoreException">The store did not answer. Reads are safe to retry.</exception>
     public Task<RedisValue[]> ReadAsync(RedisKey key, RedisValue[] fields, CancellationToken cancellationToken = default) =>

@@ -27,6 +27,9 @@ public sealed class ScriptedStoreOptions
     /// <summary>What acknowledged writes must survive; a server that offers less is refused on connect. Default: power loss.</summary>
     public StoreDurability Needed { get; set; } = StoreDurability.PowerLoss;
 
+    /// <summary>What the operator says that acknowledged writes survive, where the server does not show it; null for nothing.</summary>
+    internal StoreDurability? Declared { get; set; }
+
     /// <summary>Where to report whether the store accepts writes; null for tools, which find out themselves.</summary>
     internal StoreStandings? Standings { get; set; }
 
@@ -50,6 +53,13 @@ public interface IStoreAdmission
     /// <exception cref="StackExchange.Redis.RedisException">The server went away or changed meanwhile. This is not a refusal: the next call
     /// checks it again.</exception>
     ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken);
+}
+
+/// <summary>An admission that remembers what the store acknowledged, and so can find a loss that the server does not report.</summary>
+internal interface IStoreAudit
+{
+    /// <summary>Whether the store still has all of it. If not, the next admission starts a new incarnation.</summary>
+    Task<bool> HasAllAsync(IDatabase store);
 }
 
 /// <summary>Runs scripts by their text during admission, when none is loaded yet.</summary>

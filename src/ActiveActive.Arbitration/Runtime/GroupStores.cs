@@ -16,12 +16,63 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     /// <summary>Attempts at the final step of a copy when its outcome is unknown.</summary>
     private const int InstallAttempts = 4;
 
+    /// <summary>Longest that a takeover waits for another store's word, which it can do without.</summary>
+    private static readonly TimeSpan LongestQuestion = TimeSpan.FromSeconds(1);
+
     public IStrongStore Own => own;
 
     public Task<LogReply> ExecuteAsync(SiteId site, GroupId group, StoreRequest request, CancellationToken cancellationToken) =>
         site == ownSite
         ? own.ExecuteAsync(group, request, cancellationToken)
         : CallAsync(site, group, request, peerDeadline, cancellationToken);
+
+    /// <summary>
+    /// Fences the local store for a new holder, unless another store of the set knows of committed entries that the local one lacks. The
+    /// holder would serve what is left as if it were all (S2).
+    /// </summary>
+    /// <param name="group">The group.</param>
+    /// <param name="fence">The request.</param>
+    /// <param name="set">The in-sync set.</param>
+    /// <param name="isStarting">Whether a link that is not connected yet is worth waiting for.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
+    /// <exception cref="Store.StoreException">The store has lost data, and has begun a new incarnation; or it did not answer.</exception>
+    public async Task<LogReply> FenceAsync(
+        GroupId group, StoreRequest fence, IEnumerable<InSyncMember> set, bool isStarting, CancellationToken cancellationToken)
+    {
+        // Nothing was written before a group's first holder.
+        if (own is not RedisStrongStore store || fence.Epoch.Value <= 1)
+            return await own.ExecuteAsync(group, fence, cancellationToken).ConfigureAwait(false);
+        // The others first: a fence may be a repeated one, and this holder may commit more meanwhile.
+        var committed = await Task.WhenAll(set.Where(member => member.Site != ownSite)
+            .Select(member => CommittedAsync(member, group, fence, isStarting, cancellationToken))).ConfigureAwait(false);
+        var reply = await own.ExecuteAsync(group, fence, cancellationToken).ConfigureAwait(false);
+        return reply.Status == LogStatus.Accepted && committed.Any(position => position > reply.Confirmed)
+            ? throw await store.CondemnAsync(fence.StoreIncarnation, cancellationToken).ConfigureAwait(false) : reply;
+    }
+
+    /// <summary>How far another store knows a log to be committed; 0 if it does not say in time.</summary>
+    private async Task<long> CommittedAsync(
+        InSyncMember member, GroupId group, StoreRequest fence, bool isStarting, CancellationToken cancellationToken)
+    {
+        var patience = peerDeadline < LongestQuestion ? peerDeadline : LongestQuestion;
+        try
+        {
+            if (isStarting)
+                await Peer(member.Site).WaitForConnectionAsync(cancellationToken).WaitAsync(patience, cancellationToken)
+                    .ConfigureAwait(false);
+            // A trim of nothing: it only sets the fence, as the holder's first append would.
+            var ask = new StoreRequest(fence.Id, StoreRequestKind.Trim, fence.Epoch, fence.Nonce)
+            {
+                StoreIncarnation = member.StoreIncarnation,
+            };
+            var reply = await CallAsync(member.Site, group, ask, patience, cancellationToken).ConfigureAwait(false);
+            return reply.Status == LogStatus.Accepted ? reply.Committed : 0;
+        }
+        catch (Exception error) when (error is ActiveActiveException or TimeoutException)
+        {
+            return 0;
+        }
+    }
 
     /// <summary>Prepares the logs of new groups at a site's store.</summary>
     /// <returns>Its incarnation; null if a log has been written to.</returns>

@@ -10,6 +10,9 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter arbiter, ILogger logger) : IDisposable
 {
+    /// <summary>For so long after a silo's start, its site link may still be connecting.</summary>
+    private static readonly TimeSpan Starting = TimeSpan.FromSeconds(15);
+
     private readonly CancellationTokenSource _stopping = new();
 
     public async Task ReadAsync(SiloOwnership ownership, long request)
@@ -80,10 +83,14 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
     {
         try
         {
-            var reply = request.Kind == StoreRequestKind.Install
-                ? await engine.Stores.InstallAsync(
-                    site, held.Group, request, engine.Options.Timings.JoinTimeout, OnPart, held.OwnershipLost).ConfigureAwait(false)
-                : await engine.Stores.ExecuteAsync(site, held.Group, request, held.OwnershipLost).ConfigureAwait(false);
+            var reply = request.Kind switch
+            {
+                StoreRequestKind.Install => await engine.Stores.InstallAsync(
+                    site, held.Group, request, engine.Options.Timings.JoinTimeout, OnPart, held.OwnershipLost).ConfigureAwait(false),
+                StoreRequestKind.Fence => await engine.Stores.FenceAsync(
+                    held.Group, request, InSync(), engine.Now.SinceStart < Starting, held.OwnershipLost).ConfigureAwait(false),
+                _ => await engine.Stores.ExecuteAsync(site, held.Group, request, held.OwnershipLost).ConfigureAwait(false),
+            };
             if (reply is null) return;
             engine.Step(now =>
             {
@@ -97,6 +104,11 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
             // The state machine is built for silence: it resends, and detects failures by timeout.
             engine.Metrics.StoreFailed(site);
             LogSilence(site, request.Kind.ToString(), error);
+        }
+
+        InSyncMember[] InSync()
+        {
+            lock (engine.Gate) return [.. held.Holder.Required];
         }
 
         bool OnPart()

@@ -156,6 +156,22 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         await _stopping.CancelAsync().ConfigureAwait(false);
         if (_loops is not null) await _loops.ConfigureAwait(false);
         Engine.Stop();
+        await RecordProgressAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task RecordProgressAsync(CancellationToken cancellationToken)
+    {
+        if (Engine.Stores.Own is not RedisStrongStore store || cancellationToken.IsCancellationRequested) return;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(Engine.Options.Timings.ArbiterTimeout);
+        try
+        {
+            await store.RecordProgressAsync(Engine.Silo, deadline.Token).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is ActiveActiveException or OperationCanceledException)
+        {
+            LogStoreAway(_logger, error.Message);
+        }
     }
 
     /// <summary>Hands the groups over; whatever is left when the time is up is taken over by others after the lease.</summary>

@@ -21,6 +21,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     private readonly RedisStrongStoreOptions _options;
     private readonly StrongKeys _keys;
     private readonly StrongStoreAdmission _admission;
+    private readonly StoreWitness _witness;
     private readonly int _groups;
     private readonly ILogger _logger;
     private readonly AcknowledgedLogs _acknowledged = new();
@@ -44,12 +45,36 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         _options = options;
         _keys = new StrongKeys(serviceId);
         _admission = new StrongStoreAdmission(arbiter, site, _keys, groups, mint);
+        _witness = new StoreWitness(_admission);
         _groups = groups;
         _logger = logger;
     }
 
     /// <inheritdoc/>
     public async Task<string> ProbeAsync(string silo, CancellationToken cancellationToken)
+    {
+        var writes = _witness.Writes;
+        var probe = await CountAsync(silo, cancellationToken).ConfigureAwait(false);
+        _witness.OnProbed(probe.Life, new AcknowledgedProbe(silo, probe.Count), writes);
+        return probe.Life;
+    }
+
+    /// <summary>Records at the arbiter how far the store has come. For a silo that stops, and takes its knowledge with it.</summary>
+    /// <exception cref="ActiveActiveException">The store did not answer.</exception>
+    internal async Task RecordProgressAsync(string silo, CancellationToken cancellationToken)
+    {
+        if (!await _witness.IsBehindAsync(cancellationToken).ConfigureAwait(false)) return;
+        var writes = _witness.Writes;
+        var probe = await CountAsync(silo, cancellationToken).ConfigureAwait(false);
+        await _witness.RecordAsync(probe.Life, new AcknowledgedProbe(silo, probe.Count), writes, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Ends an incarnation that another store shows to have lost data.</summary>
+    /// <returns>What to throw.</returns>
+    internal async Task<StoreException> CondemnAsync(string life, CancellationToken cancellationToken) =>
+        await CondemnAsync(await ConnectAsync(cancellationToken).ConfigureAwait(false), life, cancellationToken).ConfigureAwait(false);
+
+    private async Task<Probe> CountAsync(string silo, CancellationToken cancellationToken)
     {
         var connection = await ConnectAsync(cancellationToken).ConfigureAwait(false);
         var before = _probed;
@@ -70,7 +95,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         if (before is not null && before.Life == probe.Life && probe.Count <= before.Count)
             throw await CondemnAsync(connection, probe.Life, cancellationToken).ConfigureAwait(false);
         _probed = probe;
-        return probe.Life;
+        return probe;
     }
 
     /// <inheritdoc/>
@@ -84,6 +109,8 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         // Before the holder learns of it and gives up the group: the next holder would continue from what is left.
         if (!_acknowledged.Judge(group, request, reply, acknowledged))
             throw await CondemnAsync(connection, life, cancellationToken).ConfigureAwait(false);
+        if (reply.Status == LogStatus.Accepted && request.Epoch.Value > 0
+            && (request.Entries.Count > 0 || request.Kind == StoreRequestKind.Install)) _witness.OnWritten();
         // Each of these supersedes what was there: an earlier log, or a failed join attempt.
         if (request.Kind is StoreRequestKind.Install or StoreRequestKind.BeginJoin or StoreRequestKind.Fence
             && reply.Status == LogStatus.Accepted && request.Epoch.Value > 0)
@@ -225,7 +252,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         var options = new ScriptedStoreOptions
         {
             ConnectionString = _options.ConnectionString, Password = _options.Password, CurrentPassword = _options.CurrentPassword,
-            CallTimeout = _options.CallTimeout, Needed = _options.Needed,
+            CallTimeout = _options.CallTimeout, Needed = _options.Needed, Declared = _options.Declared,
             Standings = _options.Standings, TrialKey = _keys.Trial,
         };
         try
@@ -315,6 +342,9 @@ public sealed class RedisStrongStoreOptions
     /// cluster is detected automatically.
     /// </summary>
     public bool ScriptsSpanGroups { get; set; } = true;
+
+    /// <summary>What the operator says that acknowledged writes survive, where the server does not show it; null for nothing.</summary>
+    internal StoreDurability? Declared { get; set; }
 
     /// <summary>Where to report whether the store accepts writes; null for tools.</summary>
     internal StoreStandings? Standings { get; set; }

@@ -30,11 +30,24 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
     /// <summary>Forces the store into a new incarnation: it has lost acknowledged data.</summary>
     public void Condemn(string life) => _damaged = life;
 
+    /// <summary>Records at the arbiter what the store has acknowledged, for silos that start later and know nothing.</summary>
+    /// <returns>Whether that is done, or needless because the incarnation has ended.</returns>
+    public async Task<bool> RecordAsync(string life, AcknowledgedProbe probe, CancellationToken cancellationToken)
+    {
+        var read = await arbiter.ReadAsync([OwnershipKeys.Store(site)], cancellationToken).ConfigureAwait(false);
+        if (!read.IsAvailable || !read.Entries[0].Exists) return false;
+        var recorded = OwnershipRecords.DecodeStore(read.Entries[0].Value.Span);
+        if (recorded.Incarnation != life) return true;
+        var put = ArbiterTransaction.Empty.Put(
+            OwnershipKeys.Store(site), read.Entries[0].Revision, OwnershipRecords.Encode(recorded with { Probe = probe }));
+        return (await arbiter.CommitAsync(put, cancellationToken).ConfigureAwait(false)).Status == ArbiterCommitStatus.Committed;
+    }
+
     /// <inheritdoc/>
     public async ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken)
     {
         IsArbiterSilent = false;
-        var run = new StoreRun(facts.RunId, StoreSettingsCheck.Durability(facts) == StoreDurability.PowerLoss, facts.IsPromoted)
+        var run = new StoreRun(facts.RunId, StoreSettingsCheck.Durability(facts) == StoreDurability.PowerLoss, facts.MayBePromoted)
         {
             ReplicationId = facts.ReplicationId.Length == 0 ? null : facts.ReplicationId, Damaged = _damaged,
         };
@@ -47,7 +60,9 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
                     + $"majority of its members runs.";
             var recorded = read.Entries[0].Exists ? OwnershipRecords.DecodeStore(read.Entries[0].Value.Span) : null;
             var mark = (string?)await store.EvaluateAsync(Mark, [keys.Store], ["read"]).ConfigureAwait(false) ?? string.Empty;
-            var judged = StoreIdentity.Judge(recorded, mark, run, mint());
+            long? probes = recorded?.Probe is { } probe
+                ? (long)await store.EvaluateAsync(Mark, [keys.Store], ["probes", probe.Silo]).ConfigureAwait(false) : null;
+            var judged = StoreIdentity.Judge(recorded, mark, run with { Probes = probes }, mint());
             if (judged == recorded && judged.IsSettled)
             {
                 _current = judged.Incarnation;

@@ -27,8 +27,16 @@ internal static class StoreHosting
         var configuration = Configuration(options, password);
         var connections = new StoreConnections(configuration);
         // All users of the site's store connect the same way.
-        silo.Services.PostConfigure<RedisStrongStoreOptions>(strong => strong.CurrentPassword = password);
-        silo.Services.PostConfigure<ReplicationOptions>(replicated => replicated.Store.Connection.CurrentPassword = password);
+        silo.Services.PostConfigure<RedisStrongStoreOptions>(strong =>
+        {
+            strong.CurrentPassword = password;
+            strong.Declared = options.Durability;
+        });
+        silo.Services.PostConfigure<ReplicationOptions>(replicated =>
+        {
+            replicated.Store.Connection.CurrentPassword = password;
+            replicated.Store.Connection.Declared = options.Durability;
+        });
         // The store client's exceptions have to travel between silos.
         silo.Services.Configure<ExceptionSerializationOptions>(
             exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(RedisException).Namespace!));
@@ -99,6 +107,14 @@ public sealed class StoreOptions
     /// </summary>
     [Description("maximum state per grain, in bytes")]
     public int MaxStateBytes { get; set; } = 16 * 1024 * 1024;
+
+    /// <summary>
+    /// What acknowledged writes survive, for a managed store that hides its settings or keeps writes without an append-only file. Default
+    /// null: the server's settings decide. <see cref="StoreDurability.PowerLoss"/> also says that a failover loses nothing. A store whose
+    /// settings contradict it is refused.
+    /// </summary>
+    [Description("what a managed store's acknowledged writes survive, if it does not show that: PowerLoss or ProcessDeath")]
+    public StoreDurability? Durability { get; set; }
 }
 
 /// <summary>
@@ -175,5 +191,8 @@ internal static class StoreOptionsValidator
             + "Lower one or raise the other.");
         problems.Require(
             options.MaxStateBytes is >= 1024 and <= 64 * 1024 * 1024, "Store:MaxStateBytes", options.MaxStateBytes, "1024 to 67108864.");
+        problems.Require(
+            options.Durability is not StoreDurability.None, "Store:Durability", options.Durability,
+            "PowerLoss or ProcessDeath, or leave it out. A store whose writes survive nothing cannot be used.");
     }
 }

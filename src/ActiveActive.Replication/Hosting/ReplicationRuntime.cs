@@ -23,6 +23,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     private readonly Lazy<ISiteLink> _link;
     private readonly IClusterMembershipService _membership;
     private readonly ILoggerFactory _loggers;
+    private readonly StoreAuditor _auditor;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<SiteId, (string Name, int Partitions)> _hubs = [];
     private ReplicatedStore? _store;
@@ -34,6 +35,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     private Task _comparing = Task.CompletedTask;
     private Task _keeping = Task.CompletedTask;
     private Task _agreeing = Task.CompletedTask;
+    private Task _auditing = Task.CompletedTask;
     private long _clockWarnedAt;
 
     public ReplicationRuntime(
@@ -69,6 +71,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         Digests = new DigestKeeper(this, loggers.CreateLogger<DigestKeeper>());
         Missing = new MissingStates(this, loggers.CreateLogger<MissingStates>());
         AntiEntropy = new AntiEntropyAgent(this, loggers.CreateLogger<AntiEntropyAgent>());
+        _auditor = new StoreAuditor(this, loggers.CreateLogger<StoreAuditor>());
         Watch = new ReplicationWatch(this, loggers.CreateLogger<ReplicationWatch>());
         Reports = new ReportReader(this, silo, services);
         Keeper = new MemoryKeeper(this);
@@ -230,11 +233,13 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             }
         }
 
+        // Not awaited here: the site link starts after the silo.
+        _store.Vouched = new Lazy<Task>(() => Task.Run(_auditor.AskOtherSitesAsync));
         var notes = await _store.ReadClassNotesAsync(cancellationToken);
         await Formats.ReadAsync(notes, cancellationToken);
         await Kinds.CompareAsync(_store, notes, cancellationToken);
         await Sites.RegisterConfiguredAsync(Silo.ToString(), cancellationToken);
-        if (_store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, Site, _store.Durability);
+        if (_store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, Site, _store.DurabilityName);
     }
 
     private Task StartAsync()
@@ -245,6 +250,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         _comparing = Task.Run(() => AntiEntropy.RunAsync(_stopping.Token));
         _keeping = Task.Run(() => Keeper.RunAsync(_stopping.Token));
         _agreeing = Task.Run(() => Formats.RunAsync(_stopping.Token));
+        _auditing = Task.Run(() => _auditor.RunAsync(_stopping.Token));
         return Task.CompletedTask;
     }
 
@@ -253,7 +259,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         if (_stopping.IsCancellationRequested) return;
         await _stopping.CancelAsync();
         await Relay.StopAsync();
-        await Task.WhenAll(_following, _watching, _comparing, _keeping, _agreeing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_following, _watching, _comparing, _keeping, _agreeing, _auditing)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task FollowAsync()
@@ -284,9 +291,9 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     }
 
     [LoggerMessage(1, LogLevel.Warning,
-        "site {Site}: the store's acknowledged writes survive {Durability} only; a power failure may lose writes that were acknowledged "
+        "site {Site}: the store's durability is {Durability}; a power failure may lose writes that were acknowledged "
         + "but not yet shipped")]
-    private static partial void LogWeakStore(ILogger logger, SiteId site, StoreDurability durability);
+    private static partial void LogWeakStore(ILogger logger, SiteId site, string durability);
 
     [LoggerMessage(2, LogLevel.Warning, "site {Site}: waiting for the store: {Reason}")]
     private static partial void LogStoreAway(ILogger logger, SiteId site, string reason);

@@ -24,6 +24,8 @@ internal sealed class PartitionedStore(
     /// <summary>Whether each partition needs scripts of its own, as on a clustered Redis.</summary>
     private readonly bool _isSplit = redis.IsClustered || !options.ScriptsSpanPartitions;
 
+    private readonly RedisKey[] _writeCounts = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(keys.WriteCounts)];
+
     public ScriptedStore Redis => redis;
 
     public IncarnationAdmission Admission => admission;
@@ -42,6 +44,9 @@ internal sealed class PartitionedStore(
         .Select(p => new PartitionKeys(keys.Partition(p), keys.Dirty(p), keys.Grains(p), keys.Graves(p), keys.Parked(p)))];
 
     public static StoreScript Script(string name) => StoreScript.FromResource(typeof(PartitionedStore).Assembly, name);
+
+    /// <summary>A script for <see cref="WriteAsync"/>.</summary>
+    public static StoreScript CountedScript(string name) => new(name, Script("write-counts").Text + Script(name).Text);
 
     public static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 
@@ -69,6 +74,45 @@ internal sealed class PartitionedStore(
         StoreScript script, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken) =>
         await AskAsync(script, keys, arguments, cancellationToken).ConfigureAwait(false) is { } answer
         ? Array.ConvertAll(answer, value => value.ToString()) : null;
+
+    /// <summary>As <see cref="AskAsync"/>, and only on a store that has everything it acknowledged to this silo.</summary>
+    /// <param name="script">A <see cref="CountedScript"/>.</param>
+    /// <param name="partition">One of the partitions that it writes.</param>
+    /// <param name="isCommit">Whether it is a commit, of which few are in flight.</param>
+    /// <param name="keys">Its keys, with room for one more.</param>
+    /// <param name="arguments">Its arguments, the incarnation first, with room for <see cref="WriteCounts.Arguments"/> more.</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <returns>The script's answer and then the count; null if the incarnation has ended.</returns>
+    public async Task<RedisValue[]?> WriteAsync(
+        StoreScript script, int partition, bool isCommit, RedisKey[] keys, RedisValue[] arguments, CancellationToken cancellationToken)
+    {
+        var home = _isSplit ? partition : 0;
+        var counts = admission.CountsOf((string)arguments[0]!);
+        keys[^1] = _writeCounts[home];
+        var slot = counts.Begin(home, isCommit, arguments.AsSpan(^WriteCounts.Arguments..));
+        RedisValue[]? answer = null;
+        try
+        {
+            answer = await AskAsync(script, keys, arguments, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            counts.End(slot, answer is not null && answer[0] == Ok ? (long)answer[^1] : 0);
+        }
+
+        if (answer is null || answer[0] == Ok) return answer;
+        await CondemnAsync(counts.Incarnation, "it lacks writes that it acknowledged to this silo", cancellationToken)
+            .ConfigureAwait(false);
+        return null;
+    }
+
+    /// <summary>Ends an incarnation that has lost data, unless it has ended already.</summary>
+    /// <exception cref="StoreException">The store did not answer; its next admission ends the incarnation.</exception>
+    public Task CondemnAsync(string incarnation, string evidence, CancellationToken cancellationToken)
+    {
+        admission.Condemn(incarnation, evidence);
+        return redis.ReadmitAsync(cancellationToken);
+    }
 
     /// <summary>As <see cref="RunAsync"/>, with the answer as the store gave it.</summary>
     public async Task<RedisValue[]?> AskAsync(

@@ -27,6 +27,9 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <summary>A partition's own hash: incarnation, counters, and the digests of its buckets.</summary>
     public RedisKey Partition(int partition) => $"{Tag(partition)}/partition";
 
+    /// <summary>How many writes each silo has made: see <see cref="Replication.WriteCounts"/>.</summary>
+    internal RedisKey WriteCounts(int partition) => $"{Tag(partition)}/partition-writes";
+
     /// <summary>A partition's dirty set: grains that may have something to ship, by age.</summary>
     public RedisKey Dirty(int partition) => $"{Tag(partition)}/dirty";
 

@@ -19,7 +19,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     private const int SectionKeys = 4;
 
     /// <summary>The next commit is built while the store runs one. More would only make batches smaller.</summary>
-    private const int ScriptsAtOnce = 2;
+    private const int ScriptsAtOnce = WriteCounts.CommitSlots;
 
     /// <summary>Versions that one script reads.</summary>
     private const int LooksAtOnce = 256;
@@ -28,8 +28,8 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     private const string ShipCounter = "m";
     private static readonly RedisValue Full = "full";
     private static readonly RedisValue Retired = "retired";
-    private static readonly StoreScript Commit = Script("grains-commit");
-    private static readonly StoreScript Reserve = Script("numbers-reserve");
+    private static readonly StoreScript Commit = CountedScript("grains-commit");
+    private static readonly StoreScript Reserve = CountedScript("numbers-reserve");
     private static readonly StoreScript Register = Script("site-register");
     private static readonly StoreScript Versions = Script("versions-read");
     private static readonly StoreScript Restored = Script("restore-end");
@@ -38,13 +38,12 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         "activeactive.replication.commit.batch", "{write}", "Writes in one commit.");
 
     private readonly PartitionedStore _store;
-    private readonly ILogger _logger;
     private readonly StoreLane<WriteRequest, GrainCommit>[] _writers;
     private readonly StoreLane<ReadRequest, GrainRecord?>[] _looks;
 
-    private ReplicatedStore(PartitionedStore store, ILogger logger)
+    private ReplicatedStore(PartitionedStore store)
     {
-        (_store, _logger) = (store, logger);
+        _store = store;
         _writers = store.Lanes<WriteRequest, GrainCommit>(CommitAsync, store.Options.BatchSize, ScriptsAtOnce, BatchSizes);
         _looks = store.Lanes<ReadRequest, GrainRecord?>(LookAsync, LooksAtOnce);
         (Outbox, Inbox, Parking, Digests) = (new(store), new(store), new(store), new(store));
@@ -59,6 +58,15 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     /// <summary>What acknowledged writes survive on the server admitted last.</summary>
     public StoreDurability Durability => _store.Redis.Server is { } server ? StoreSettingsCheck.Durability(server) : StoreDurability.None;
+
+    /// <summary>The same as reports name it: also whether it is only declared, or unknown.</summary>
+    internal string DurabilityName => _store.Redis.Server is { } server ? StoreSettingsCheck.Describe(server) : "unknown";
+
+    /// <summary>Whether the server shows, or the operator declares, that no restart or failover loses writes unannounced.</summary>
+    internal bool ClaimsToLoseNothing => Durability == StoreDurability.PowerLoss && _store.Redis.Server is { MayBePromoted: false };
+
+    /// <summary>What commits and reservations wait for; it never fails.</summary>
+    internal Lazy<Task> Vouched { get; set; } = new(Task.CompletedTask);
 
     internal OutboxStore Outbox { get; }
 
@@ -87,7 +95,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         return ConnectAsync(
-            options, new IncarnationAdmission(new ReplicatedKeys(options.ServiceId), mint), time, logger, cancellationToken);
+            options, new IncarnationAdmission(new ReplicatedKeys(options.ServiceId), mint, "", logger), time, logger, cancellationToken);
     }
 
     /// <summary>Connects to an empty store to restore a backup. Silos are refused until the restore ends.</summary>
@@ -109,7 +117,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         options.Connection.TrialKey = new ReplicatedKeys(options.ServiceId).Trial;
         var store = await ScriptedStore.ConnectAsync(options.Connection, scripts, admission, logger, cancellationToken)
             .ConfigureAwait(false);
-        return new ReplicatedStore(new PartitionedStore(store, admission, new ReplicatedKeys(options.ServiceId), options, time), logger);
+        return new ReplicatedStore(new PartitionedStore(store, admission, new ReplicatedKeys(options.ServiceId), options, time));
     }
 
     /// <summary>Ends the restore: silos may connect.</summary>
@@ -129,6 +137,21 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <summary>Checks that the server is still the admitted one. For a caller that finds data missing.</summary>
     /// <exception cref="StoreException">The store did not answer, or must not be used.</exception>
     public Task RecognizeAsync(CancellationToken cancellationToken = default) => _store.Redis.RecognizeAsync(cancellationToken);
+
+    /// <summary>
+    /// Checks that the store has everything it acknowledged to this silo, and starts a new incarnation if not. It also writes, so that even
+    /// an idle silo has something to miss.
+    /// </summary>
+    /// <exception cref="StoreException">The store did not answer, or must not be used.</exception>
+    internal async Task AuditAsync(CancellationToken cancellationToken)
+    {
+        await _store.Redis.AuditAsync(_store.Admission, cancellationToken).ConfigureAwait(false);
+        await ReserveAsync(0, LifeCounter, 0, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="PartitionedStore.CondemnAsync"/>
+    internal Task CondemnAsync(string incarnation, string evidence, CancellationToken cancellationToken) =>
+        _store.CondemnAsync(incarnation, evidence, cancellationToken);
 
     /// <summary>Reads a grain; <see cref="GrainRecord.None"/> when it does not exist.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
@@ -258,10 +281,12 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     private async Task<ReservedNumbers?> ReserveAsync(int partition, string counter, int count, CancellationToken cancellationToken)
     {
+        await Vouched.Value.WaitAsync(cancellationToken).ConfigureAwait(false);
         var incarnation = Incarnation.Value;
-        var answer = await _store.RunAsync(Reserve, [Keys.Partition(partition)], [incarnation, counter, count], cancellationToken)
-            .ConfigureAwait(false);
-        return answer is null ? null : new ReservedNumbers(incarnation, Number(answer[1]), Number(answer[2]), Number(answer[3]));
+        RedisValue[] arguments = [incarnation, counter, count, .. new RedisValue[WriteCounts.Arguments]];
+        var answer = await _store.WriteAsync(
+            Reserve, partition, isCommit: false, [Keys.Partition(partition), default], arguments, cancellationToken).ConfigureAwait(false);
+        return answer is null ? null : new ReservedNumbers(incarnation, (long)answer[1], (long)answer[2], (long)answer[3]);
     }
 
     private async Task<IReadOnlyList<GrainRecord?>> LookAsync(IReadOnlyList<ReadRequest> batch)
@@ -272,10 +297,12 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     private async Task<IReadOnlyList<GrainCommit>> CommitAsync(IReadOnlyList<WriteRequest> batch)
     {
+        await Vouched.Value.ConfigureAwait(false);
         var sections = Sections(batch);
         var conflicts = ConflictMarks.Of(batch);
-        var keys = new RedisKey[SectionKeys * sections + batch.Count + (conflicts?.Partitions ?? 0)];
-        var arguments = new RedisValue[6 + sections + batch.Sum(w => GrainHash.ArgumentsOf(w.Write)) + (conflicts?.Arguments ?? 0)];
+        var keys = new RedisKey[SectionKeys * sections + batch.Count + (conflicts?.Partitions ?? 0) + 1];
+        var arguments = new RedisValue[
+            6 + sections + batch.Sum(w => GrainHash.ArgumentsOf(w.Write)) + (conflicts?.Arguments ?? 0) + WriteCounts.Arguments];
         (arguments[0], arguments[1], arguments[2], arguments[3]) =
             (batch[0].Incarnation, _store.Time.GetUtcNow().ToUnixTimeMilliseconds(), _store.Options.MaxDirtyGrains, sections);
         arguments[5] = _store.BucketPlace;
@@ -291,15 +318,15 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
         foreach (var request in batch) GrainHash.Append(arguments, ref argument, request.Write);
         arguments[4] = argument + 1; // Lua counts from 1
-        conflicts?.Append(keys.AsSpan(key), arguments.AsSpan(argument), Keys, _store.Options.MaxConflicts);
-        var answer = await _store.AskAsync(Commit, keys, arguments, default).ConfigureAwait(false);
+        conflicts?.Append(keys.AsSpan(key..^1), arguments.AsSpan(argument..^WriteCounts.Arguments), Keys, _store.Options.MaxConflicts);
+        var answer = await _store.WriteAsync(Commit, batch[0].Partition, isCommit: true, keys, arguments, default).ConfigureAwait(false);
         var commits = new GrainCommit[batch.Count];
         for (var i = 0; i < commits.Length; i++)
             commits[i] = answer is null
                 ? new GrainCommit(GrainCommitStatus.NewIncarnation, batch[i].Write.ExpectedVersion, 0)
                 : Read(answer[1 + i], batch[i].Write);
         if (answer is not null) await RequireNothingLostAsync(batch, commits).ConfigureAwait(false);
-        ConflictMetrics.Committed(batch, commits, answer?.Length > 1 + batch.Count ? (long)answer[^1] : 0);
+        ConflictMetrics.Committed(batch, commits, answer?.Length > 2 + batch.Count ? (long)answer[^2] : 0);
         return commits;
     }
 
@@ -334,9 +361,8 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
             var head = _store.Partitions[batch[i].Partition].Head;
             if (found == 0 && GrainHash.Number((await _store.Redis.ReadAsync(head, ["rv"]).ConfigureAwait(false))[0]) >= expected)
                 continue;
-            LogOlder(_logger, batch[i].Write.Key, found, expected, batch[i].Incarnation);
-            _store.Admission.Condemn(batch[i].Incarnation);
-            await _store.Redis.ReadmitAsync().ConfigureAwait(false);
+            await CondemnAsync(batch[i].Incarnation, $"{batch[i].Write.Key} is at version {found} but was at {expected}", default)
+                .ConfigureAwait(false);
             for (var k = 0; k < commits.Length; k++)
                 if (commits[k].Status == GrainCommitStatus.Conflict)
                     commits[k] = new GrainCommit(GrainCommitStatus.NewIncarnation, batch[k].Write.ExpectedVersion, 0);
@@ -345,11 +371,6 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     }
 
     private static RegisteredSite ReadSite(string record) => JsonSerializer.Deserialize(record, SiteRegistryJson.Default.RegisteredSite)!;
-
-    [LoggerMessage(1, LogLevel.Error,
-        "the store came back with older data: {Grain} is at version {Found} but was at {Expected} in incarnation {Incarnation}, which now "
-        + "ends. The other site's data is recovered by comparison")]
-    private static partial void LogOlder(ILogger logger, string grain, long found, long expected, string incarnation);
 }
 
 /// <summary>A write of a grain.</summary>

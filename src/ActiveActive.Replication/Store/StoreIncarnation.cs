@@ -1,4 +1,7 @@
+using System.Security.Cryptography;
 using ActiveActive.Store;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using StackExchange.Redis;
 
 namespace ActiveActive.Replication;
@@ -31,11 +34,23 @@ public enum StoreIncarnationReason
 /// <param name="keys">Names.</param>
 /// <param name="mint">Generates a new incarnation's name.</param>
 /// <param name="restored">The backup being restored, if this is the restorer: nobody else is admitted meanwhile.</param>
-internal sealed class IncarnationAdmission(ReplicatedKeys keys, Func<string> mint, string restored = "") : IStoreAdmission
+/// <param name="logger">One line for each incarnation that is found to have lost data.</param>
+internal sealed partial class IncarnationAdmission(ReplicatedKeys keys, Func<string> mint, string restored = "", ILogger? logger = null)
+    : IStoreAdmission, IStoreAudit
 {
+    /// <summary>Ended incarnations that are remembered.</summary>
+    private const int MostEnded = 16;
+
     private static readonly StoreScript Admit = StoreScript.FromResource(typeof(IncarnationAdmission).Assembly, "incarnation-admit");
     private static readonly StoreScript Adopt = StoreScript.FromResource(typeof(IncarnationAdmission).Assembly, "partition-adopt");
 
+    /// <summary>Drawn once: silos that share a process get different numbers.</summary>
+    private static int _lastWriter = RandomNumberGenerator.GetInt32(WriteCounts.Writers);
+
+    private readonly int _writer = Interlocked.Increment(ref _lastWriter) % WriteCounts.Writers;
+    private readonly Lock _gate = new();
+    private readonly Queue<string> _ended = new();
+    private volatile WriteCounts? _counts;
     private volatile StoreIncarnation? _current;
     private volatile string? _damaged;
 
@@ -43,7 +58,23 @@ internal sealed class IncarnationAdmission(ReplicatedKeys keys, Func<string> min
     public StoreIncarnation Current => _current ?? throw new InvalidOperationException("the store has not been admitted yet");
 
     /// <summary>Forces the store to leave this incarnation: it has lost something it acknowledged.</summary>
-    public void Condemn(string incarnation) => _damaged = incarnation;
+    /// <param name="incarnation">The incarnation.</param>
+    /// <param name="evidence">What shows it, for the log.</param>
+    public void Condemn(string incarnation, string evidence)
+    {
+        if (Interlocked.Exchange(ref _damaged, incarnation) != incarnation) LogOlder(logger ?? NullLogger.Instance, evidence, incarnation);
+    }
+
+    /// <summary>What was acknowledged under an incarnation. Only the current one's is kept.</summary>
+    public WriteCounts CountsOf(string incarnation) =>
+        _counts is { } counts && counts.Incarnation == incarnation ? counts : new WriteCounts(incarnation, _writer);
+
+    public async Task<bool> HasAllAsync(IDatabase store)
+    {
+        if (_counts is not { } counts || await counts.AreInAsync(store, keys).ConfigureAwait(false) || counts != _counts) return true;
+        Condemn(counts.Incarnation, "it lacks writes that it acknowledged to this silo");
+        return false;
+    }
 
     public async ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken)
     {
@@ -54,8 +85,15 @@ internal sealed class IncarnationAdmission(ReplicatedKeys keys, Func<string> min
             .ConfigureAwait(false);
         var flushesFirst = StoreSettingsCheck.Durability(facts) == StoreDurability.PowerLoss;
         RedisValue[] arguments =
-            [facts.RunId, mint(), flushesFirst ? "1" : "0", facts.IsPromoted ? "1" : "0", facts.ReplicationId, _damaged ?? "", restored];
+            [facts.RunId, mint(), flushesFirst ? "1" : "0", facts.MayBePromoted ? "1" : "0", facts.ReplicationId, _damaged ?? "", restored];
         var answer = (string[]?)await store.EvaluateAsync(Admit, [keys.Identity], arguments).ConfigureAwait(false);
+        if (answer is [var earlier, "same" or "kept"] && HasEnded(earlier))
+        {
+            Condemn(earlier, "it is back in an incarnation that had ended");
+            arguments[5] = earlier;
+            answer = (string[]?)await store.EvaluateAsync(Admit, [keys.Identity], arguments).ConfigureAwait(false);
+        }
+
         if (answer is not [var incarnation, var reason]) return "its identity record cannot be read.";
         if (incarnation == "restoring")
             return reason.Length > 0
@@ -66,12 +104,34 @@ internal sealed class IncarnationAdmission(ReplicatedKeys keys, Func<string> min
             found.Index().Where(p => p.Item != incarnation).Select(p => AdoptAsync(store, p.Index, p.Item, incarnation)))
             .ConfigureAwait(false);
         if (adopted.Any(i => i != incarnation)) throw new RedisException("it has since started a new incarnation.");
-        _current = new StoreIncarnation(incarnation, Enum.Parse<StoreIncarnationReason>(reason, ignoreCase: true));
+        Settle(new StoreIncarnation(incarnation, Enum.Parse<StoreIncarnationReason>(reason, ignoreCase: true)));
         return null;
+    }
+
+    private bool HasEnded(string incarnation)
+    {
+        lock (_gate) return _ended.Contains(incarnation);
+    }
+
+    private void Settle(StoreIncarnation settled)
+    {
+        lock (_gate)
+        {
+            if (_current is { } before && before.Value != settled.Value) _ended.Enqueue(before.Value);
+            if (_ended.Count > MostEnded) _ended.Dequeue();
+            if (_current?.Value != settled.Value || settled.Reason is StoreIncarnationReason.Lost or StoreIncarnationReason.Empty)
+                _counts = new WriteCounts(settled.Value, _writer);
+            _current = settled;
+        }
     }
 
     private async Task<string> AdoptAsync(IStoreEvaluator store, int partition, params RedisValue[] change) =>
         (string)(await store.EvaluateAsync(Adopt, [keys.Partition(partition)], change).ConfigureAwait(false))!;
+
+    [LoggerMessage(1, LogLevel.Error,
+        "the store came back with older data: {Evidence}. Incarnation {Incarnation} ends, and the other site's data is recovered by "
+        + "comparison")]
+    private static partial void LogOlder(ILogger logger, string evidence, string incarnation);
 }
 
 /// <summary>Numbers of a partition reserved in the store: nobody else gets them.</summary>

@@ -102,6 +102,10 @@ internal sealed partial class ServerLookout
         try
         {
             found = await FindAsync(before).ConfigureAwait(false);
+            found = found with { Facts = found.Facts with { Declared = _options.Declared } };
+            // The data decides, whatever the server says of itself.
+            if (_admission is IStoreAudit audit && !found.Facts.IsReplica)
+                isSuspect |= !await audit.HasAllAsync(found.Link.Database).ConfigureAwait(false);
             // A server that has become one of several masters goes through admission again, which refuses it.
             if (before is null || isSuspect || !found.Facts.Continues(before.Facts) || found.Facts.Masters > 1
                 || !await HasScriptsAsync(found.Link.Server).ConfigureAwait(false)) await AdmitAsync(found).ConfigureAwait(false);
@@ -175,8 +179,12 @@ internal sealed partial class ServerLookout
         await RequireSameAsync(found).ConfigureAwait(false);
         foreach (var script in _scripts) await link.Server.ExecuteAsync("SCRIPT", "LOAD", script.Text).ConfigureAwait(false);
         await RequireSameAsync(found).ConfigureAwait(false);
-        LogAdmitted(_logger, Name(found), facts.Kind, facts.Version, facts.RunId, StoreSettingsCheck.Durability(facts));
-        if (facts.HidesSettings) LogHidesSettings(_logger, Name(found));
+        LogAdmitted(_logger, Name(found), facts.Kind, facts.Version, facts.RunId, StoreSettingsCheck.Describe(facts));
+        if (StoreSettingsCheck.IsUnknown(facts)) LogHidesSettings(_logger, Name(found));
+        if (facts.Kind == StoreServerKind.Redis && facts.Setting("maxmemory-policy").Length == 0) LogHidesEviction(_logger, Name(found));
+        if (facts is { Declared: { } declared, HidesSettings: false } && facts.Setting("appendonly") == "no")
+            LogKeepsNoLog(_logger, Name(found), declared);
+        if (facts is { HidesHistory: true, MayBePromoted: true }) LogHidesHistory(_logger, Name(found));
         if (facts.HidesIdentity) LogHidesIdentity(_logger, Name(found));
     }
 
@@ -221,23 +229,22 @@ internal sealed partial class ServerLookout
     }
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information,
-        Message = "store {Address} admitted: {Kind} {Version}, run {RunId}, acknowledged writes survive {Durability}")]
+        Message = "store {Address} admitted: {Kind} {Version}, run {RunId}, durability {Durability}")]
     private static partial void LogAdmitted(
-        ILogger logger, string address, StoreServerKind kind, string version, string runId, StoreDurability durability);
+        ILogger logger, string address, StoreServerKind kind, string version, string runId, string durability);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Error, Message = "store {Address} refused: {Kind}, run {RunId}: {Reason}")]
     private static partial void LogRefused(ILogger logger, string address, StoreServerKind kind, string runId, string reason);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Information,
-        Message = "store {Address} reconnected: run {RunId}, no data lost")]
+        Message = "store {Address} reconnected: run {RunId}, no sign of lost data")]
     private static partial void LogReconnected(ILogger logger, string address, string runId);
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
         Message =
             "store {Address} hides its settings (this user may not call CONFIG GET), so it cannot be verified that it flushes each write "
             + "before acknowledging it. Every restart counts as data loss: it gets its state from the other site again. Allow it with "
-            + "'ACL SETUSER name +config|get', or ensure 'appendonly yes', 'appendfsync always' and 'maxmemory-policy noeviction' "
-            + "yourself")]
+            + "'ACL SETUSER name +config|get', or find out what its acknowledged writes survive and set Store:Durability")]
     private static partial void LogHidesSettings(ILogger logger, string address);
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Warning,
@@ -245,4 +252,22 @@ internal sealed partial class ServerLookout
             "store {Address} hides its identity (this user may not call INFO), so a server that was demoted and promoted again unnoticed "
             + "is assumed to have all data. Allow it with 'ACL SETUSER name +info'")]
     private static partial void LogHidesIdentity(ILogger logger, string address);
+
+    [LoggerMessage(EventId = 6, Level = LogLevel.Warning,
+        Message =
+            "store {Address} hides its eviction policy. With any but 'noeviction' it forgets state when it is full, and that may go "
+            + "unnoticed. Check the policy yourself, or allow 'ACL SETUSER name +info'")]
+    private static partial void LogHidesEviction(ILogger logger, string address);
+
+    [LoggerMessage(EventId = 7, Level = LogLevel.Warning,
+        Message =
+            "store {Address} shows 'appendonly no', and is used only because Store:Durability is {Declared}. Unless it keeps writes by "
+            + "other means, set 'appendonly yes' and 'appendfsync always', and remove Store:Durability")]
+    private static partial void LogKeepsNoLog(ILogger logger, string address, StoreDurability declared);
+
+    [LoggerMessage(EventId = 8, Level = LogLevel.Warning,
+        Message =
+            "store {Address} reports no master_replid, so it does not tell when a replica takes over. Whenever it forgets its scripts, "
+            + "that counts as data loss. If it loses nothing in a failover, set Store:Durability to PowerLoss")]
+    private static partial void LogHidesHistory(ILogger logger, string address);
 }

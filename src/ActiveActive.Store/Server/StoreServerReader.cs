@@ -18,7 +18,7 @@ internal static class StoreServerReader
     {
         var identity = ReadIdentityAsync(server);
         var settings = await ReadSettingsAsync(server).ConfigureAwait(false);
-        if (settings is not null)
+        if (settings is not null && (ShowsHowItFlushes(settings) || (await identity.ConfigureAwait(false)).Kind == StoreServerKind.Garnet))
         {
             var facts = await identity.ConfigureAwait(false) with { Settings = settings };
             if (facts.Kind == StoreServerKind.Garnet && facts.Setting(CommitWait) == "no"
@@ -31,9 +31,14 @@ internal static class StoreServerReader
             return facts;
         }
 
-        return await identity.ConfigureAwait(false) with
-        { Settings = await InferSettingsAsync(server).ConfigureAwait(false), HidesSettings = true };
+        var inferred = await InferSettingsAsync(server).ConfigureAwait(false);
+        foreach (var (name, value) in settings ?? []) inferred[name] = value;
+        return await identity.ConfigureAwait(false) with { Settings = inferred, HidesSettings = true };
     }
+
+    /// <summary>A managed service may allow <c>CONFIG GET</c>, and answer it for a few settings only.</summary>
+    private static bool ShowsHowItFlushes(Dictionary<string, string> settings) =>
+        settings.TryGetValue("appendonly", out var appends) && (appends != "yes" || settings.ContainsKey("appendfsync"));
 
     /// <summary>The identity and status of the responding process, without its settings.</summary>
     public static async Task<StoreServerFacts> ReadIdentityAsync(IServer server)
@@ -43,6 +48,8 @@ internal static class StoreServerReader
             return await InferIdentityAsync(server).ConfigureAwait(false);
         var isGarnet = info.TryGetValue("garnet_version", out var garnet);
         var former = replication.GetValueOrDefault("master_replid2", string.Empty);
+        var historyId = replication.GetValueOrDefault("master_replid", string.Empty);
+        var hidesHistory = !isGarnet && historyId.Length == 0;
         return new StoreServerFacts(
             isGarnet ? StoreServerKind.Garnet : StoreServerKind.Redis,
             isGarnet ? garnet! : info.GetValueOrDefault("redis_version", "unknown"),
@@ -52,7 +59,8 @@ internal static class StoreServerReader
             IsReplica = replication.GetValueOrDefault("role") == "slave",
             // The history it shares with its former master; all zeros when there was none.
             IsPromoted = replication.GetValueOrDefault("role") == "master" && former.AsSpan().ContainsAnyExcept('0'),
-            ReplicationId = replication.GetValueOrDefault("master_replid", string.Empty),
+            ReplicationId = hidesHistory ? await StoreRunName.ReadAsync(server).ConfigureAwait(false) : historyId,
+            HidesHistory = hidesHistory,
             FormerReplicationId = former,
         };
     }
@@ -170,6 +178,18 @@ public sealed record StoreServerFacts(StoreServerKind Kind, string Version, stri
     /// <summary>Whether this user is denied <c>INFO</c>, so it is unknown whether the server is or was a replica.</summary>
     public bool HidesIdentity { get; init; }
 
+    /// <summary>
+    /// Whether it reports no history, as a proxy does whose <see cref="RunId"/> may outlive the servers behind it. Then
+    /// <see cref="ReplicationId"/> is a name kept in the server's script cache, which another process normally lacks.
+    /// </summary>
+    internal bool HidesHistory { get; init; }
+
+    /// <summary>What the operator says that its acknowledged writes survive; null if nothing was declared.</summary>
+    internal StoreDurability? Declared { get; init; }
+
+    /// <summary>Whether it must count as a promoted replica. One that is declared to lose nothing fails over without loss.</summary>
+    internal bool MayBePromoted => IsPromoted || (HidesHistory && Declared != StoreDurability.PowerLoss);
+
     /// <summary>Number of servers a cluster shards keys across; 1 if not clustered or not reported.</summary>
     internal int Masters { get; init; } = 1;
 
@@ -186,7 +206,8 @@ public sealed record StoreServerFacts(StoreServerKind Kind, string Version, stri
     public bool Continues(StoreServerFacts earlier)
     {
         ArgumentNullException.ThrowIfNull(earlier);
-        return RunId.Length > 0 && RunId == earlier.RunId && !IsReplica && (ReplicationId == earlier.ReplicationId || !IsPromoted);
+        return RunId.Length > 0 && RunId == earlier.RunId && !IsReplica
+            && (ReplicationId == earlier.ReplicationId || !(IsPromoted || HidesHistory));
     }
 }
 
@@ -201,8 +222,8 @@ public enum StoreServerKind
 }
 
 /// <summary>
-/// Names a server process whose <c>run_id</c> this user may not read. A process remembers scripts while it runs, so the subset of these
-/// scripts it knows serves as its name.
+/// Names a server process whose <c>run_id</c> is hidden or proves nothing. A process remembers scripts while it runs, so the subset of
+/// these scripts it knows serves as its name.
 /// </summary>
 internal static class StoreRunName
 {

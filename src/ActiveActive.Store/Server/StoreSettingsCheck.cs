@@ -18,10 +18,42 @@ public static class StoreSettingsCheck
     /// <remarks>Garnet acknowledges before the flush unless <c>aof-commit-wait</c> is on; with a commit period and no wait, it was measured
     /// to lose acknowledged writes when killed. Redis leaves its log in kernel buffers with <c>appendfsync everysec</c>, which survives a
     /// crash but not power loss; with <c>no-appendfsync-on-rewrite yes</c> it does so during a rewrite, whatever <c>appendfsync</c> says.
-    /// If a server hides its settings, the weakest possible ones are assumed.</remarks>
+    /// If a server hides its settings, the operator's declaration counts; without one, the weakest are assumed.</remarks>
     public static StoreDurability Durability(StoreServerFacts facts)
     {
         ArgumentNullException.ThrowIfNull(facts);
+        return facts.Declared is { } declared && !Contradicts(facts) ? declared : Shown(facts);
+    }
+
+    /// <summary>The durability as reports name it, which includes how it is known.</summary>
+    internal static string Describe(StoreServerFacts facts)
+    {
+        if (IsUnknown(facts)) return "unknown";
+        var name = Durability(facts) switch
+        {
+            StoreDurability.PowerLoss => "power-loss",
+            StoreDurability.ProcessDeath => "process-death",
+            _ => "none",
+        };
+        return IsOnlyDeclared(facts) ? $"declared-{name}" : name;
+    }
+
+    /// <summary>Whether neither the server nor the operator says what its writes survive.</summary>
+    internal static bool IsUnknown(StoreServerFacts facts) => facts is { HidesSettings: true, Declared: null };
+
+    /// <summary>Whether the durability rests on the operator's word alone.</summary>
+    internal static bool IsOnlyDeclared(StoreServerFacts facts) =>
+        facts.Declared is not null && (facts.HidesSettings || Durability(facts) != Shown(facts));
+
+    /// <summary>
+    /// Whether the server shows that its own log is weaker than declared. Having no such log contradicts nothing: a service may keep
+    /// writes by other means. Garnet has none.
+    /// </summary>
+    private static bool Contradicts(StoreServerFacts facts) => facts.Declared > Shown(facts) && !facts.HidesSettings
+        && (facts.Kind == StoreServerKind.Garnet || facts.Setting("appendonly") == "yes");
+
+    private static StoreDurability Shown(StoreServerFacts facts)
+    {
         if (facts.Setting("appendonly") != "yes") return StoreDurability.None;
         return facts.Kind switch
         {
@@ -55,21 +87,43 @@ public static class StoreSettingsCheck
             return $"it has no storage tier, and forgets what it acknowledged when its memory is full. {GarnetRemedy}";
         var eviction = facts.Setting("maxmemory-policy");
         if (eviction is not ("" or "noeviction"))
-            return $"its maxmemory-policy is '{eviction}': a full store would forget state silently. Set 'maxmemory-policy noeviction'.";
+            return $"its maxmemory-policy is '{eviction}': a full store would forget state silently. Set 'maxmemory-policy noeviction'"
+                + " (on a managed service: its eviction policy, or that parameter of its parameter group).";
+        return DurabilityRefusal(facts, needed);
+    }
+
+    private static string? DurabilityRefusal(StoreServerFacts facts, StoreDurability needed)
+    {
         var durability = Durability(facts);
-        // Unknown settings get a warning, not a refusal: many services hide them and flush correctly.
-        if (durability >= needed || (facts.HidesSettings && facts.Setting("appendonly") != "no")) return null;
-        var remedy = (facts.Kind, needed) switch
+        if (Contradicts(facts))
+            return $"Store:Durability is {facts.Declared}, but its settings show that acknowledged writes survive {Name(durability)} "
+                + $"({Settings(facts)}). {Remedy(facts, facts.Declared!.Value)} Or remove Store:Durability.";
+        // Hidden settings get a warning, not a refusal: many services hide them and flush correctly. Declaring that one flushes late must
+        // not keep out a store that silence lets in.
+        if (durability >= needed || (facts.HidesSettings && (facts.Declared is not null || facts.Setting("appendonly") != "no")))
+            return null;
+        if (facts.Declared is { } declared && Shown(facts) != declared)
+            return $"Store:Durability is {declared}, and {Name(needed)} must be survived. Use a store that does, and declare {needed} or "
+                + "remove Store:Durability.";
+        var otherMeans = facts.Kind == StoreServerKind.Redis && facts.Setting("appendonly") != "yes"
+            ? " If it is a managed service that keeps every acknowledged write by other means, such as a transaction log, set "
+                + "Store:Durability to PowerLoss. A service that is only a cache cannot be used."
+            : "";
+        return $"its acknowledged writes survive {Name(durability)}, and {Name(needed)} is needed ({Settings(facts)}). "
+            + $"{Remedy(facts, needed)}{otherMeans}";
+    }
+
+    private static string Remedy(StoreServerFacts facts, StoreDurability needed) =>
+        (facts.Kind, needed) switch
         {
             (StoreServerKind.Garnet, _) => GarnetRemedy,
             (_, StoreDurability.PowerLoss) => "Set 'appendonly yes', 'appendfsync always' and 'no-appendfsync-on-rewrite no'.",
             _ => "Set 'appendonly yes'.",
         };
-        return $"its acknowledged writes survive {Name(durability)}, and {Name(needed)} is needed (appendonly "
-            + $"'{facts.Setting("appendonly")}', "
-            + $"appendfsync '{facts.Setting("appendfsync")}', no-appendfsync-on-rewrite '{facts.Setting("no-appendfsync-on-rewrite")}', "
-            + $"aof-commit-wait '{facts.Setting("aof-commit-wait")}'). {remedy}";
-    }
+
+    private static string Settings(StoreServerFacts facts) =>
+        $"appendonly '{facts.Setting("appendonly")}', appendfsync '{facts.Setting("appendfsync")}', "
+        + $"no-appendfsync-on-rewrite '{facts.Setting("no-appendfsync-on-rewrite")}', aof-commit-wait '{facts.Setting("aof-commit-wait")}'";
 
     private static bool ForgetsScripts(string version) =>
         int.TryParse(version.Split('.')[0], CultureInfo.InvariantCulture, out var major) && major >= FirstRedisThatForgetsScripts;

@@ -99,6 +99,14 @@ internal static class ReplicationCommands
 
     private static Option<string?> SiteOption(string description) => new("--site") { Description = description, HelpName = "SITE" };
 
+    private static string Describe(ReplicationStoreFigures store) => store switch
+    {
+        { Durability: "unknown" } => "durability unknown: see Store:Durability",
+        { Durability: "declared-power-loss" } => "declared safe across loss of power",
+        { IsPowerSafe: true } => "safe across loss of power",
+        _ => "a loss of power may take acknowledged writes besides",
+    };
+
     private static void Show(IAnsiConsole console, ReplicationDocument document)
     {
         var sites = Tables.New("site", ">grains", ">waiting", ">oldest ms", ">parked", ">tombstones", ">lost if it died now", "store");
@@ -113,7 +121,7 @@ internal static class ReplicationCommands
             sites.AddRow(
                 r.Site, r.Store.Grains, r.Outbox.Grains, r.Outbox.OldestMilliseconds, r.Parked.Events, r.Tombstones.Grains,
                 $"{(r.LostIfDied.IsComplete ? "" : "at least ")}{r.LostIfDied.Total}",
-                r.Store.IsPowerSafe ? "safe across loss of power" : "a loss of power takes acknowledged writes besides");
+                Describe(r.Store));
         }
 
         console.Write(sites);

@@ -63,6 +63,32 @@ public sealed class StoreSettingsCheckTests
         if (refusal is not null) Assert.Matches($"'{version}'.*redis-server 7", refusal);
     }
 
+    /// <summary>G1, S2: what strong state makes of a server's word and the operator's together.</summary>
+    [Theory]
+    [InlineData("appendonly=yes appendfsync=always", false, null, "power-loss", null)]
+    [InlineData("appendonly=yes appendfsync=always", false, StoreDurability.PowerLoss, "power-loss", null)]
+    [InlineData("appendonly=yes appendfsync=always", false, StoreDurability.ProcessDeath, "declared-process-death", "declare PowerLoss")]
+    [InlineData("appendonly=yes appendfsync=everysec", false, StoreDurability.PowerLoss, "process-death", "its settings show")]
+    [InlineData("appendonly=yes appendfsync=everysec", false, StoreDurability.ProcessDeath, "process-death", "'appendfsync always'")]
+    [InlineData("appendonly=no", false, null, "none", "set Store:Durability to PowerLoss")]
+    [InlineData("appendonly=no", false, StoreDurability.PowerLoss, "declared-power-loss", null)]
+    [InlineData("appendonly=no", true, StoreDurability.PowerLoss, "declared-power-loss", null)]
+    [InlineData("appendonly=no maxmemory-policy=volatile-lru", true, StoreDurability.PowerLoss, "declared-power-loss", "parameter group")]
+    [InlineData("appendonly=yes", true, null, "unknown", null)]
+    [InlineData("appendonly=yes", true, StoreDurability.ProcessDeath, "declared-process-death", null)]
+    [InlineData("", true, null, "unknown", null)]
+    public void Declaration_BesideTheSettings_IsReportedOrRefused(
+        string settings, bool hidesSettings, StoreDurability? declared, string reported, string? advice)
+    {
+        var facts = Facts(StoreServerKind.Redis, settings) with { HidesSettings = hidesSettings, Declared = declared };
+
+        var refusal = StoreSettingsCheck.Refusal(facts, StoreDurability.PowerLoss);
+
+        Assert.Equal(reported, StoreSettingsCheck.Describe(facts));
+        if (advice is null) Assert.Null(refusal);
+        else Assert.Contains(advice, refusal, StringComparison.Ordinal);
+    }
+
     private static StoreServerFacts Facts(StoreServerKind kind, string settings, string version = "7.0.15") => new(kind, version, "run",
         settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(s => s.Split('='))
         .ToDictionary(p => p[0], p => p[1], StringComparer.Ordinal));

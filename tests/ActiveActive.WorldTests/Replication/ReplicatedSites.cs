@@ -83,6 +83,9 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         /// <summary>Settings of this site alone, for silos started from now on.</summary>
         public Dictionary<string, string> Settings { get; } = [];
 
+        /// <summary>Changes what has no setting, for silos started from now on.</summary>
+        public Action<IServiceProvider>? BeforeStart { get; set; }
+
         /// <summary>The site's membership database.</summary>
         public string Membership => $"Data Source={Path.Combine(sites._folder, $"{name}.db")}";
 
@@ -152,6 +155,7 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
             foreach (var (at, link) in Peer._links.Index()) settings[$"SiteLink:Peers:{Peer.Id}:{at}"] = link;
             foreach (var (key, value) in sites._extra.Concat(Settings)) settings[key] = value;
             var host = SiloHost.Build([.. settings.Select(s => $"--{s.Key}={s.Value}")]);
+            BeforeStart?.Invoke(host.App.Services);
             await host.StartAsync(CancellationToken.None);
             _silos[silo] = host;
         }

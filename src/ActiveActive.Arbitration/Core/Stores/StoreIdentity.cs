@@ -22,7 +22,7 @@ public static class StoreIdentity
     public static StoreIdentityRecord Judge(StoreIdentityRecord? recorded, string mark, StoreRun run, string fresh)
     {
         var another = new StoreIdentityRecord(fresh, run.RunId, IsSettled: false, run.FlushesFirst, run.ReplicationId);
-        if (recorded is null || recorded.Incarnation == run.Damaged) return another;
+        if (recorded is null || recorded.Incarnation == run.Damaged || run.Probes < recorded.Probe?.Count) return another;
         // Never true again while the process runs: nobody knows whether what it acknowledged meanwhile has reached the disk.
         var kept = recorded with
         {
@@ -67,6 +67,10 @@ public sealed record StoreIdentityRecord(
     bool FlushesFirst = true,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ReplicationId = null)
 {
+    /// <summary>A recent write that the store acknowledged. Null if none was recorded, or older code has rewritten the record.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal AcknowledgedProbe? Probe { get; set; }
+
     /// <summary>The first release's constructor.</summary>
     public StoreIdentityRecord(string incarnation, string runId, bool isSettled, bool flushesFirst)
         : this(incarnation, runId, isSettled, flushesFirst, null)
@@ -77,6 +81,11 @@ public sealed record StoreIdentityRecord(
     public void Deconstruct(out string incarnation, out string runId, out bool isSettled, out bool flushesFirst) =>
         (incarnation, runId, isSettled, flushesFirst) = (Incarnation, RunId, IsSettled, FlushesFirst);
 }
+
+/// <summary>A store counts each silo's probes. One with a lower count than it acknowledged is an older copy.</summary>
+/// <param name="Silo">The silo that probed.</param>
+/// <param name="Count">What the store answered.</param>
+internal sealed record AcknowledgedProbe(string Silo, long Count);
 
 /// <summary>The facts about a store's current server process that determine its incarnation.</summary>
 /// <param name="RunId">New on every start of the process.</param>
@@ -89,4 +98,7 @@ public readonly record struct StoreRun(string RunId, bool FlushesFirst, bool IsP
 
     /// <summary>An incarnation known to be damaged: data this store had acknowledged was missing.</summary>
     public string? Damaged { get; init; }
+
+    /// <summary>The store's count for <see cref="StoreIdentityRecord.Probe"/>, read after the record; null if not read.</summary>
+    internal long? Probes { get; init; }
 }

@@ -6,6 +6,7 @@
 -- after every restart. A tombstone is marked before it as well: some of those marked may hold something again. A write that makes a grain, removes it or brings it another site's
 -- life is left alone when lives were retired since it was made. The version of these rises above that of every grain removed, and a new grain's begins there: a key's versions
 -- never repeat. Nothing is written unless every partition is under the incarnation.
+-- Runs behind write-counts.lua, which adds to the keys, the arguments and the answer.
 -- KEYS: per partition its hash, dirty set, index of grains and tombstones, then one hash per grain of it; last the indexes of conflicts of partitions that have new ones
 -- ARGV: incarnation, score for the dirty set, most dirty grains of a partition, number of partitions, where conflicts begin in ARGV, where in a grain's name its bucket is,
 --       then per partition the number of grains, then per grain:
@@ -21,11 +22,12 @@ for s = 1, sections do
   if incarnation ~= ARGV[1] then return {'incarnation', incarnation} end
   key = key + 4 + tonumber(ARGV[6 + s])
 end
+if is_behind() then return {'behind'} end
 local lost, at = 0, tonumber(ARGV[5])
-for k = key, #KEYS do
+for k = key, last_key do
   local last = at + 2 * tonumber(ARGV[at])
   redis.call('ZADD', KEYS[k], unpack(ARGV, at + 1, last))
-  lost = lost + redis.call('ZREMRANGEBYRANK', KEYS[k], '0', string.format('%.0f', -tonumber(ARGV[#ARGV]) - 1))
+  lost = lost + redis.call('ZREMRANGEBYRANK', KEYS[k], '0', string.format('%.0f', -tonumber(ARGV[last_argument]) - 1))
   at = last + 1
 end
 local answer = {'ok'}
@@ -85,4 +87,4 @@ for s = 1, sections do
   end
 end
 if lost > 0 then answer[#answer + 1] = lost end
-return answer
+return counted(answer)

@@ -7,7 +7,7 @@
 -- Fields: run and i as above; f '1' when that run flushed first whenever it was looked at. Both have to: the word of the new run says nothing about what the old one had flushed, and what a
 -- run that flushes late writes here may be lost itself. Older code wrote no f, and let servers in that flush late: without it nothing is kept, which costs a comparison with the other site,
 -- and only where the server restarts before newer code has met it. A promoted replica has the record of its master, and may lack what that acknowledged last. So may a run that was seen before,
--- when it was another's replica meanwhile: h is a run and the history it had. Older code writes none, or leaves that of an earlier run; then the run alone decides.
+-- when it was another's replica meanwhile: h is a run and the history it had. Older code writes none, an empty one, or leaves that of an earlier run; then the run alone decides.
 local record = redis.call('HMGET', KEYS[1], 'run', 'i', 'f', 'h')
 local h = ARGV[1] .. ' ' .. ARGV[5]
 local function new(reason)
@@ -22,7 +22,7 @@ end
 if not record[2] then return new('empty') end
 if record[2] == ARGV[6] then return new('lost') end
 local same = record[1] == ARGV[1]
-if same and ARGV[4] == '1' and record[4] and record[4] ~= h and string.find(record[4], ARGV[1] .. ' ', 1, true) == 1 then return new('lost') end
+if same and ARGV[4] == '1' and record[4] and record[4] ~= h and record[4] ~= ARGV[1] .. ' ' and string.find(record[4], ARGV[1] .. ' ', 1, true) == 1 then return new('lost') end
 if not same and (record[3] ~= '1' or ARGV[3] ~= '1' or ARGV[4] == '1') then return new('lost') end
 local f = record[3]
 if same and (not f or ARGV[3] < f) then f = ARGV[3] end

@@ -1,0 +1,113 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Replication;
+
+/// <summary>
+/// Finds from the data that this site's store has lost writes without saying so (G3, G5). A running silo knows what the store acknowledged
+/// to it. A starting silo knows nothing, so it asks the other sites what they have received from this store.
+/// </summary>
+internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger logger)
+{
+    /// <summary>The audit writes, and so takes the place of an idle silo's trial write.</summary>
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    /// <summary>Several times as long as a running silo takes to record what it has shipped.</summary>
+    private static readonly TimeSpan Recording = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly int[] Partitions = [.. Enumerable.Range(0, ReplicatedKeys.Partitions)];
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        await runtime.Store.Vouched.Value;
+        using var timer = new PeriodicTimer(Period, runtime.Time);
+        while (await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            try
+            {
+                await runtime.Store.AuditAsync(cancellationToken);
+            }
+            catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+            {
+                LogNotAudited(logger, error.Message);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Ends the incarnation if another site has received more than the store has shipped. Before this silo writes or ships: a write could
+    /// reuse a dot, and a shipment would cover the trace. Never throws.
+    /// </summary>
+    public async Task AskOtherSitesAsync()
+    {
+        var incarnation = runtime.Store.Incarnation;
+        if (incarnation.Reason is StoreIncarnationReason.Lost or StoreIncarnationReason.Empty) return;
+        try
+        {
+            if (!runtime.Link.IsEnabled) return;
+            await Task.WhenAll(runtime.Peers.Select(async peer =>
+            {
+                if (await ReceivedAsync(peer, incarnation.Value) is { } received) await CompareAsync(peer, incarnation.Value, received);
+            }));
+        }
+        catch (Exception error)
+        {
+            LogNotAudited(logger, error.Message);
+        }
+    }
+
+    /// <summary>
+    /// A grain leaves the outbox in the same script that records its ship number. So a number that stays unrecorded with an empty outbox
+    /// means loss. With grains waiting, its silo may have died first; that is believed only of a store that claims to lose nothing.
+    /// </summary>
+    private async Task CompareAsync(SiteId peer, string incarnation, long[] received)
+    {
+        var began = runtime.Time.GetTimestamp();
+        while (true)
+        {
+            var behind = (await runtime.Store.Counts.ReadAsync(Partitions, runtime.Stopping))
+                .Where(count => count.Incarnation == incarnation && count.Confirmed < received[count.Partition])
+                .Where(count => count.Dirty == 0 || !runtime.Store.ClaimsToLoseNothing).ToArray();
+            if (behind is not [var first, ..]) return;
+            if (runtime.Time.GetElapsedTime(began) >= Recording)
+            {
+                var evidence = $"site {peer} has event {received[first.Partition]} of partition {first.Partition}, and the store knows "
+                    + $"of none after {first.Confirmed}";
+                await runtime.Store.CondemnAsync(incarnation, evidence, runtime.Stopping);
+                return;
+            }
+
+            await Task.Delay(LookEvery, runtime.Time, runtime.Stopping);
+        }
+    }
+
+    /// <summary>The highest ship number of each partition that a site has applied; null if it does not say.</summary>
+    private async Task<long[]?> ReceivedAsync(SiteId peer, string incarnation)
+    {
+        var limit = runtime.Options.RemoteAckTimeout;
+        using var patience = new CancellationTokenSource(limit, runtime.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, runtime.Stopping);
+        var answer = new ArrayBufferWriter<byte>();
+        try
+        {
+            var link = runtime.Link.GetPeer(peer);
+            await link.WaitForConnectionAsync(either.Token);
+            await link.CallAsync(ProgressHandler.Name, ProgressHandler.WriteRequest(incarnation, Partitions), answer, limit, either.Token);
+            return Array.ConvertAll(Partitions, p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]));
+        }
+        catch (Exception error) when (error is ActiveActiveException or OperationCanceledException)
+        {
+            LogNotAsked(logger, peer, error.Message);
+            return null;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Debug, "the store could not be checked for lost writes: {Reason}")]
+    private static partial void LogNotAudited(ILogger logger, string reason);
+
+    [LoggerMessage(2, LogLevel.Information,
+        "site {Peer} did not say what it has received from this site's store, which is used without that check: {Reason}")]
+    private static partial void LogNotAsked(ILogger logger, SiteId peer, string reason);
+}
