@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Has a real API server check all that the chart makes, and tries values that cannot work. Takes half a minute; cluster.py says what it needs."""
+"""Has a real API server check all that the chart makes, and tries values that cannot work. Takes a minute; cluster.py says what it needs."""
 import glob
 import os
 import sys
 
 from cluster import Cluster, alone, run, say
+from credentials import check_credentials
+from lost_node import check_lost_node
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CHART = f"{HERE}/../../deploy/helm/activeactive"
@@ -49,10 +51,14 @@ def main(folder: str) -> int:
         if wanted not in (answer := run("helm", "template", "shop", CHART, *PLAIN, *options.split(" ", 1), check=False)):
             problems.append(f"{options} should be refused with \"{wanted}\": {answer}")
     say(f"{len(REFUSED)} mistakes were tried")
+    problems += check_credentials(cluster)
+    say("each pod's files and variables were compared with its settings")
+    problems += check_lost_node(cluster)
+    say("a node was lost")
     for problem in problems:
         say(f"WRONG: {problem}")
     return 1 if problems else 0
 
 
 if __name__ == "__main__":
-    sys.exit(alone(main))
+    sys.exit(alone(main, "kube-controller-manager"))

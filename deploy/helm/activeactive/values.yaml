@@ -29,7 +29,7 @@ sites: {}
 arbiter:
   # Client addresses of all members, e.g. [http://etcd-a.example:2379, http://etcd-b.example:2379, http://etcd-w.example:2379]
   endpoints: []
-  # For etcd authentication and TLS. Use paths as the pods see them: /secrets/NAME, mounted from `secrets`.
+  # For etcd authentication and TLS. Use paths as the pods see them: /secrets/NAME, from `secrets.name` or silo.secrets.
   userName: ""
   passwordFile: ""
   authorityFile: ""
@@ -37,19 +37,21 @@ arbiter:
   privateKeyFile: ""
 
 # Environment variables for all pods, each a string or secret, e.g. SQL_PASSWORD: { secret: sql, key: password }, or OTEL_EXPORTER_OTLP_ENDPOINT: http://traces:4317
+# Gateways do not get those that only a `store` or a `hub` refers to. Other credentials of silos belong in silo.env.
 env: {}
 
 secrets:
   # Secret with the files that deploy/make-secrets writes for the site: kubectl create secret generic activeactive --from-file=secrets-a
+  # Silos get all of its files, in /secrets. Gateways get admin.key at most.
   name: activeactive
-  # Additional secrets to mount in /secrets.
+  # Additional secrets to mount in /secrets of all pods, gateways included. For one kind of pod, use silo.secrets or gateway.secrets.
   more: []
 
 # Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/security.md). Off by default only so that
 # older releases can be upgraded: enable it for new ones. `secrets.name` then holds the `silo` folder that SECURITY=tls deploy/make-secrets writes.
 tls:
   enabled: false
-  # Secret holding the `gateway` folder.
+  # Secret holding the `gateway` folder. Gateways get all of its files, in /secrets.
   gatewaySecret: activeactive-gateway
   # Settings allowed to use plain text, e.g. "Arbiter:Endpoints,Replication:Hubs". Pods refuse to start with any other plain-text address.
   allowPlainText: ""
@@ -79,6 +81,9 @@ silo:
   address: pod
   # Any silo setting from docs/configuration.md, string or secret, e.g. Strong__SiteGrace: 5s
   settings: {}
+  # As `env` and `secrets.more`, but only for silos and for the job that creates the groups, e.g. STORE_PASSWORD: { secret: stores, key: redis }
+  env: {}
+  secrets: []
   siteLink:
     # Entry point for silos of other sites. A load balancer must use TLS passthrough: both ends verify each other's certificate.
     service:
@@ -102,6 +107,9 @@ gateway:
   replicas: 2
   # Any gateway setting from docs/configuration.md, string or secret.
   settings: {}
+  # As `env` and `secrets.more`, but only for gateways.
+  env: {}
+  secrets: []
   # Entry point for callers, on port 80. Put your Ingress or HTTPRoute in front of it, or make it a load balancer.
   service:
     annotations: {}
@@ -134,6 +142,9 @@ groups:
   # The site whose release creates them on install, before its silos start. Default: the first of `sites`. All sites' stores must be up by then.
   createdBy: ""
   image: activeactive-operator
+  # What the job needs beyond what silos get, such as the password file of the other site's store.
+  env: {}
+  secrets: []
 
 monitoring:
   # Adds prometheus.io/scrape annotations.

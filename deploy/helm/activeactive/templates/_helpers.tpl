@@ -49,6 +49,25 @@ site: {{ .Values.site }}
 {{- end }}
 {{- end }}
 
+{{/* `env` for gateways, as JSON: without the entries that only stores and hubs refer to, directly or through other entries. */}}
+{{- define "activeactive.gatewayEnv" -}}
+{{- $env := .Values.env | default dict }}
+{{- $ofSilos := "" }}
+{{- range .Values.sites }}{{ $ofSilos = cat $ofSilos (toJson .store) (toJson .hub) }}{{ end }}
+{{- range $env }}{{ range $name, $value := $env }}
+{{- if contains (printf "$(%s)" $name) $ofSilos }}{{ $ofSilos = cat $ofSilos (toJson $value) }}{{ end }}
+{{- end }}{{ end }}
+{{- $kept := dict }}
+{{- $ofGateways := cat (include "activeactive.gatewaySettings" .) (toJson .Values.gateway.settings) (toJson .Values.gateway.env) }}
+{{- range $env }}{{ range $name, $value := $env }}
+{{- $reference := printf "$(%s)" $name }}
+{{- if or (not (contains $reference $ofSilos)) (contains $reference $ofGateways) (contains $reference (toJson $kept)) }}
+{{- $_ := set $kept $name $value }}
+{{- end }}
+{{- end }}{{ end }}
+{{- toJson $kept }}
+{{- end }}
+
 {{/* Pod spec shared by all components. Takes the root context and the component's values. */}}
 {{- define "activeactive.pod" -}}
 {{- $root := index . 0 }}{{ $part := index . 1 -}}
@@ -97,9 +116,12 @@ topologySpreadConstraints:
   {{- end }}
 {{- end }}
 
-{{/* The /secrets volume. Takes the root context, the file names and their secret. Certificate files have the same names whatever their source. */}}
+{{/*
+The /secrets volume. Takes the root context; `secret`; `files`, without which the pod must not start; `whole`, to mount the secret's other files
+too; and `more`, the component's own secrets. Of two files with one name the later wins. Certificate files have the same names whatever their source.
+*/}}
 {{- define "activeactive.secrets" -}}
-{{- $root := index . 0 }}{{ $files := index . 1 -}}
+{{- $root := index . 0 }}{{ $volume := index . 1 }}{{ $files := $volume.files -}}
 {{- $certificate := dict }}
 {{- if and $root.Values.certificate.issuer (has "site.pem" $files) }}
 {{- $certificate = dict "site.pem" "tls.crt" "site.key" "tls.key" "authority.pem" "ca.crt" }}
@@ -108,8 +130,11 @@ topologySpreadConstraints:
   projected:
     defaultMode: 0440
     sources:
+      {{- if $volume.whole }}
+      - secret: { name: {{ $volume.secret }} }
+      {{- end }}
       - secret:
-          name: {{ index . 2 }}
+          name: {{ $volume.secret }}
           items:
             {{- range $files }}{{ if not (hasKey $certificate .) }}
             - { key: {{ . }}, path: {{ . }} }
@@ -122,7 +147,7 @@ topologySpreadConstraints:
             - { key: {{ $key }}, path: {{ $file }} }
             {{- end }}
       {{- end }}
-      {{- range $root.Values.secrets.more }}
+      {{- range concat ($root.Values.secrets.more | default list) ($volume.more | default list) | uniq }}
       - secret: { name: {{ . }} }
       {{- end }}
 {{- end }}

@@ -42,7 +42,8 @@ spec:
           {{- include "activeactive.container" (list . .Values.gateway) | nindent 10 }}
           env:
             {{- $settings := include "activeactive.gatewaySettings" . | fromYaml }}
-            {{- include "activeactive.env" (list .Values.env $settings .Values.gateway.settings) | trim | nindent 12 }}
+            {{- $env := include "activeactive.gatewayEnv" . | fromJson }}
+            {{- include "activeactive.env" (list $env .Values.gateway.env $settings .Values.gateway.settings) | trim | nindent 12 }}
           ports:
             - { name: http, containerPort: 8080 }
             - { name: admin, containerPort: 8090 }
@@ -76,9 +77,10 @@ spec:
         {{- end }}
         {{- if (.Values.tls).enabled }}
         {{- $files := list "admin.key" "look.key" "operate.key" "staff.key" "service.pem" "services.pem" }}
-        {{- include "activeactive.secrets" (list . $files .Values.tls.gatewaySecret) | nindent 8 }}
+        {{- $isOwn := ne .Values.tls.gatewaySecret .Values.secrets.name }}
+        {{- include "activeactive.secrets" (list . (dict "secret" .Values.tls.gatewaySecret "files" $files "whole" $isOwn "more" .Values.gateway.secrets)) | nindent 8 }}
         {{- else }}
-        {{- include "activeactive.secrets" (list . (list "admin.key") .Values.secrets.name) | nindent 8 }}
+        {{- include "activeactive.secrets" (list . (dict "secret" .Values.secrets.name "files" (list "admin.key") "more" .Values.gateway.secrets)) | nindent 8 }}
         {{- end }}
   {{- with .Values.gateway.storage }}
   {{- if .size }}

@@ -41,7 +41,7 @@ spec:
             - --store={{ $id }}=$STORE_{{ $id }}
             {{- end }}
           env:
-            {{- include "activeactive.env" (list .Values.env $stores) | trim | nindent 12 }}
+            {{- include "activeactive.env" (list .Values.env .Values.silo.env .Values.groups.env $stores) | trim | nindent 12 }}
           resources:
             requests: { cpu: 100m, memory: 128Mi }
             limits: { memory: 512Mi }
@@ -51,5 +51,6 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
-        {{- include "activeactive.secrets" (list . (list "admin.key") .Values.secrets.name) | nindent 8 }}
+        {{- $more := concat (.Values.silo.secrets | default list) (.Values.groups.secrets | default list) }}
+        {{- include "activeactive.secrets" (list . (dict "secret" .Values.secrets.name "files" (list "admin.key") "whole" true "more" $more)) | nindent 8 }}
 {{- end }}

@@ -46,7 +46,7 @@ spec:
           {{- include "activeactive.container" (list . .Values.silo) | nindent 10 }}
           env:
             {{- $settings := include "activeactive.siloSettings" . | fromYaml }}
-            {{- include "activeactive.env" (list .Values.env $settings .Values.silo.settings) | trim | nindent 12 }}
+            {{- include "activeactive.env" (list .Values.env .Values.silo.env $settings .Values.silo.settings) | trim | nindent 12 }}
           ports:
             - { name: silo, containerPort: 11111{{ if $isAtNode }}, hostPort: 11111{{ end }} }
             - { name: clients, containerPort: 30000{{ if $isAtNode }}, hostPort: 30000{{ end }} }
@@ -78,7 +78,7 @@ spec:
           emptyDir: {}
         {{- $files := list "admin.key" "replication.key" "site.pem" "site.key" "authority.pem" }}
         {{- if (.Values.tls).enabled }}{{ $files = concat $files (list "service.pem" "services.pem") }}{{ end }}
-        {{- include "activeactive.secrets" (list . $files .Values.secrets.name) | nindent 8 }}
+        {{- include "activeactive.secrets" (list . (dict "secret" .Values.secrets.name "files" $files "whole" true "more" .Values.silo.secrets)) | nindent 8 }}
 ---
 # Gives each silo its DNS name.
 apiVersion: v1
