@@ -39,7 +39,7 @@ services:
       retries: 6
     networks: [intersite]
 
-  # Dashboards for metrics and traces.
+  # Dashboards for metrics.
   grafana:
     image: grafana/grafana:12.4.5
     logging: *logging
@@ -69,6 +69,12 @@ services:
     logging: *logging
     profiles: [dashboards]
     restart: unless-stopped
+    environment:
+      # Without it Jaeger keeps every trace. The oldest go first.
+      MEMORY_MAX_TRACES: "10000"
+      GOMEMLIMIT: 800MiB
+    # It shares the host with the stores.
+    mem_limit: 1g
     ports: ["127.0.0.1:19686:16686"]
     healthcheck:
       test: ["CMD", "wget", "-q", "-O", "/dev/null", "http://localhost:14269/"]

@@ -113,6 +113,10 @@ services:
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
       KAFKA_AUTO_CREATE_TOPICS_ENABLE: "false"
       KAFKA_LOG_DIRS: /var/lib/kafka/data
+      # Kafka leaves durability to replicas by default, and this broker has none.
+      KAFKA_LOG_FLUSH_INTERVAL_MESSAGES: 1
+      # retention.bytes of every topic, per partition. Set here, it also applies to a topic that exists.
+      KAFKA_LOG_RETENTION_BYTES: ${HUB_RETENTION_BYTES:-4294967296}
     healthcheck:
       <<: *check
       test: ["CMD-SHELL", "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server localhost:9092 >/dev/null"]

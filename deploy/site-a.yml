@@ -8,6 +8,10 @@ x-silo: &silo
   SiteLink__Peers__b__1: https://silo-b-2:8443
   SiteLink__Peers__b__2: https://silo-b-3:8443
 
+x-silo-settings: &silo-settings
+  - { path: "${SETTINGS:-settings}/silo.env", required: false }
+  - { path: "${SETTINGS:-settings}/silo-a.env", required: false }
+
 x-needs: &needs
   secrets: { condition: service_completed_successfully }
   sql-a: { condition: service_healthy }
@@ -60,6 +64,7 @@ services:
   silo-a-1:
     extends: { file: "${SECURITY:-plain}.yml", service: silo-a }
     build: { context: "${SILO_SOURCE:-..}", target: silo }
+    env_file: *silo-settings
     environment:
       <<: *silo
       Silo__Name: a-1
@@ -71,6 +76,7 @@ services:
 
   silo-a-2:
     extends: { file: "${SECURITY:-plain}.yml", service: silo-a }
+    env_file: *silo-settings
     environment:
       <<: *silo
       Silo__Name: a-2
@@ -82,6 +88,7 @@ services:
 
   silo-a-3:
     extends: { file: "${SECURITY:-plain}.yml", service: silo-a }
+    env_file: *silo-settings
     environment:
       <<: *silo
       Silo__Name: a-3
@@ -94,6 +101,9 @@ services:
   gateway-a:
     extends: { file: "${SECURITY:-plain}.yml", service: gateway-a }
     build: { context: .., target: gateway }
+    env_file:
+      - { path: "${SETTINGS:-settings}/gateway.env", required: false }
+      - { path: "${SETTINGS:-settings}/gateway-a.env", required: false }
     environment:
       Gateway__Site: a
       Gateway__Name: gateway-a

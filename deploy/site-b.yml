@@ -8,6 +8,10 @@ x-silo: &silo
   SiteLink__Peers__a__1: https://silo-a-2:8443
   SiteLink__Peers__a__2: https://silo-a-3:8443
 
+x-silo-settings: &silo-settings
+  - { path: "${SETTINGS:-settings}/silo.env", required: false }
+  - { path: "${SETTINGS:-settings}/silo-b.env", required: false }
+
 x-needs: &needs
   secrets: { condition: service_completed_successfully }
   sql-b: { condition: service_healthy }
@@ -60,6 +64,7 @@ services:
   silo-b-1:
     extends: { file: "${SECURITY:-plain}.yml", service: silo-b }
     build: { context: "${SILO_SOURCE:-..}", target: silo }
+    env_file: *silo-settings
     environment:
       <<: *silo
       Silo__Name: b-1
@@ -71,6 +76,7 @@ services:
 
   silo-b-2:
     extends: { file: "${SECURITY:-plain}.yml", service: silo-b }
+    env_file: *silo-settings
     environment:
       <<: *silo
       Silo__Name: b-2
@@ -82,6 +88,7 @@ services:
 
   silo-b-3:
     extends: { file: "${SECURITY:-plain}.yml", service: silo-b }
+    env_file: *silo-settings
     environment:
       <<: *silo
       Silo__Name: b-3
@@ -94,6 +101,9 @@ services:
   gateway-b:
     extends: { file: "${SECURITY:-plain}.yml", service: gateway-b }
     build: { context: .., target: gateway }
+    env_file:
+      - { path: "${SETTINGS:-settings}/gateway.env", required: false }
+      - { path: "${SETTINGS:-settings}/gateway-b.env", required: false }
     environment:
       Gateway__Site: b
       Gateway__Name: gateway-b

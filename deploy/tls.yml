@@ -37,6 +37,7 @@ services:
       SECURITY: tls
       ADMIN_KEY: ${ADMIN_KEY:-}
       GATEWAY_NAMES: ${GATEWAY_NAMES:-}
+      OPERATORS_CLIENT_SECRET: ${OPERATORS_CLIENT_SECRET:-}
     volumes: *all-secrets
     network_mode: none
 
@@ -81,6 +82,8 @@ services:
       Callers__Keys__staff__Scopes: shop.manage
       Operators__Issuer: ${OPERATORS_ISSUER:-}
       Operators__ClientId: ${OPERATORS_CLIENT_ID:-}
+      Operators__ClientSecretFile: ${OPERATORS_CLIENT_SECRET:+/secrets/operators-client.secret}
+      Operators__RoleClaim: ${OPERATORS_ROLE_CLAIM:-}
       Operators__Keys__look__File: /secrets/look.key
       Operators__Keys__look__Role: look
       Operators__Keys__operate__File: /secrets/operate.key

@@ -72,6 +72,7 @@ internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> S
 /// <param name="Restart">When it is started again; null for what ends once it is done.</param>
 /// <param name="LogSize">Where its log is cut; null when it never is.</param>
 /// <param name="HasHealthCheck">Whether the engine can tell that it works.</param>
+/// <param name="MemoryLimit">In bytes; null for none.</param>
 internal sealed record ComposeService(
     string Name,
     IReadOnlyDictionary<string, string> Environment,
@@ -82,7 +83,8 @@ internal sealed record ComposeService(
     IReadOnlyDictionary<string, string> Volumes,
     string? Restart,
     string? LogSize,
-    bool HasHealthCheck)
+    bool HasHealthCheck,
+    string? MemoryLimit)
 {
     public static ComposeService Read(string name, JsonElement service) => new(
         name,
@@ -101,7 +103,8 @@ internal sealed record ComposeService(
         service.TryGetProperty("restart", out var restart) ? restart.GetString() : null,
         Members(service, "logging").Where(l => l.Name == "options").SelectMany(l => l.Value.EnumerateObject())
             .Where(o => o.Name == "max-size").Select(o => o.Value.GetString()).FirstOrDefault(),
-        service.TryGetProperty("healthcheck", out _));
+        service.TryGetProperty("healthcheck", out _),
+        service.TryGetProperty("mem_limit", out var memory) ? memory.ToString() : null);
 
     private static JsonElement.ObjectEnumerator Members(JsonElement service, string key) =>
         service.TryGetProperty(key, out var found) && found.ValueKind == JsonValueKind.Object ? found.EnumerateObject() : default;

@@ -1,4 +1,6 @@
 apiVersion: 1
 datasources:
   - { name: Prometheus, uid: prometheus, type: prometheus, access: proxy, url: "http://prometheus:9090", isDefault: true }
-  - { name: Traces, uid: traces, type: jaeger, access: proxy, url: "http://traces:16686" }
+# Grafana's volume may still have it. Anonymous viewers cannot reach it; Jaeger's own pages show the traces.
+deleteDatasources:
+  - { name: Traces, orgId: 1 }
