@@ -43,7 +43,8 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
         {
             var pages = new ApplicationBuilder(app.ApplicationServices);
             pages.UseRouting();
-            pages.Use(page => context => context.GetEndpoint() is null ? application(context) : page(context));
+            pages.Use(page => context =>
+                context.GetEndpoint() is null ? application(context) : UntracedRequests.ServeAsync(context, page));
             pages.UseOperationsKey(key);
             pages.UseEndpoints(Map);
             var served = pages.Build();

@@ -41,6 +41,9 @@ internal static class SiloSetup
             Configure(silo, settings);
             if (OperationsTelemetry.AreTraced(builder.Configuration)) silo.AddActivityPropagation();
         });
+        // Last, because the application may add Orleans' tracing too. A third-party container is filled by then, so also now.
+        CallTraces.Restrict(services);
+        builder.Host.ConfigureContainer<object>((_, _) => CallTraces.Restrict(services));
         return key;
     }
 
@@ -49,6 +52,7 @@ internal static class SiloSetup
     {
         if (configure is null) return;
         builder.UseOrleans(configure);
+        CallTraces.Restrict(builder.Services);
         StrongTransactionAgent.Install(builder.Services); // an application that had transactions before says UseTransactions()
         StartupTasks.Postpone(builder.Services);
     }

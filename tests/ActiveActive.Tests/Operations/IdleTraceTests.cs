@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using ActiveActive.Testing;
+using OpenTelemetry.Trace;
+
+namespace ActiveActive.Tests.Operations;
+
+/// <summary>Traces show the application's work, and nothing of what silos do by themselves.</summary>
+/// <remarks>All hosts share a process, so each exports every span. Aspire sets <c>always_on</c>, which ignores a span's parent.</remarks>
+public sealed class IdleTraceTests
+{
+    private static readonly ConcurrentDictionary<string, int> Calls = new();
+
+    [Theory]
+    [InlineData("parentbased_always_on")]
+    [InlineData("always_on")]
+    public Task Silos_Idle_SendNoSpans_AndACallAcrossSitesIsOneTrace(string sampler) => OwnProcess.RunAsync(SilosAsync, sampler);
+
+    private static async Task SilosAsync(string sampler)
+    {
+        using var sink = new OtlpSink();
+        await using var sites = await StartAsync(sink, sampler);
+        var pages = sites.A.Services.GetRequiredService<Microsoft.AspNetCore.Hosting.Server.IServer>()
+            .Features.Get<Microsoft.AspNetCore.Hosting.Server.Features.IServerAddressesFeature>()!.Addresses.Single();
+
+        await GetAsync(pages, "/healthz", "/readyz", "/metrics", "/dashboard/", "/dashboard/DashboardCounters");
+        await IdleAsync(sites, "IMembershipService", "IGrainTimerInvoker");
+        Assert.Equal("", Names(Flush(sites, sink)));
+
+        // Site a owns the seats. A call that nothing else traces starts a trace.
+        await sites.B.Grains.GetGrain<ISeats>("hall").Take(1, OperationId.Parse("1"));
+        await sites.B.Grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("2"));
+        await sites.SettledAsync();
+        await IdleAsync(sites, "IMembershipService", "IGrainTimerInvoker");
+        var spans = Flush(sites, sink);
+        Assert.True(spans.DistinctBy(span => span.Trace).Count() == 2, Names(spans));
+        Assert.Equal(["strong change", "ISeats/Take", "ISeats/Take"], Ancestry(spans, "strong change"));
+        Assert.Equal(["replicated change", "IVotes/Cast", "IVotes/Cast"], Ancestry(spans, "replicated change"));
+
+        // What those calls started in the background does not go on in their traces.
+        await IdleAsync(sites, "IMembershipService", "IGrainTimerInvoker");
+        Assert.Equal(Names(spans), Names(Flush(sites, sink)));
+    }
+
+    private static Task<TwoSites> StartAsync(OtlpSink sink, string sampler)
+    {
+        var options = new TwoSitesOptions { Silos = 2, Settings = { ["OTEL_TRACES_SAMPLER"] = sampler } };
+        foreach (var (key, value) in sink.Settings) options.Settings[key] = value;
+        return TwoSites.StartAsync(
+            silo => silo
+                .AddActivityPropagation() // as Orleans' manual tells applications to
+                .AddIncomingGrainCallFilter(Count).AddOutgoingGrainCallFilter(Count)
+                // Frequent probes, and nobody is voted out for missing them.
+                .Configure<Orleans.Configuration.ClusterMembershipOptions>(
+                    members => (members.ProbeTimeout, members.NumMissedProbesLimit) = (TimeSpan.FromMilliseconds(100), 10_000)),
+            options);
+
+        static Task Count(IGrainCallContext call)
+        {
+            Calls.AddOrUpdate(call.InterfaceName.Split('.')[^1], 1, (_, count) => count + 1);
+            return call.Invoke();
+        }
+    }
+
+    private static async Task GetAsync(string host, params string[] paths)
+    {
+        using var http = new HttpClient { Timeout = LastResort.Limit };
+        foreach (var path in paths) (await http.GetAsync(host + path)).Dispose();
+    }
+
+    /// <summary>Waits until silos have seen ten more calls of each of these kinds.</summary>
+    private static async Task IdleAsync(TwoSites sites, params string[] interfaces)
+    {
+        Calls.Clear();
+        await sites.SettledAsync();
+        await Until.HoldsAsync("background calls", () => Task.FromResult(
+            interfaces.All(name => Calls.GetValueOrDefault(name) >= 10) ? null : string.Join(", ", Calls)));
+    }
+
+    private static OtlpItem[] Flush(TwoSites sites, OtlpSink sink)
+    {
+        Assert.True(sites.A.Services.GetRequiredService<TracerProvider>().ForceFlush());
+        return [.. sink.Spans.DistinctBy(span => span.Id)];
+    }
+
+    private static string Names(OtlpItem[] spans) =>
+        string.Join(", ", spans.CountBy(span => span.Name).Select(name => $"{name.Value} {name.Key}").Order(StringComparer.Ordinal));
+
+    private static List<string> Ancestry(OtlpItem[] spans, string name)
+    {
+        var span = Assert.Single(spans, span => span.Name == name);
+        List<string> names = [name];
+        while (span.Parent != "") names.Add((span = Assert.Single(spans, parent => parent.Id == span.Parent)).Name);
+        return names;
+    }
+}
