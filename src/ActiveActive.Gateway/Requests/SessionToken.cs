@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using ActiveActive.Gateway.Hosting;
 using ActiveActive.Operations;
 using ActiveActive.Traffic;
 
@@ -140,11 +141,6 @@ internal sealed record SessionToken
     /// <param name="admin">The admin key. During rotation, signatures of both keys are valid.</param>
     internal sealed class SessionKey(OperationsKey admin)
     {
-        /// <summary>Length of generated keys; people choose shorter ones.</summary>
-        private const int CannotBeGuessed = 43;
-
-        private const int Rounds = 600_000;
-
         private volatile Derived _derived = Derive(admin.Accepted);
 
         /// <summary>Signs with a key that never changes.</summary>
@@ -170,15 +166,9 @@ internal sealed record SessionToken
         /// <summary>Gateways of earlier versions sign with the plain hash of any key: their sessions survive an update.</summary>
         private static Derived Derive(OperationsKey.Secret[] secrets) => new(secrets,
         [
-            .. secrets.Select(secret => MakeKey(secret.Text, Purpose)),
+            .. secrets.Select(secret => DerivedKey.Of(secret.Text, Purpose)),
             HMACSHA256.HashData(Encoding.UTF8.GetBytes(secrets[0].Text), Purpose),
         ]);
-
-        /// <summary>Anybody can get signed tokens and guess a weak key offline, so each guess has to be expensive.</summary>
-        private static byte[] MakeKey(string secret, ReadOnlySpan<byte> purpose) => secret.Length >= CannotBeGuessed
-            ? HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), purpose)
-            : Rfc2898DeriveBytes.Pbkdf2(
-                Encoding.UTF8.GetBytes(secret), purpose, Rounds, HashAlgorithmName.SHA256, HMACSHA256.HashSizeInBytes);
 
         /// <summary>The signature of a text.</summary>
         public string Sign(string text) => Sign(text, Keys[0]);

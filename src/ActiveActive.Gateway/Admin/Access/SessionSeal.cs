@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
+using ActiveActive.Gateway.Hosting;
 using ActiveActive.Operations;
 using Microsoft.AspNetCore.DataProtection;
 
@@ -17,10 +18,6 @@ internal sealed class SessionSeal(OperationsKey admin, Func<string> terms) : IDa
     private const int KeyBytes = 32;
     private const int SaltBytes = 32;
     private const int TagBytes = 16;
-    private const int Rounds = 600_000;
-
-    /// <summary>Length of generated keys; people choose shorter ones.</summary>
-    private const int CannotBeGuessed = 43;
 
     /// <summary>Each message has a key of its own, from its salt, so the nonce need not vary.</summary>
     private static readonly byte[] Nonce = new byte[12];
@@ -32,10 +29,8 @@ internal sealed class SessionSeal(OperationsKey admin, Func<string> terms) : IDa
 
     public IDataProtector CreateProtector(string purpose) => new Protector(this, purpose);
 
-    /// <summary>Anybody can get a sealed state and guess a weak key offline, so each guess has to be expensive.</summary>
-    private byte[] RootOf(OperationsKey.Secret secret) => _roots.GetValue(secret, static known => new(() => Rfc2898DeriveBytes.Pbkdf2(
-        known.Text, "activeactive sign-on v1"u8, known.Text.Length >= CannotBeGuessed ? 1 : Rounds, HashAlgorithmName.SHA256, KeyBytes)))
-        .Value;
+    private byte[] RootOf(OperationsKey.Secret secret) =>
+        _roots.GetValue(secret, static known => new(() => DerivedKey.Of(known.Text, "activeactive sign-on v1"u8))).Value;
 
     private AesGcm CipherOf(OperationsKey.Secret secret, byte[] salt, string purpose) => new(
         HKDF.DeriveKey(HashAlgorithmName.SHA256, RootOf(secret), KeyBytes, salt,
