@@ -58,8 +58,9 @@ public sealed record ReplicationReport
 
 /// <summary>The store of a site's replicated state.</summary>
 /// <param name="Incarnation">The store incarnation; a new one may have lost the previous one's data.</param>
-/// <param name="Durability">What an acknowledged write survives: <c>none</c>, <c>process-death</c> or <c>power-loss</c>.</param>
-/// <param name="IsPowerSafe">Whether acknowledged writes survive a loss of power.</param>
+/// <param name="Durability">What an acknowledged write survives: <c>none</c>, <c>process-death</c> or <c>power-loss</c>; the
+/// same after <c>declared-</c> if only an operator says so; or <c>unknown</c>.</param>
+/// <param name="IsPowerSafe">Whether acknowledged writes are known or declared to survive a loss of power.</param>
 /// <param name="Grains">States it holds.</param>
 [GenerateSerializer, Immutable, Alias("aa.ReplicationStoreFigures")]
 public sealed record ReplicationStoreFigures(
@@ -114,7 +115,7 @@ public sealed record LossFigures
     public required bool IsComplete { get; init; }
 
     /// <summary>
-    /// True if a power loss would also lose acknowledged writes, because the store acknowledges before it flushes. How many is unknowable.
+    /// True if a power loss may also lose acknowledged writes: the store is not known to flush before it acknowledges.
     /// </summary>
     [Id(4)]
     public required bool PowerLossTakesMore { get; init; }

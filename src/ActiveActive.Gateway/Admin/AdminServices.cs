@@ -58,6 +58,6 @@ internal static class AdminServices
         // The desk stops first, and with it the running drill.
         services.AddHostedService<DrillWatch>().AddHostedService(s => s.GetRequiredService<DrillDesk>());
         Checkup.AddTo(services);
-        services.AddSingleton<SiteCheckups>().AddSingleton<DoctorReader>();
+        services.AddSingleton<IConcernSource, IssuerConcerns>().AddSingleton<SiteCheckups>().AddSingleton<DoctorReader>();
     }
 }

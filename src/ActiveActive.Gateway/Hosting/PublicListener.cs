@@ -61,6 +61,7 @@ internal static class PublicListener
             return next(context);
         });
         app.UseContractHeaders(settings.Sites.Home, new SessionToken.SessionKey(files.Key), settings.Gateway.SessionCookie);
+        app.UseMiddleware<FailedCalls>();
         app.UseMiddleware<ProblemMiddleware>();
         app.UseHeadAsGet();
         app.UseStrictPaths();

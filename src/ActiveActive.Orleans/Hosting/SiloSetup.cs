@@ -116,6 +116,7 @@ internal static class SiloSetup
         silo.AddFaults(settings.Faults);
         silo.AddWatchedDashboard();
         silo.AddApplicationStreams(settings);
+        SiteCheckup.AddTo(silo);
     }
 }
 

@@ -58,7 +58,8 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
         {
             Site = runtime.Site, Silo = silo.Name, At = at,
             Store = new ReplicationStoreFigures(
-                runtime.Store.Incarnation.Value, Name(durability), durability >= StoreDurability.PowerLoss, counts.Sum(c => c.Grains)),
+                runtime.Store.Incarnation.Value, runtime.Store.DurabilityName, durability >= StoreDurability.PowerLoss,
+                counts.Sum(c => c.Grains)),
             Outbox = new OutboxFigures(
                 counts.Sum(c => c.Dirty), Math.Max(0, now.ToUnixTimeMilliseconds() - Since(c => c.OldestDirty)), counts.Max(c => c.Dirty),
                 options.MaxDirtyGrains),
@@ -105,11 +106,4 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
 
         return types;
     }
-
-    private static string Name(StoreDurability durability) => durability switch
-    {
-        StoreDurability.PowerLoss => "power-loss",
-        StoreDurability.ProcessDeath => "process-death",
-        _ => "none",
-    };
 }

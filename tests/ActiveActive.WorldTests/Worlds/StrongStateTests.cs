@@ -126,7 +126,7 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
     }
 
     /// <summary>
-    /// F4: a whole site dies under writes. The other takes over by itself; nothing acknowledged is lost, and retries of what was in doubt
+    /// F23: a whole site dies under writes. The other takes over by itself; nothing acknowledged is lost, and retries of what was in doubt
     /// count once.
     /// </summary>
     protected async Task LoseSiteUnderWritesAsync()

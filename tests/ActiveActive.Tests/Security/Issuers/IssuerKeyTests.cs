@@ -64,6 +64,7 @@ public sealed class IssuerKeyTests(ShopGateway shop) : IAsyncLifetime
         Assert.Equal(200, (await Answer.SendAsync(gateway.Public, "GET", "/shop/products")).Status);
         Assert.Equal(200, (await Answer.SendAsync(gateway.Public, "GET", "/readyz", null, GuardedGateway.Bearer(token))).Status);
         Assert.Equal(200, (await Answer.SendAsync(gateway.Admin, "GET", "/session")).Status);
+        await DoctorSaysAsync(gateway, $"has no keys of {_issuer.Url}, so it answers tokens of callers with 503", "TokensRejected");
         _issuer.Outage = null;
         released.SetResult();
         await Until.AnswerAsync("the keys", () => BothAsync(gateway), both => both == (200, 200));
@@ -154,6 +155,7 @@ public sealed class IssuerKeyTests(ShopGateway shop) : IAsyncLifetime
 
         Assert.Equal((true, failing.FailingSince, failing.KeysFetchedAt), (last.HasKeys, last.FailingSince, last.KeysFetchedAt));
         Assert.Equal(200, (await gateway.CartAsync(_issuer.Token(Ann))).Status);
+        await DoctorSaysAsync(gateway, "IssuerAway", "not a key set");
         _issuer.Published = [];
         Assert.False((await FailsAsync(null, "no RSA or EC signing key")).HasKeys);
         Assert.Equal(503, (await gateway.CartAsync(_issuer.Token(Ann, "one"))).Status);
@@ -181,6 +183,13 @@ public sealed class IssuerKeyTests(ShopGateway shop) : IAsyncLifetime
         Assert.Equal((200, 200), await BothAsync(gateway));
         var report = gateway.Host.Public.Services.GetRequiredService<TokenIssuers>().Report();
         Assert.Equal([true, false], report.Select(status => status.SaveError is not null));
+        await DoctorSaysAsync(gateway, "IssuerKeysUnsaved");
+    }
+
+    private static async Task DoctorSaysAsync(RunningGateway gateway, params string[] words)
+    {
+        var said = await gateway.Admin.GetStringAsync("/admin/doctor", TestContext.Current.CancellationToken);
+        Assert.All(words, word => Assert.Contains(word, said, StringComparison.Ordinal));
     }
 
     private Task<RunningGateway> StartAsync(params string[] settings) => shop.TrustingAsync(_issuer.Url, _folder, settings);
