@@ -82,7 +82,7 @@ services:
       Callers__Keys__staff__Scopes: shop.manage
       Operators__Issuer: ${OPERATORS_ISSUER:-}
       Operators__ClientId: ${OPERATORS_CLIENT_ID:-}
-      Operators__ClientSecretFile: ${OPERATORS_CLIENT_SECRET:+/secrets/operators-client.secret}
+      Operators__ClientSecretFile: ${OPERATORS_CLIENT_SECRET:+/secrets/console.secret}
       Operators__RoleClaim: ${OPERATORS_ROLE_CLAIM:-}
       Operators__Keys__look__File: /secrets/look.key
       Operators__Keys__look__Role: look

@@ -15,7 +15,7 @@ NAMED = {
     "arbiter": {"authorityFile": "/secrets/arbiter.pem", "certificateFile": "/secrets/etcd.pem", "privateKeyFile": "/secrets/etcd.pem"},
     "sites": {"a": {"store": "store-a:6379,user=silo,passwordFile=/secrets/store-a-silo.password,authorityFile=/secrets/services.pem",
                     "hub": {"AuthorityFile": "/secrets/hubs.pem", "CertificateFile": "/secrets/hub.pem"}}},
-    "gateway": {"settings": {"Operators__ClientSecretFile": "/secrets/operators-client.secret", "Operators__Scopes": "openid profile groups"}},
+    "gateway": {"settings": {"Operators__ClientSecretFile": "/secrets/console.secret", "Operators__Scopes": "openid profile groups"}},
 }
 # As the page had it for the released chart.
 RELEASED = {"env": {"SQL_PASSWORD": {"secret": "stores", "key": "sql"}, "REDIS_PASSWORD": {"secret": "stores", "key": "redis"}},

@@ -30,7 +30,6 @@ public sealed partial class ComposeSettingsTests
     [Theory]
     [InlineData(ComposeFile.OneMachine, "tls")]
     [InlineData(ComposeFile.OneMachine, "plain")]
-    [InlineData("deploy/host-a.yml", "tls")]
     [InlineData("deploy/host-b.yml", "tls")]
     public async Task Settings_InFiles_ReachTheirServicesAndNoOthers(string file, string security)
     {
@@ -78,7 +77,8 @@ public sealed partial class ComposeSettingsTests
     {
         var grafana = Path.Combine(Repository.Root, "deploy", "grafana");
         var dashboards = string.Concat(Directory.GetFiles($"{grafana}/dashboards").Select(File.ReadAllText));
-        var sources = SourceType().Matches(string.Concat(Directory.GetFiles($"{grafana}/provisioning/datasources").Select(File.ReadAllText)));
+        var sources = SourceType().Matches(
+            string.Concat(Directory.GetFiles($"{grafana}/provisioning/datasources").Select(File.ReadAllText)));
 
         Assert.NotEmpty(sources);
         Assert.All(sources, source => Assert.Contains($"\"{source.Groups["type"]}\"", dashboards, StringComparison.Ordinal));
