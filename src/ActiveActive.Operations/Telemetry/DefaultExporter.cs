@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -40,14 +41,15 @@ internal sealed partial class DefaultExporter(IServiceProvider services, ILogger
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private BaseProcessor<System.Diagnostics.Activity> Create()
+    private BaseProcessor<Activity> Create()
     {
         var options = services.GetRequiredService<IOptionsFactory<OtlpExporterOptions>>().Create(Options.DefaultName);
         var (exporter, batch) = (new OtlpTraceExporter(options), options.BatchExportProcessorOptions);
         return options.ExportProcessorType == ExportProcessorType.Simple
             ? new SimpleActivityExportProcessor(exporter)
             : new BatchActivityExportProcessor(
-                exporter, batch.MaxQueueSize, batch.ScheduledDelayMilliseconds, batch.ExporterTimeoutMilliseconds, batch.MaxExportBatchSize);
+                exporter, batch.MaxQueueSize, batch.ScheduledDelayMilliseconds, batch.ExporterTimeoutMilliseconds,
+                batch.MaxExportBatchSize);
     }
 
     [LoggerMessage(1, LogLevel.Warning,

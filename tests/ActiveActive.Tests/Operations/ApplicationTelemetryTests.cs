@@ -30,7 +30,7 @@ public sealed class ApplicationTelemetryTests
     [Fact]
     public Task Application_WithItsOwnNameSamplerOrViews_KeepsThem() => OwnProcess.RunAsync(KeepsItsOwnAsync);
 
-    /// <summary>Service defaults add retries and service discovery to every client of the factory. A retry could apply a call twice.</summary>
+    /// <summary>Service defaults add retries to every client of the factory, and a retry could apply a call twice.</summary>
     [Fact]
     public void Libraries_TakeNoHttpClientFromTheApplicationsFactory()
     {
@@ -57,6 +57,7 @@ public sealed class ApplicationTelemetryTests
 
                 Assert.Single(sink.Spans, span => span.Name == "library");
                 Assert.Single(sink.Metrics, metric => metric.Name == "library");
+                Assert.DoesNotContain(sink.Spans, span => span.Name.StartsWith("IGrainTimerInvoker", StringComparison.Ordinal));
             }
     }
 
@@ -121,7 +122,7 @@ public sealed class ApplicationTelemetryTests
 
     private static Action<WebApplicationBuilder> Library(string role) => role switch
     {
-        "silo" => app => app.AddActiveActiveSilo(),
+        "silo" => app => app.AddActiveActiveSilo().UseOrleans(silo => silo.AddActivityPropagation()),
         "gateway" => AddGateway,
         _ => app => app.Services.AddTraces(app.Configuration).AddOperations(role, "a-1"),
     };

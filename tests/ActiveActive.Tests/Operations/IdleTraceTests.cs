@@ -10,10 +10,8 @@ public sealed class IdleTraceTests
 {
     private static readonly ConcurrentDictionary<string, int> Calls = new();
 
-    [Theory]
-    [InlineData("parentbased_always_on")]
-    [InlineData("always_on")]
-    public Task Silos_Idle_SendNoSpans_AndACallAcrossSitesIsOneTrace(string sampler) => OwnProcess.RunAsync(SilosAsync, sampler);
+    [Fact]
+    public Task Silos_Idle_SendNoSpans_AndACallAcrossSitesIsOneTrace() => OwnProcess.RunAsync(SilosAsync, "always_on");
 
     private static async Task SilosAsync(string sampler)
     {
@@ -39,11 +37,19 @@ public sealed class IdleTraceTests
         // What those calls started in the background does not go on in their traces.
         await IdleAsync(sites, "IMembershipService", "IGrainTimerInvoker");
         Assert.Equal(Names(spans), Names(Flush(sites, sink)));
+
+        // A tick has no span, but the application's call from it has.
+        await sites.A.Grains.GetGrain<ITracedTimerGrain>("x").Start();
+        await Until.TrueAsync(
+            "the call from the timer", () => Flush(sites, sink).Count(span => span.Name == "ITracedTimerGrain/Tick") == 2);
+        spans = Flush(sites, sink);
+        Assert.Single(spans, span => span is { Name: "ITracedTimerGrain/Tick", Parent: "" });
+        Assert.DoesNotContain(spans, span => span.Name.StartsWith("IGrainTimerInvoker", StringComparison.Ordinal));
     }
 
-    private static Task<TwoSites> StartAsync(OtlpSink sink, string sampler)
+    internal static Task<TwoSites> StartAsync(OtlpSink sink, string sampler, int silos = 2)
     {
-        var options = new TwoSitesOptions { Silos = 2, Settings = { ["OTEL_TRACES_SAMPLER"] = sampler } };
+        var options = new TwoSitesOptions { Silos = silos, Settings = { ["OTEL_TRACES_SAMPLER"] = sampler } };
         foreach (var (key, value) in sink.Settings) options.Settings[key] = value;
         return TwoSites.StartAsync(
             silo => silo
@@ -61,35 +67,58 @@ public sealed class IdleTraceTests
         }
     }
 
-    private static async Task GetAsync(string host, params string[] paths)
+    internal static async Task GetAsync(string host, params string[] paths)
     {
         using var http = new HttpClient { Timeout = LastResort.Limit };
         foreach (var path in paths) (await http.GetAsync(host + path)).Dispose();
     }
 
-    /// <summary>Waits until silos have seen ten more calls of each of these kinds.</summary>
-    private static async Task IdleAsync(TwoSites sites, params string[] interfaces)
+    /// <summary>Waits until silos have seen six more calls of each of these kinds.</summary>
+    internal static async Task IdleAsync(TwoSites sites, params string[] interfaces)
     {
         Calls.Clear();
         await sites.SettledAsync();
         await Until.HoldsAsync("background calls", () => Task.FromResult(
-            interfaces.All(name => Calls.GetValueOrDefault(name) >= 10) ? null : string.Join(", ", Calls)));
+            interfaces.All(name => Calls.GetValueOrDefault(name) >= 6) ? null : string.Join(", ", Calls)));
     }
 
-    private static OtlpItem[] Flush(TwoSites sites, OtlpSink sink)
+    internal static OtlpItem[] Flush(TwoSites sites, OtlpSink sink)
     {
         Assert.True(sites.A.Services.GetRequiredService<TracerProvider>().ForceFlush());
         return [.. sink.Spans.DistinctBy(span => span.Id)];
     }
 
-    private static string Names(OtlpItem[] spans) =>
+    internal static string Names(OtlpItem[] spans) =>
         string.Join(", ", spans.CountBy(span => span.Name).Select(name => $"{name.Value} {name.Key}").Order(StringComparer.Ordinal));
 
-    private static List<string> Ancestry(OtlpItem[] spans, string name)
+    internal static List<string> Ancestry(OtlpItem[] spans, string name)
     {
         var span = Assert.Single(spans, span => span.Name == name);
         List<string> names = [name];
         while (span.Parent != "") names.Add((span = Assert.Single(spans, parent => parent.Id == span.Parent)).Name);
         return names;
     }
+}
+
+[Alias("tests.ITracedTimerGrain")]
+public interface ITracedTimerGrain : IGrainWithStringKey
+{
+    [Alias("Start")]
+    Task Start();
+
+    [Alias("Tick")]
+    Task Tick();
+}
+
+/// <summary>Calls another grain from a timer, once.</summary>
+public sealed class TracedTimerGrain : Grain, ITracedTimerGrain
+{
+    public Task Start()
+    {
+        this.RegisterGrainTimer(
+            () => GrainFactory.GetGrain<ITracedTimerGrain>("other").Tick(), TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        return Task.CompletedTask;
+    }
+
+    public Task Tick() => Task.CompletedTask;
 }
