@@ -17,6 +17,7 @@ internal sealed class PeerHandler : DelegatingHandler
         var connections = new SocketsHttpHandler
         {
             AllowAutoRedirect = false, UseProxy = false, UseCookies = false, ConnectTimeout = connectTimeout ?? Timeout.InfiniteTimeSpan,
+            ActivityHeadersPropagator = null, // polling is not traced
         };
         if (certificate is not null) connections.DialWith(certificate, ServiceRoles.Gateway);
         (InnerHandler, _key, _hasCertificate) = (connections, key, certificate is not null);

@@ -1,4 +1,5 @@
 using ActiveActive.Gateway.Hosting;
+using ActiveActive.Operations;
 using ActiveActive.Security;
 using ActiveActive.Traffic;
 using ActiveActive.Transactions;
@@ -39,6 +40,7 @@ internal static class ClusterHosting
                         o => o.ConfigureConnection(connection => connection.UseClientTls(OrleansTls.With(tls, ServiceRoles.Silo))));
                 connect?.Invoke(site, client);
                 if (areTraced) client.AddActivityPropagation();
+                CallTraces.Restrict(client.Services);
             });
     }
 }

@@ -39,6 +39,7 @@ public static class ActiveActiveClient
         IReadOnlyList<ConfigurationProblem> warnings = [];
         services.AddMultiClusterClient(options => warnings = Configure(options, services, configuration, connect));
         StartWarnings.Add(services, () => warnings);
+        OperationsTelemetry.AddSources(services);
         services.AddHostedService<FirstSite>();
         services.AddSingleton<IClusterClient>(provider => provider.GetRequiredService<MultiClusterClient>());
         services.AddSingleton<IGrainFactory>(provider => provider.GetRequiredService<IMultiClusterClient>());

@@ -71,6 +71,7 @@ internal sealed record TokenIssuer(
     {
         // Connections end, so that an issuer that has moved to its other site is looked up again.
         var handler = new SocketsHttpHandler { UseProxy = IsTls && Authority is null, PooledConnectionLifetime = TimeSpan.FromMinutes(1) };
+        handler.ActivityHeadersPropagator = null; // keys are fetched in the background
         if (Authority is not null) handler.DialWith(Authority);
         return handler;
     }

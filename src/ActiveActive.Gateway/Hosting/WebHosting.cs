@@ -39,6 +39,7 @@ internal static class WebHosting
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore();
         builder.Services.AddRoutingCore();
+        UntracedRequests.AddForAll(builder.Services);
         builder.Services.AddSingleton(owner.GetRequiredService<ILoggerFactory>());
         builder.Services.AddSingleton<IHostLifetime, BorrowedLifetime>();
         builder.Services.Borrow<TimeProvider>(owner);

@@ -21,6 +21,7 @@ public sealed class ApplicationTelemetryTests
     [Theory]
     [InlineData("silo")]
     [InlineData("gateway")]
+    [InlineData("client")]
     public Task Application_WithServiceDefaultsOrItsOwnExporters_SendsEverythingOnce(string role) =>
         OwnProcess.RunAsync(SendsEverythingOnceAsync, role);
 
@@ -124,6 +125,10 @@ public sealed class ApplicationTelemetryTests
     {
         "silo" => app => app.AddActiveActiveSilo().UseOrleans(silo => silo.AddActivityPropagation()),
         "gateway" => AddGateway,
+        "client" => app => app.Services.AddActiveActiveClient(
+            new ConfigurationBuilder()
+                .AddCommandLine(["Gateway:Site=a", "Clusters:a=", "Gateway:AttemptTimeout=100ms", "Gateway:CallTimeout=100ms"]).Build(),
+            (_, client) => client.UseStaticClustering(Array.Empty<IPEndPoint>())),
         _ => app => app.Services.AddTraces(app.Configuration).AddOperations(role, "a-1"),
     };
 

@@ -221,6 +221,7 @@ internal sealed class ArbiterMembers : IDisposable
             AllowAutoRedirect = false,
             UseCookies = false,
             UseProxy = false,
+            ActivityHeadersPropagator = null, // renewals and polling are not traced
             MaxConnectionsPerServer = _options.MaxConnectionsPerMember,
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
         };
