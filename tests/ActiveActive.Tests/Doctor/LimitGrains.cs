@@ -54,7 +54,7 @@ public sealed class LimitedStrong([StrongState("page")] IStrongState<Page> page)
     public Task WriteLater(int length)
     {
         this.RegisterGrainTimer(
-            async () => await Write(length, default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing),
+            async () => await Write(length, default).ContinueWith(write => write.Exception, TaskScheduler.Current),
             TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         return Task.CompletedTask;
     }
