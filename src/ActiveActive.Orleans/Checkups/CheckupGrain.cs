@@ -20,7 +20,7 @@ internal sealed class SiteCheckup(
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>Has the site answer <see cref="ICheckupGrain"/>. Call it after the other grain call filters are added.</summary>
+    /// <summary>Has the site answer <see cref="ICheckupGrain"/>.</summary>
     public static void AddTo(ISiloBuilder silo)
     {
         Checkup.AddTo(silo.Services);

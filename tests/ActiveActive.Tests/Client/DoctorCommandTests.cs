@@ -24,6 +24,18 @@ public sealed class DoctorCommandTests : ClientTests
     }
 
     [Fact]
+    public async Task Notes_AreSaid_AndDoNotChangeTheExitCode()
+    {
+        await using var admin = await StubAdmin.StartAsync();
+        Publish(admin);
+        admin.Notes = """[{"what":"a-2 died, and was replaced","remedy":"its log says why"}]""";
+
+        Assert.Equal(
+            ["all is well", "note: a-2 died, and was replaced", "  do: its log says why"],
+            (await OkAsync("doctor", "--world", Folder)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.TrimEnd()));
+    }
+
+    [Fact]
     public async Task AllIsWell_IsSaidInALine()
     {
         await using var admin = await StubAdmin.StartAsync();

@@ -24,6 +24,9 @@ internal sealed class StubAdmin : IAsyncDisposable
     /// <summary>What the doctor finds, as JSON.</summary>
     public string Findings { get; set; } = "[]";
 
+    /// <summary>The same for its notes.</summary>
+    public string Notes { get; set; } = "[]";
+
     /// <summary>The listing of drills, as JSON.</summary>
     public string Drills { get; set; } = "{}";
 
@@ -83,7 +86,8 @@ internal sealed class StubAdmin : IAsyncDisposable
                         calls = 12 } } } } } },
         });
         app.MapGet("/admin/doctor", () => Results.Text(
-            $$"""{"at":"2026-12-21T00:00:30Z","summary":"all is well","findings":{{stub.Findings}}}""", "application/json"));
+            $$"""{"at":"2026-12-21T00:00:30Z","summary":"all is well","findings":{{stub.Findings}},"notes":{{stub.Notes}}}""",
+            "application/json"));
         app.MapGet("/admin/drills", () => Results.Text(stub.Drills, "application/json"));
         app.MapGet("/admin/faults", () => stub._faults);
         app.MapPost("/admin/faults", (FaultRequest fault) =>

@@ -11,6 +11,9 @@ namespace ActiveActive.Tests.Doctor;
 /// <summary>How a process's instruments become its concerns, and when those end.</summary>
 public sealed class CheckupTests
 {
+    /// <summary>Its instruments have the names of the product's.</summary>
+    internal const string MeterOfImitations = "Imitations";
+
     private static readonly EventWatch Knocks = new("Knocks", (n, who) => $"heard {Watches.Count(n, "knock")} of {who}", "") { Least = 3 };
     private static readonly DateTime Noon = new(2030, 1, 1, 12, 0, 0, DateTimeKind.Utc);
 
@@ -24,8 +27,8 @@ public sealed class CheckupTests
         var meters = services.GetRequiredService<IMeterFactory>();
         using var checkup = new Checkup(meters, [], time, NullLogger<Checkup>.Instance);
         var subject = new[] { "mine", "duplicate", "behind", "lasting" }.First(watch.Only ?? (_ => true));
-        meters.Create("test").CreateObservableGauge(instrument, () => new Measurement<double>(value, KeyValuePair.Create<string, object?>(
-            watch.By ?? "none", subject)));
+        meters.Create(MeterOfImitations).CreateObservableGauge(
+            instrument, () => new Measurement<double>(value, KeyValuePair.Create<string, object?>(watch.By ?? "none", subject)));
         checkup.Read();
 
         value = watch is LevelWatch level && (level.IsDate || level.IsBad(0)) ? 0 : 1e7;

@@ -1,6 +1,8 @@
 using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
+using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
+using ActiveActive.Silo;
 
 namespace ActiveActive.Tests.Doctor;
 
@@ -74,9 +76,9 @@ public sealed class DoctorFaultTests
         await using var world = await Examined.StartAsync("Replication:RemoteAckTimeout=00:00:01");
 
         world.Sites.Cut();
-        await Assert.ThrowsAsync<RemoteAcknowledgementException>(world.Sites.A.Grains.GetGrain<ILimitedReplicated>("x").WriteToBoth);
+        var grain = world.Sites.A.Grains.GetGrain<ILimitedReplicated>("x");
 
-        await world.FindingAsync("RemoteAckMissed");
+        await world.FindingWhileAsync(() => Assert.ThrowsAsync<RemoteAcknowledgementException>(grain.WriteToBoth), "RemoteAckMissed");
         await world.FindingAsync("WritesUnconfirmed");
     }
 
@@ -101,6 +103,38 @@ public sealed class DoctorFaultTests
         world.Sites.A.Memory.World.Arbiter.OnCall = _ => ArbiterFault.LoseRequest;
 
         await world.FindingAsync("ArbiterAway", "ArbiterUnanswered", "GroupsLost");
+    }
+
+    /// <summary>F3, before its peers have voted it out.</summary>
+    [Fact]
+    public async Task Silo_ThatDoesNotAnswer_IsNamed()
+    {
+        var thawed = new TaskCompletionSource();
+        await using var world = await Examined.StartAsync(silo => silo.AddIncomingGrainCallFilter(async call =>
+        {
+            if (call.Grain is CheckupService) await thawed.Task;
+            await call.Invoke();
+        }));
+
+        Assert.Equal("a-1 is a member of its cluster but does not answer", (await world.FindingAsync("SiloSilent")).What);
+        thawed.SetResult();
+        await world.GoneAsync("SiloSilent");
+    }
+
+    /// <summary>F21 and F32.</summary>
+    [Fact]
+    public async Task Grains_ThatCannotActivateOrRead_AreNamed()
+    {
+        await using var world = await Examined.StartAsync(silo => silo.AddIncomingGrainCallFilter(
+            call => call.Grain is LimitedPlain ? throw new SchemaTooNewException($"{call.TargetId}", 2, 1) : call.Invoke()));
+        var (grains, next) = (world.Sites.A.Grains, 0);
+
+        await world.FindingWhileAsync(
+            () => Assert.ThrowsAnyAsync<Exception>(() => grains.GetGrain<IBroken>($"{++next}").Write(1)), "ActivationsFail");
+        var unreadable = await world.FindingWhileAsync(
+            () => Assert.ThrowsAsync<SchemaTooNewException>(() => grains.GetGrain<ILimitedPlain>("new").Write(1)), "StateUnreadable");
+
+        Assert.Contains("doctor.plain/new has schema 2", unreadable.What, StringComparison.Ordinal);
     }
 
     /// <summary>F22.</summary>

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using ActiveActive.Gateway.Admin.History;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Tests.Gateway;
@@ -52,7 +54,7 @@ public sealed class DoctorLimitTests(ShopGateway shop)
         await using var world = await Examined.StartAsync("Strong:MaxStateBytes=4096");
         var grain = world.Sites.A.Grains.GetGrain<ILimitedStrong>("full");
 
-        var finding = await WhileAsync(() => Record.ExceptionAsync(() => grain.Write(Large)).AsTask(), world, "StateTooLarge");
+        var finding = await world.FindingWhileAsync(() => Record.ExceptionAsync(() => grain.Write(Large)).AsTask(), "StateTooLarge");
 
         Assert.Matches(@"^a-1 refused \d+ operations? of doctor\.strong grains as too large in the last minute: .*/full", finding.What);
     }
@@ -66,7 +68,7 @@ public sealed class DoctorLimitTests(ShopGateway shop)
             Answer.SendAsync(world.Gateway.Public, "PUT", "/test/strong/x", """{"value":1}""", $"Idempotency-Key: {++next}");
         while (next < 100) await WriteAsync();
 
-        var finding = await WhileAsync(WriteAsync, world, FailedCalls.Kind);
+        var finding = await world.FindingWhileAsync(WriteAsync, FailedCalls.Kind);
 
         Assert.Contains(finding.Follows.Prepend(finding.What), said => said.StartsWith("gateway-a answered", StringComparison.Ordinal)
             && said.Contains("status 429 in the last minute: /test/strong/{key}", StringComparison.Ordinal)
@@ -112,11 +114,19 @@ public sealed class DoctorLimitTests(ShopGateway shop)
         Assert.DoesNotContain((await world.AskAsync()).Findings, finding => finding.Kinds.Contains(FailedCalls.Kind));
     }
 
-    /// <summary>A finding lasts a minute, so its cause goes on until the doctor has seen it.</summary>
-    private static async Task<ActiveActive.Gateway.Admin.Doctor.Finding> WhileAsync(Func<Task> cause, Examined world, string kind) =>
-        (await Until.AnswerAsync($"the doctor to name {kind}", async () =>
+    [Fact]
+    public async Task Connections_BeyondTheLimit_AreAFinding()
+    {
+        await using var world = await Examined.StartAsync("Gateway:MaxConnections=16");
+        var open = new List<TcpClient>();
+
+        await world.FindingWhileAsync(async () =>
         {
-            await cause();
-            return (await world.AskAsync()).Findings.FirstOrDefault(finding => finding.Kinds.Contains(kind));
-        }, finding => finding is not null))!;
+            open.Add(new TcpClient());
+            await open[^1].ConnectAsync(IPAddress.Loopback, world.Gateway.Public.BaseAddress!.Port);
+        }, "ConnectionsFull");
+
+        Assert.InRange(open.Count, 17, int.MaxValue);
+        open.ForEach(connection => connection.Dispose());
+    }
 }

@@ -92,3 +92,14 @@ public sealed class LimitedPlain([PersistentState("page")] IPersistentState<Page
         return states;
     });
 }
+
+[Alias("doctor.IBroken")]
+public interface IBroken : ILimited;
+
+[GrainType("doctor.broken")]
+public sealed class Broken : Grain, IBroken
+{
+    public override Task OnActivateAsync(CancellationToken cancellationToken) => throw new InvalidOperationException("it is broken.");
+
+    public Task Write(int length, OperationId id) => Task.CompletedTask;
+}

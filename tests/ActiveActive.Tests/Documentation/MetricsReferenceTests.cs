@@ -21,7 +21,8 @@ public sealed partial class MetricsReferenceTests(ShopGateway shop)
     [Fact]
     public async Task Instruments_AsExported_AreThoseOfThePage()
     {
-        var sources = string.Concat(Manual.Files("*.cs", "src").Select(Manual.Read));
+        // The doctor's watches name instruments of others, too.
+        var sources = string.Concat(Manual.Files("*.cs", "src").Where(file => Path.GetFileName(file) != "Watches.cs").Select(Manual.Read));
         // The process also has the instruments of Orleans, of the runtime and of other tests.
         var instruments = (await PublishedAsync()).Where(i => sources.Contains($"\"{i.Name}\"", StringComparison.Ordinal)).ToArray();
         var unseen = Created().Matches(sources).Select(m => m.Groups[1].Value).Except(instruments.Select(i => i.Name)).ToArray();
@@ -40,7 +41,11 @@ public sealed partial class MetricsReferenceTests(ShopGateway shop)
     private async Task<IEnumerable<Instrument>> PublishedAsync()
     {
         var published = new ConcurrentDictionary<string, Instrument>(StringComparer.Ordinal);
-        using var listener = new MeterListener { InstrumentPublished = (instrument, _) => published.TryAdd(instrument.Name, instrument) };
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Name != Doctor.CheckupTests.MeterOfImitations) published.TryAdd(instrument.Name, instrument);
+        };
         listener.Start(); // also reports what exists already, such as the running gateway's
         CreateStaticInstruments();
         shop.Sites[0].Services.GetRequiredService<ShopMetrics>();

@@ -62,6 +62,7 @@ public sealed class SiloSettingsTests
     [InlineData("Membership:Votes", "0", "Membership:Votes = '0'")]
     [InlineData("Membership:MissedProbes", "0", "Membership:MissedProbes = '0'")]
     [InlineData("Membership:DefunctAfter", "00:00:10", "Membership:DefunctAfter = '00:00:10'")]
+    [InlineData("Store:Durability", "None", "Store:Durability = 'None': PowerLoss or ProcessDeath")]
     [InlineData("Store:ConnectionString", "", "Store:ConnectionString is not set")]
     [InlineData("Store:ConnectionString", "password=hush", "Store:ConnectionString = '(not shown)': names no host")]
     [InlineData("Store:ConnectionString", "redis,connectTimeout=soon",

@@ -21,8 +21,8 @@ public sealed class AlertTests
         { Findings = ["LinkRefused", "EventsRefused", "EventsParked", "ParkedFull", "OperatorsRefused"] },
         new("the link is cut, and a hub silent", LoseLinkAndHubAsync,
             "SiteLinkDown", "OwnershipStoreSilent", "ReplicationNotCompared", "ReplicationTombstonesNotCollected",
-                "ReplicationNotConfirmed",
-            "ReplicationConflictsLost", "ReplicationOutboxAging", "ReplicationOutboxNearlyFull", "HubReaderBehind", "HubCacheFull")
+            "ReplicationNotConfirmed", "ReplicationConflictsLost", "ReplicationOutboxAging", "ReplicationOutboxNearlyFull",
+            "HubReaderBehind", "HubCacheFull")
         {
             Findings =
             [
@@ -30,6 +30,7 @@ public sealed class AlertTests
                 "WritesUnconfirmed", "OutboxFull", "HubCacheFull",
             ],
         },
+        new("a membership database is silent", LoseMembershipAsync) { Findings = ["MembershipAway"] },
         new("a gateway does not find a site", LoseSiteAtOneGatewayAsync, "TrafficSitePartlyDown")
         { Findings = ["SiteUnreached"] },
         new("a store does not flush", WeakenStoreAsync, "ReplicationStoreNotPowerSafe")
@@ -48,6 +49,7 @@ public sealed class AlertTests
         { Findings = ["StateDamaged", "HubBlocked"] },
         new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake")
         { Findings = ["SiteDown", "HubNotRead"] },
+        new("a silo is killed", (world, _) => world.BreakAsync(FaultKinds.Kill, "a-1")) { Findings = ["SiloLost"] },
     ];
 
     /// <summary>Alerts that cannot be triggered here, and why. Their rules are tested on recorded series.</summary>
@@ -122,6 +124,13 @@ public sealed class AlertTests
         await new Stranger(world, "b").WriteAsync(
             Stuck, Enumerable.Range(0, 100_100).Select(i => Stranger.OfUnknownKey(i < 100 ? 100_000 : 0)));
         await KeepWritingAsync(world, stop);
+    }
+
+    private static async Task LoseMembershipAsync(WatchedWorld world, CancellationToken stop)
+    {
+        await world.BreakAsync(FaultKinds.Pause, "sql-b");
+        await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await world.Access.HealAsync("sql-b");
     }
 
     /// <summary>The gateway that starts anew asks the site's database where its silos are. The other one knows.</summary>
