@@ -39,6 +39,7 @@ internal sealed class ChildProcess : IDisposable
 
     /// <summary>Its two streams and its owner: whichever is done last disposes of the process.</summary>
     private int _users = 3;
+    private IReadOnlyList<ProcessIdentity> _pausedChildren = [];
     private int _isDisposed;
 
     private ChildProcess(Process process) => _process = process;
@@ -105,12 +106,29 @@ internal sealed class ChildProcess : IDisposable
     }
 
     /// <summary>Sends a signal; false when it has ended.</summary>
-    public bool Signal(PosixSignal signal) => !Exit.IsCompleted && Identity.Signal(signal);
+    /// <remarks>A pause includes its children: PostgreSQL serves each connection in a process of its own.</remarks>
+    public bool Signal(PosixSignal signal)
+    {
+        ResumeChildren();
+        if (Exit.IsCompleted || !Identity.Signal(signal)) return false;
+        if (signal != PosixSignal.Stop) return true;
+        // Listed only now that it can start no more.
+        _pausedChildren = Identity.Children();
+        foreach (var child in _pausedChildren) child.Signal(PosixSignal.Stop);
+        return true;
+    }
 
     /// <summary>Releases it once all its output is read: its exit is reported before its last lines.</summary>
     public void Dispose()
     {
+        ResumeChildren();
         if (Interlocked.Exchange(ref _isDisposed, 1) == 0) Leave();
+    }
+
+    /// <summary>Also before it is killed: they have to notice that, and end.</summary>
+    private void ResumeChildren()
+    {
+        foreach (var child in Interlocked.Exchange(ref _pausedChildren, [])) child.Signal(PosixSignal.Continue);
     }
 
     private void Log(string? line, RotatingLog log)

@@ -70,6 +70,27 @@ internal readonly record struct ProcessIdentity(int Pid, ulong StartTicks)
     /// <returns>True when it was delivered.</returns>
     public bool Signal(PosixSignal signal) => IsAlive && Posix.Signal(Pid, signal);
 
+    /// <summary>The processes that it has started and that still run.</summary>
+    public IReadOnlyList<ProcessIdentity> Children()
+    {
+        var parent = string.Create(CultureInfo.InvariantCulture, $"PPid:\t{Pid}");
+        var children = new List<ProcessIdentity>();
+        foreach (var folder in Directory.EnumerateDirectories("/proc"))
+        {
+            try
+            {
+                if (int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
+                    && Of(pid) is { } child && File.ReadLines($"{folder}/status").Contains(parent)) children.Add(child);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                // It has ended meanwhile.
+            }
+        }
+
+        return children;
+    }
+
     /// <summary>Where debuggers and <c>dotnet-trace</c> reach it, if it runs on .NET: two pipes and a socket.</summary>
     internal IEnumerable<string> RuntimeFiles
     {
