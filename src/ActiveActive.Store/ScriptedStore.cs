@@ -131,6 +131,20 @@ public sealed class ScriptedStore : IAsyncDisposable
         if (!now.Continues(current.Facts)) await _lookout.LookAsync(current, isAnother: true, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Brings <see cref="Server"/> up to date with settings that were changed while it runs. It stays admitted: a change of settings in
+    /// both sites must not stop both. A server that hides them is not asked again and again.
+    /// </summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    internal async Task RereadSettingsAsync(CancellationToken cancellationToken)
+    {
+        var current = await _lookout.CurrentAsync(cancellationToken).ConfigureAwait(false);
+        if (current.Facts is not { Kind: StoreServerKind.Redis, HidesSettings: false }) return;
+        var now = await AskAsync(_ => StoreServerReader.ReadAsync(current.Link.Server), cancellationToken).ConfigureAwait(false);
+        if (!now.Settings.ToHashSet().SetEquals(current.Facts.Settings))
+            await _lookout.LookAsync(current, isAnother: false, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Checks that the store still has what it acknowledged, and admits it again if not.</summary>
     /// <exception cref="StoreException">The store did not answer, or was refused; not applied.</exception>
     internal async Task AuditAsync(IStoreAudit audit, CancellationToken cancellationToken)

@@ -10,6 +10,9 @@ namespace ActiveActive.Replication;
 /// </summary>
 internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger logger)
 {
+    /// <summary>The store's settings can change while it runs, and are read again after so many audits.</summary>
+    private const int AuditsPerSettings = 5;
+
     /// <summary>The audit writes, and so takes the place of an idle silo's trial write.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
@@ -23,11 +26,12 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger l
     {
         await runtime.Store.Vouched.Value;
         using var timer = new PeriodicTimer(Period, runtime.Time);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        for (var audit = 1L; await timer.WaitForNextTickAsync(cancellationToken); audit++)
         {
             try
             {
                 await runtime.Store.AuditAsync(cancellationToken);
+                if (audit % AuditsPerSettings == 0) await runtime.Store.RereadSettingsAsync(cancellationToken);
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)
             {

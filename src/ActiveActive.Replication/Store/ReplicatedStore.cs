@@ -65,6 +65,10 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <summary>Whether the server shows, or the operator declares, that no restart or failover loses writes unannounced.</summary>
     internal bool ClaimsToLoseNothing => Durability == StoreDurability.PowerLoss && _store.Redis.Server is { MayBePromoted: false };
 
+    /// <summary>Why the server's present settings would not be admitted; null if they would.</summary>
+    internal string? SettingsRefusal =>
+        _store.Redis.Server is { } server ? StoreSettingsCheck.Refusal(server, _store.Options.Connection.Needed) : null;
+
     /// <summary>What commits and reservations wait for; it never fails.</summary>
     internal Lazy<Task> Vouched { get; set; } = new(Task.CompletedTask);
 
@@ -148,6 +152,9 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         await _store.Redis.AuditAsync(_store.Admission, cancellationToken).ConfigureAwait(false);
         await ReserveAsync(0, LifeCounter, 0, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <inheritdoc cref="ScriptedStore.RereadSettingsAsync"/>
+    internal Task RereadSettingsAsync(CancellationToken cancellationToken) => _store.Redis.RereadSettingsAsync(cancellationToken);
 
     /// <inheritdoc cref="PartitionedStore.CondemnAsync"/>
     internal Task CondemnAsync(string incarnation, string evidence, CancellationToken cancellationToken) =>
