@@ -11,9 +11,10 @@ internal sealed class FailedCalls(RequestDelegate next, CallMeter meter, Checkup
     public const string Kind = "CallsFail";
 
     private static readonly EventWatch Failed = new(
-        Kind, (n, status) => $"answered {Watches.Count(n, "call")} with status {status}", "its log has the errors; so have the silos'")
+        Kind, (n, status) => $"answered {Watches.Count(n, "call")} with status {status}",
+        "the reason given is that of the latest one; for status 500, the gateway's log has the error")
     {
-        Least = 5,
+        Least = 5, Quiet = EventWatch.Briefly,
     };
 
     public async Task InvokeAsync(HttpContext context)
@@ -26,7 +27,7 @@ internal sealed class FailedCalls(RequestDelegate next, CallMeter meter, Checkup
         if (!note.IsCountedAsFailed) meter.Reject(note.Site);
         // The gateway's own limits have findings of their own.
         if (status == StatusCodes.Status429TooManyRequests && context.Features.Get<Problem>() is { IsOfGatewayLimit: true }) return;
-        var route = (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? endpoint.DisplayName;
+        var route = (endpoint as RouteEndpoint)?.RoutePattern.RawText?.TrimEnd('/') ?? endpoint.DisplayName;
         var why = context.Features.Get<Problem>() is { } problem ? $": {problem.Detail ?? problem.Title}" : "";
         checkup.Count(Failed, $"{status}", $"{route}{why}");
     }

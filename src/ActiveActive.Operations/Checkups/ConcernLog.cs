@@ -36,7 +36,7 @@ internal sealed class ConcernLog
         if (!_events.TryGetValue(watch, out var subjects)) _events[watch] = subjects = new(StringComparer.Ordinal);
         if (!subjects.TryGetValue(subject, out var events))
             events = subjects.Count < MostSubjects ? subjects[subject] = new() : subjects.Values.First();
-        events.Add(count, detail is null ? null : Cut(detail), now);
+        events.Add(count, detail is null ? null : Cut(detail), now, watch.Quiet);
     }
 
     /// <summary>Takes all levels of one moment. One that is no longer reported is no longer bad.</summary>
@@ -58,8 +58,9 @@ internal sealed class ConcernLog
         foreach (var (watch, subjects) in _events)
             foreach (var (subject, events) in subjects)
             {
-                if (events.Within(Remembered, now) == 0) subjects.Remove(subject);
-                else concerns.Add(Judge(watch, subject, events, now));
+                var count = events.Within(Remembered, now);
+                if (count == 0) subjects.Remove(subject);
+                else if (count >= watch.Least || watch.Least == EventWatch.Never) concerns.Add(Judge(watch, subject, events, now));
             }
 
         return concerns;
@@ -67,7 +68,7 @@ internal sealed class ConcernLog
 
     private static Concern Judge(EventWatch watch, string subject, Events events, TimeSpan now)
     {
-        var isNow = !watch.Lasts && events.Within(Current, now) >= watch.Least;
+        var isNow = !watch.Lasts && now - events.Last <= watch.Quiet && events.Within(Current, now) >= watch.Least;
         var count = events.Within(isNow ? Current : Remembered, now);
         var what = $"{Words(watch, count, subject)} in the last {(isNow ? "minute" : $"{Remembered.TotalMinutes} min")}"
             + (events.Detail is null ? "" : $": {events.Detail}");
@@ -81,16 +82,16 @@ internal sealed class ConcernLog
     {
         private readonly List<(TimeSpan At, long Count)> _steps = [];
 
-        /// <summary>When they began after the last quiet minute.</summary>
+        /// <summary>When they began after the last quiet spell.</summary>
         public TimeSpan Began { get; private set; }
 
         public TimeSpan Last { get; private set; }
 
         public string? Detail { get; private set; }
 
-        public void Add(long count, string? detail, TimeSpan now)
+        public void Add(long count, string? detail, TimeSpan now, TimeSpan quiet)
         {
-            if (_steps.Count == 0 || now - Last > Current) Began = now;
+            if (_steps.Count == 0 || now - Last > quiet) Began = now;
             Last = now;
             Detail = detail;
             if (_steps is [.., var newest] && now - newest.At < Step)

@@ -22,8 +22,14 @@ internal sealed record EventWatch(string Kind, Func<double, string, FormattableS
     /// <summary>The <see cref="Least"/> of events that the system absorbs by itself.</summary>
     public const long Never = long.MaxValue;
 
-    /// <summary>How many make it current.</summary>
+    /// <summary>The <see cref="Quiet"/> of events that come thick and fast while their cause lasts.</summary>
+    public static readonly TimeSpan Briefly = TimeSpan.FromSeconds(10);
+
+    /// <summary>How many make it current. Fewer are noise, and not even noted.</summary>
     public long Least { get; init; } = 1;
+
+    /// <summary>How long after the last event it is over.</summary>
+    public TimeSpan Quiet { get; init; } = ConcernLog.Current;
 
     /// <summary>Whether it stays current for as long as it is remembered: its harm does not end with it.</summary>
     public bool Lasts { get; init; }

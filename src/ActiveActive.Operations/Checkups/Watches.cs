@@ -121,7 +121,7 @@ internal static class Watches
         new EventWatch("ArbiterUnanswered", (n, _) => $"got no answer from the arbiter {Count(n, "time")}",
             "check its network to the arbiter's members, and their disks")
         {
-            Instrument = "activeactive.strong.arbiter_failures", Least = 10,
+            Instrument = "activeactive.strong.arbiter_failures", Least = 10, Quiet = EventWatch.Briefly,
         },
         new EventWatch("LeaseLate", (n, _) => $"renewed its lease at the last moment {Count(n, "time")}",
             "check the arbiter's disks, and the silo's processor and memory")
@@ -129,14 +129,14 @@ internal static class Watches
             Instrument = "activeactive.strong.lease.late", Least = 3,
         },
         new EventWatch("GroupsLost", (n, why) => $"lost {Count(n, "group")} of strong state without a handover ({why})",
-            "check the arbiter's disks, and the silo's processor and memory")
+            "they have been taken again unless a finding says otherwise. A silo needs its store, the arbiter and processor time")
         {
-            Instrument = "activeactive.strong.closed", By = "reason", Only = reason => reason != "HandedOver",
+            Instrument = "activeactive.strong.closed", By = "reason", Only = reason => reason != "HandedOver", Least = EventWatch.Never,
         },
-        new EventWatch("StoreUnanswered", (n, site) => $"got no answer from the store of site {site} {Count(n, "time")}",
+        new EventWatch("StoreUnanswered", (n, site) => $"had {Count(n, "request")} to the store of site {site} fail",
             "check that store, and the site link if it is the other site's")
         {
-            Instrument = "activeactive.strong.store_failures", By = "site", Least = 60,
+            Instrument = "activeactive.strong.store_failures", By = "site", Least = 60, Quiet = EventWatch.Briefly,
         },
         new LevelWatch("TransactionsUnfinished", (n, _) => $"cannot tell all participants of {Count(n, "transaction")} that it committed",
             "give their group an owner, or fix the grain that its log names")
@@ -169,6 +169,7 @@ internal static class Watches
             "look for slow grains, add gateways, or raise Gateway:MaxConcurrentRequests and Gateway:MaxQueuedRequests")
         {
             Instrument = "aspnetcore.rate_limiting.requests", By = "aspnetcore.rate_limiting.result", Only = result => result != "acquired",
+            Quiet = EventWatch.Briefly,
         },
         new EventWatch("ConnectionsFull", (n, _) => $"rejected {Count(n, "connection")}", "add gateways, or raise Gateway:MaxConnections")
         {

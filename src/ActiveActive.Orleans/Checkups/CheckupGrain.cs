@@ -27,7 +27,7 @@ internal sealed class SiteCheckup(
         silo.Services.AddSingleton<SiteCheckup>().AddSingleton<CheckupServiceClient>().AddSingleton<RefusalLog>()
             .AddSingleton<IRefusalLog>(services => services.GetRequiredService<RefusalLog>())
             .AddSingleton<IIncomingGrainCallFilter>(services => services.GetRequiredService<RefusalLog>())
-            .AddSingleton<IConcernSource, ReplicationConcerns>();
+            .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>();
         silo.AddGrainService<CheckupService>();
     }
 

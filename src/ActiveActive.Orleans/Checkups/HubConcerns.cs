@@ -4,22 +4,18 @@ using ActiveActive.Replication;
 
 namespace ActiveActive.Silo;
 
-/// <summary>What replication knows and no instrument can say: the errors of hubs, and that the store has lost data.</summary>
-internal sealed class ReplicationConcerns(IServiceProvider services, TimeProvider time) : IConcernSource
+/// <summary>The errors of the hubs that a silo replicates through, which no instrument can say.</summary>
+internal sealed class HubConcerns(IServiceProvider services, TimeProvider time) : IConcernSource
 {
     /// <summary>A hub that restarts, or moves a partition, fails for less.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
-
-    private readonly Lock _gate = new();
-    private string? _incarnation;
-    private long? _changed;
 
     /// <inheritdoc/>
     public IEnumerable<Concern> Read()
     {
         // Resolved late: replication needs the grain runtime, which needs this through its call filters.
         if (services.GetService<ReplicationRuntime>() is not { } runtime) return [];
-        Concern?[] all = [LostData(runtime), Sending(), .. runtime.Peers.Select(Reading)];
+        Concern?[] all = [Sending(), .. runtime.Peers.Select(Reading)];
         return all.OfType<Concern>();
     }
 
@@ -41,19 +37,4 @@ internal sealed class ReplicationConcerns(IServiceProvider services, TimeProvide
     private Concern? Lasting(HubTrouble? trouble, string kind, string subject, string what, string remedy) =>
         trouble is not null && time.GetUtcNow() - trouble.Since is var age && age >= Grace
             ? new(kind, subject, $"{what}: {ConcernLog.Cut(trouble.Error)}", remedy, IsCurrent: true, age) : null;
-
-    private Concern? LostData(ReplicationRuntime runtime)
-    {
-        if (runtime.Watch.Counts is not [var counted, ..]) return null;
-        lock (_gate)
-        {
-            if (_incarnation is not null && _incarnation != counted.Incarnation) _changed = time.GetTimestamp();
-            _incarnation = counted.Incarnation;
-            if (_changed is not { } changed || time.GetElapsedTime(changed) is var age && age > ConcernLog.Remembered) return null;
-            return new(
-                "StoreLostData", "", "found that the site's store may have lost data",
-                "it is refilled from the other site; writes that only it had are gone. Find out why it restarted or failed over",
-                IsCurrent: age < ConcernLog.Current, age);
-        }
-    }
 }

@@ -55,7 +55,7 @@ public sealed class CheckupTests
     {
         var log = new ConcernLog();
         log.Count(Knocks, "ann", 2, null, Seconds(0));
-        Assert.Equal([("heard 2 knocks of ann in the last 15 min", false, 5)], Read(log, 5));
+        Assert.Empty(Read(log, 5));
 
         log.Count(Knocks, "ann", 1_000, "loudly", Seconds(20));
 
@@ -65,15 +65,27 @@ public sealed class CheckupTests
     }
 
     [Fact]
+    public void Events_ThatComeThickAndFast_AreOverSoonAfterTheLast()
+    {
+        var (log, flood) = (new ConcernLog(), Knocks with { Quiet = Seconds(10) });
+
+        log.Count(flood, "ann", 500, null, Seconds(0));
+
+        Assert.Equal([("heard 500 knocks of ann in the last 15 min", false, 11)], Read(log, 11));
+        log.Count(flood, "ann", 1, null, Seconds(30));
+        Assert.Equal([("heard 501 knocks of ann in the last minute", true, 2)], Read(log, 32));
+    }
+
+    [Fact]
     public void Events_OfEndlessSubjectsAndTexts_StayBoundedAndAreAllCounted()
     {
         var log = new ConcernLog();
 
-        for (var i = 0; i < 1_000; i++) log.Count(Knocks, $"{i}", 1, new('x', 70_000), Seconds(0));
+        for (var i = 0; i < 1_000; i++) log.Count(Knocks, $"{i}", 3, new('x', 70_000), Seconds(0));
 
         var concerns = log.Read(Seconds(0));
         Assert.Equal(ConcernLog.MostSubjects, concerns.Count);
-        Assert.StartsWith("heard 985 knocks", concerns[0].What, StringComparison.Ordinal);
+        Assert.StartsWith("heard 2,955 knocks", concerns[0].What, StringComparison.Ordinal);
         Assert.All(concerns, concern => Assert.InRange(concern.What.Length, 0, ConcernLog.MostDetailLength + 60));
     }
 

@@ -94,6 +94,20 @@ public sealed class DoctorFaultTests
         Assert.Equal("b-1 found that the site's store may have lost data", (await world.FindingAsync("StoreLostData")).What);
     }
 
+    /// <summary>F14: effects outlast their cause, which must not be forgotten before them.</summary>
+    [Fact]
+    public async Task Store_ThatWasAway_IsRemembered()
+    {
+        await using var world = await Examined.StartAsync();
+
+        world.Sites.B.Memory.Store.Stop();
+        await world.FindingAsync("StoreUnwell");
+        await world.Sites.B.Grains.GetGrain<ICheckupGrain>(0).GetAsync();
+        world.Sites.B.Memory.Store.Start();
+
+        Assert.StartsWith("b-1 was told earlier that", (await world.NoteAsync("StoreWasUnwell")).What, StringComparison.Ordinal);
+    }
+
     /// <summary>F8 to F10.</summary>
     [Fact]
     public async Task Arbiter_ThatDoesNotAnswer_IsTheCauseOfWhatTheSilosSee()
@@ -102,7 +116,8 @@ public sealed class DoctorFaultTests
 
         world.Sites.A.Memory.World.Arbiter.OnCall = _ => ArbiterFault.LoseRequest;
 
-        await world.FindingAsync("ArbiterAway", "ArbiterUnanswered", "GroupsLost");
+        await world.FindingAsync("ArbiterAway", "ArbiterUnanswered");
+        await world.NoteAsync("GroupsLost");
     }
 
     /// <summary>F3, before its peers have voted it out.</summary>

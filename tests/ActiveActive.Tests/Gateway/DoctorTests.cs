@@ -310,6 +310,21 @@ public sealed class DoctorTests
         Assert.Equal(["SiteDown", "LinkDown"], effect.Kinds);
     }
 
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(40, 2)]
+    public void FailedCalls_FromBeforeAnInjectedFault_AreNotItsEffect(int seconds, int findings) => Assert.Equal(findings, Diagnosis.Of(
+        World() with
+        {
+            Faults = [new() { Id = "f1", Kind = "kill", Target = "a-2", State = "active", Since = Now.AddSeconds(-3) }],
+            World = new WorldDocument { Silos = [Process("a-2", "a", "starting")] },
+            Own = new()
+            {
+                Name = "gateway-a", Site = "a", Policy = Policy,
+                Concerns = [new(FailedCalls.Kind, "504", "failed calls", "", IsCurrent: true, TimeSpan.FromSeconds(seconds))],
+            },
+        }).Count);
+
     [Fact]
     public void SilosThatDoNotSayHowTheyAre_AreNotTakenForWell() => Assert.Equal(
         "the silos of site b do not say how they are: no answer came in time",

@@ -34,7 +34,7 @@ public sealed class AlertTests
         new("a gateway does not find a site", LoseSiteAtOneGatewayAsync, "TrafficSitePartlyDown")
         { Findings = ["SiteUnreached"] },
         new("a store does not flush", WeakenStoreAsync, "ReplicationStoreNotPowerSafe")
-        { Findings = ["NotPowerSafe"] },
+        { Findings = ["NotPowerSafe", "StoreMisconfigured"] },
         new("the arbiter is silent", LoseArbiterAsync, "OwnershipChangesOften", "OwnershipGroupsUnowned", "OwnershipWritesRefused")
         { Findings = ["ArbiterAway", "ArbiterUnanswered", "GroupsLost", "CallsFail"] },
         new("the hub is silent for long", KeepWritingAsync, "HubNotWritten")
@@ -163,7 +163,9 @@ public sealed class AlertTests
         var address = world.Access.World.Stores.Single(s => s.Name == "store-b").Endpoint;
         await using var store = await ConnectionMultiplexer.ConnectAsync($"{address},allowAdmin=true");
         await store.GetServer(address).ConfigSetAsync("appendfsync", "everysec");
-        await store.GetServer(address).ExecuteAsync("CLIENT", "KILL", "TYPE", "normal"); // who connects anew looks at it
+        await store.GetServer(address).ConfigSetAsync("maxmemory-policy", "allkeys-lru");
+        await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await store.GetServer(address).ConfigSetAsync("maxmemory-policy", "noeviction");
     }
 
     private static async Task LoseStoreAsync(WatchedWorld world, CancellationToken stop)

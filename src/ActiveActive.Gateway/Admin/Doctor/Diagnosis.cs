@@ -30,6 +30,9 @@ internal static class Diagnosis
     /// <summary>Fewer late responses are noise: a grain's first activation, a busy moment. Alerts ignore them too.</summary>
     private const int FewLateCalls = 10;
 
+    /// <summary>How far off the beginning of an effect may be.</summary>
+    private static readonly TimeSpan ClocksAndSampling = TimeSpan.FromSeconds(5);
+
     /// <summary>Everything that is wrong; nothing when all is well.</summary>
     public static IReadOnlyList<Finding> Of(Examination found)
     {
@@ -40,7 +43,7 @@ internal static class Diagnosis
             root[i] = i;
             for (var cause = 0; cause < i && root[i] == i && !symptoms[i].NeedsAHand; cause++)
                 if (symptoms[cause].Sign < symptoms[i].Sign && symptoms[cause].Explains(symptoms[i])
-                    && !(symptoms[cause].Sign == Sign.Drill && symptoms[i].Since < symptoms[cause].Since)) root[i] = root[cause];
+                    && !IsOlder(symptoms[i], than: symptoms[root[cause]])) root[i] = root[cause];
         }
 
         var findings = new List<Finding>();
@@ -64,6 +67,14 @@ internal static class Diagnosis
         .. Look(found).Where(s => s.IsNote).OrderByDescending(s => s.Since)
             .Select(s => new Finding(s.What, s.Since, s.Remedy, []) { Kinds = [s.Kind] }),
     ];
+
+    /// <summary>Only drills and injected faults have a known beginning. Other causes may be noticed after their effects.</summary>
+    private static bool IsOlder(Symptom effect, Symptom than) => than.Sign switch
+    {
+        Sign.Drill => effect.Since < than.Since,
+        Sign.Injected => effect.Since < than.Since - ClocksAndSampling,
+        _ => false,
+    };
 
     private static IEnumerable<Symptom> Look(Examination found) =>
     [

@@ -26,13 +26,13 @@ internal sealed class IssuerConcerns(TokenIssuers issuers, TimeProvider time) : 
                     "IssuerKeysUnsaved", use, $"cannot store the keys of {issuer.Url}, and would not have them after a restart: {unsaved}",
                     "make Gateway:DataFolder writable", IsCurrent: true, TimeSpan.Zero);
             // Anybody can send a bad token, so that is never a finding.
-            if (issuer.Rejections is [var most, ..])
+            if (issuer.Rejections.Count > 0)
                 yield return new(
                     "TokensRejected", use,
-                    $"rejected {Watches.Count(issuer.Rejections.Sum(recent => recent.Count), "token")} of {use} lately, most often for "
-                    + $"'{most.Reason}': {most.LastDetail}",
-                    "if they are your callers' tokens, compare the issuer's settings with the gateway's", IsCurrent: false,
-                    now - most.LastAt);
+                    $"rejected {Watches.Count(issuer.Rejections.Sum(recent => recent.Count), "token")} of {use} lately: "
+                    + string.Join(", ", issuer.Rejections.Select(recent => $"{recent.Count} for '{recent.Reason}'")),
+                    "each response and the gateway's log say more; if the tokens should work, compare the issuer's settings with ours",
+                    IsCurrent: false, now - issuer.Rejections.Max(recent => recent.LastAt));
         }
     }
 }

@@ -70,7 +70,7 @@ internal static class StateSymptoms
                     Sign.GrainsSilent, site,
                     $"grains of site {site} are active and do not answer, such as {report.SilentGrains[0]}; what the other site writes is "
                     + "stored without them",
-                    "check what their code waits for: a blocked thread, a lock, a hung service");
+                    "check what their code waits for: a blocked thread, a lock, a hung store or service");
             foreach (var received in report.Received.Where(r => r.StatePending > 0))
                 yield return new(
                     Sign.StateMissing, site,

@@ -96,16 +96,16 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
         Sign.SiteDown => other.Site == Site || other.About == Site || other.Sign is Sign.GroupsUnowned or Sign.WritesUnconfirmed,
         Sign.SiteLost => other.Sign == Sign.GroupsUnowned,
         Sign.ArbitersDown => other.Sign is Sign.ArbiterAway or Sign.ArbiterSlow,
-        Sign.ArbiterAway => other.Sign is Sign.GroupsUnowned or Sign.GroupsAlone or Sign.ArbiterSlow || other.Kind == "GroupsLost",
+        Sign.ArbiterAway => other.Sign is Sign.GroupsUnowned or Sign.GroupsAlone or Sign.ArbiterSlow,
         Sign.StoreDown or Sign.StoreUnwell => other.Sign == Sign.GroupsUnowned || (other.About == Site && other.Kind == "StoreUnanswered")
             || (other.Site == Site
                 ? other.Sign is Sign.StoreUnwell or Sign.NotServing or Sign.GroupsAlone or Sign.NotReported or Sign.SiloDown
+                    or Sign.GrainsSilent || (Sign == Sign.StoreDown && other.Kind == "MembershipAway")
                 : other.Sign == Sign.WritesUnconfirmed),
         Sign.HubDown or Sign.HubFails => other.About == About
             && (other.Sign is Sign.HubFails or Sign.WritesWait or Sign.WritesUnconfirmed || other.Kind == "OutboxFull"),
         Sign.SiloDown or Sign.SiloAway => other.Sign == Sign.GroupsUnowned
             || (other.Site == Site && (other.Sign == Sign.NotReported || (other.Sign == Sign.SiloAway && other.Process == Process))),
-        Sign.ArbiterSlow => other.Site == Site && other.Kind == "GroupsLost",
         Sign.LinkDown => other.NeedsTheLink,
         Sign.StateFull => other.Kind == "GrainOverloaded",
         _ => false,

@@ -1,0 +1,46 @@
+using ActiveActive.Operations;
+using ActiveActive.Replication;
+using ActiveActive.Store;
+
+namespace ActiveActive.Silo;
+
+/// <summary>What has happened to the site's store. That it takes no writes now, the gateways know already.</summary>
+internal sealed class StoreConcerns(IServiceProvider services, TimeProvider time) : IConcernSource
+{
+    private readonly Lock _gate = new();
+    private string? _incarnation;
+    private long? _changed;
+    private (StoreStanding Standing, long At)? _unwell;
+
+    /// <inheritdoc/>
+    public IEnumerable<Concern> Read()
+    {
+        var concerns = new List<Concern>();
+        var (runtime, standing) = (services.GetService<ReplicationRuntime>(), services.GetService<StoreStandings>()?.Worst);
+        var counted = runtime?.Watch.Counts is [var first, ..] ? first.Incarnation : null;
+        if (counted is not null && runtime!.Store.SettingsRefusal is { } refusal)
+            concerns.Add(new(
+                "StoreMisconfigured", "", $"uses a store whose settings have changed since it was admitted: {refusal}",
+                "change them back: no silo can start with them", IsCurrent: true, TimeSpan.Zero));
+        lock (_gate)
+        {
+            if (counted is not null && _incarnation is not null && counted != _incarnation) _changed = time.GetTimestamp();
+            _incarnation = counted ?? _incarnation;
+            if (standing is { Trouble: not null, IsReturning: false }) _unwell = (standing, time.GetTimestamp());
+            else if (_unwell is var (before, at) && Remembered(at) is { } ago)
+                concerns.Add(new(
+                    "StoreWasUnwell", "", $"was told earlier that the site's store {before.Trouble}", $"if it comes back, {before.Remedy}",
+                    IsCurrent: false, ago));
+            if (Remembered(_changed) is { } age)
+                concerns.Add(new(
+                    "StoreLostData", "", "found that the site's store may have lost data",
+                    "it is refilled from the other site; writes that only it had are gone. Find out why it restarted or failed over",
+                    IsCurrent: age < ConcernLog.Current, age));
+        }
+
+        return concerns;
+    }
+
+    private TimeSpan? Remembered(long? at) =>
+        at is { } then && time.GetElapsedTime(then) is var age && age <= ConcernLog.Remembered ? age : null;
+}
