@@ -23,7 +23,8 @@ internal sealed class LoadShedding : IDisposable
     {
         _refusal = ProblemMap.Of(ErrorSlugs.Overloaded, $"The gateway has {concurrent} requests in progress and {queued} queued.") with
         {
-            RetryAfterSeconds = RetryAfterSeconds, IsOfGatewayLimit = true,
+            RetryAfterSeconds = RetryAfterSeconds,
+            IsOfGatewayLimit = true,
         };
         _queued = queued;
         _limiter = new ConcurrencyLimiter(new ConcurrencyLimiterOptions
