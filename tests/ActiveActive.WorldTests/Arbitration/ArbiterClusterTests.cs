@@ -36,7 +36,13 @@ public abstract class ArbiterClusterTests(ArbiterCluster cluster) : ArbiterConfo
 
         await cluster.KillAsync(leader);
         killed.Value = true;
-        await Task.WhenAll(resumed.Select(t => t.Task)).WaitAsync(LastResort.Limit);
+        await Until.HoldsAsync("every caller to commit again", async () =>
+        {
+            // A follower of the embedded arbiter that is sent a snapshot may exit, and relies on its supervisor.
+            cluster.Supervise(except: leader);
+            if (Array.Find(loops, loop => loop.IsFaulted) is { } failed) await failed;
+            return resumed.All(t => t.Task.IsCompleted) ? null : $"some have not\n{cluster.Tails}";
+        });
         cluster.Start(leader);
         await stop.CancelAsync();
         var counts = await Task.WhenAll(loops);
