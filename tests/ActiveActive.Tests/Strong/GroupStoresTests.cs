@@ -1,8 +1,6 @@
-using System.Buffers;
 using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
-using ActiveActive.SiteLink;
 
 namespace ActiveActive.Tests.Strong;
 
@@ -24,7 +22,7 @@ public sealed class GroupStoresTests
         await ExecuteAsync(Joining, StoreRequestKind.BeginJoin, r => r with { Attempt = 1 });
         await ExecuteAsync(Own, StoreRequestKind.Append, r => Append(r, own, Writes, Writes, committed: Writes));
         await ExecuteAsync(Joining, StoreRequestKind.Append, r => Append(r, joining, Writes, Writes, committed: Writes));
-        var stores = new GroupStores(Own, StrongWorld.A, new Link(), TimeSpan.FromSeconds(1));
+        var stores = new GroupStores(Own, StrongWorld.A, new LinkToStore(Joining), TimeSpan.FromSeconds(1));
         var install = Request(StoreRequestKind.Install) with
         { StoreIncarnation = joining, SourceIncarnation = own, Attempt = 1, After = Writes };
 
@@ -51,7 +49,7 @@ public sealed class GroupStoresTests
         await Own.ExecuteAsync(group, Append(Request(StoreRequestKind.Append), own, 0, 3, committed: 3), default);
         await Own.ExecuteAsync(group, Request(StoreRequestKind.Trim) with { StoreIncarnation = own, Trim = 3 }, default);
         await Joining.ExecuteAsync(group, Request(StoreRequestKind.BeginJoin) with { Attempt = 1 }, default);
-        var stores = new GroupStores(Own, StrongWorld.A, new Link(), TimeSpan.FromSeconds(1));
+        var stores = new GroupStores(Own, StrongWorld.A, new LinkToStore(Joining), TimeSpan.FromSeconds(1));
         var install = Request(StoreRequestKind.Install) with
         { StoreIncarnation = joining, SourceIncarnation = own, Attempt = 1, After = 3 };
 
@@ -75,39 +73,4 @@ public sealed class GroupStoresTests
     private static async Task ExecuteAsync(VolatileStrongStore store, StoreRequestKind kind, Func<StoreRequest, StoreRequest> with) =>
         Assert.Equal(LogStatus.Accepted,
             (await store.ExecuteAsync(Group, with(Request(kind)), TestContext.Current.CancellationToken)).Status);
-
-    /// <summary>Leads to the other store's handler, and refuses what the real one would.</summary>
-    private sealed class Link : ISiteLink, ISiteLinkPeer
-    {
-        private readonly StrongStoreHandler _handler = new(Joining);
-
-        SiteId ISiteLink.Site => StrongWorld.A;
-
-        public SiteId Site => StrongWorld.B;
-
-        public bool IsEnabled => true;
-
-        public IReadOnlyList<ISiteLinkPeer> Peers => [this];
-
-        public SiteLinkPeerStatus Status => throw new NotSupportedException();
-
-        public ISiteLinkPeer GetPeer(SiteId site) => this;
-
-        public ValueTask CallAsync(
-            string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline,
-            CancellationToken cancellationToken = default)
-        {
-            Assert.InRange(request.Length, 1, new SiteLinkOptions().MaxPayloadBytes);
-            return _handler.HandleAsync(new(StrongWorld.A, "a-1", request), response, cancellationToken);
-        }
-
-        public ValueTask<ISiteLinkDuplex> OpenStreamAsync(
-            string handler, ReadOnlyMemory<byte> opening, TimeSpan deadline, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
-
-        public ValueTask<TimeSpan> MeasureRoundTripAsync(TimeSpan deadline, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
-
-        public Task WaitForConnectionAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
-    }
 }

@@ -1,9 +1,8 @@
-using System.Buffers;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
-using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using ActiveActive.Tests.Stores;
+using ActiveActive.Tests.Strong;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.WorldTests.Stores;
@@ -72,7 +71,7 @@ public sealed class RedisLostStrongWritesTests() : StoreServerTests(new RedisPro
         await using var next = Strong();
         var fence = new StoreRequest(1, StoreRequestKind.Fence, new(2), "m") { StoreIncarnation = life };
 
-        var failure = await Record.ExceptionAsync(() => new GroupStores(next, A, new Link(theirs), LastResort.Limit)
+        var failure = await Record.ExceptionAsync(() => new GroupStores(next, A, new LinkToStore(theirs), LastResort.Limit)
             .FenceAsync(Group, fence, [new(A, life), new(B, theirLife)], isStarting: true, default));
 
         Assert.Equal(goesBack ? typeof(StoreException) : null, failure?.GetType());
@@ -106,34 +105,4 @@ public sealed class RedisLostStrongWritesTests() : StoreServerTests(new RedisPro
     private RedisStrongStore Strong() => new(
         new RedisStrongStoreOptions { ConnectionString = Server.ConnectionString, CallTimeout = StoreProcess.Patience }, "test", A, 4,
         _arbiter, () => $"life-{Interlocked.Increment(ref _lives)}", NullLogger<RedisStrongStore>.Instance);
-
-    /// <summary>Leads straight to the other site's store.</summary>
-    private sealed class Link(IStrongStore theirs) : ISiteLink, ISiteLinkPeer
-    {
-        SiteId ISiteLink.Site => A;
-
-        public SiteId Site => B;
-
-        public bool IsEnabled => true;
-
-        public IReadOnlyList<ISiteLinkPeer> Peers => [this];
-
-        public SiteLinkPeerStatus Status => throw new NotSupportedException();
-
-        public ISiteLinkPeer GetPeer(SiteId site) => this;
-
-        public ValueTask CallAsync(
-            string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline,
-            CancellationToken cancellationToken = default) =>
-            new StrongStoreHandler(theirs).HandleAsync(new(A, "a-1", request), response, cancellationToken);
-
-        public ValueTask<ISiteLinkDuplex> OpenStreamAsync(
-            string handler, ReadOnlyMemory<byte> opening, TimeSpan deadline, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
-
-        public ValueTask<TimeSpan> MeasureRoundTripAsync(TimeSpan deadline, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
-
-        public Task WaitForConnectionAsync(CancellationToken cancellationToken = default) => Task.CompletedTask;
-    }
 }
