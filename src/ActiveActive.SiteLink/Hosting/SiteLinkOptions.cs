@@ -38,8 +38,9 @@ public sealed class SiteLinkOptions
     /// <summary>Whether <see cref="ISiteLinkFaults"/> may be used. Default false. Set by the host from <c>Faults:Enabled</c>.</summary>
     public bool FaultsEnabled { get; set; }
 
-    /// <summary>Maximum payload in bytes: 1 KiB to 16 MiB, default 1 MiB. The lower of both ends applies.</summary>
-    public int MaxPayloadBytes { get; set; } = 1 << 20;
+    /// <summary>Maximum payload in bytes: 1 KiB to 64 MiB, default 16 MiB. The lower of both ends applies.</summary>
+    /// <remarks>Nothing is allocated by it. A payload is one message, which must cross within <see cref="KeepAliveTimeout"/>.</remarks>
+    public int MaxPayloadBytes { get; set; } = 16 << 20;
 
     /// <summary>
     /// Maximum bytes of queued requests per message: 4 KiB to 4 MiB, default 128 KiB. Larger saves CPU under load; smaller keeps a short
@@ -51,9 +52,10 @@ public sealed class SiteLinkOptions
     public int MaxCallsInFlight { get; set; } = 4096;
 
     /// <summary>
-    /// Maximum bytes of unsent requests per peer: at least <see cref="MaxPayloadBytes"/>, default 16 MiB. Further calls fail at once.
+    /// Maximum bytes of unsent requests per peer: 1 MiB (or <see cref="MaxPayloadBytes"/>, if less) to 1 GiB, default 64 MiB. Further
+    /// calls fail at once. A request that is larger by itself is taken while the queue is not full.
     /// </summary>
-    public long MaxQueuedBytes { get; set; } = 16 << 20;
+    public long MaxQueuedBytes { get; set; } = 64 << 20;
 
     /// <summary>
     /// Maximum concurrent calls this silo handles per connection: 1 to 65,535, default 4,096. More are rejected as overload.
@@ -63,8 +65,11 @@ public sealed class SiteLinkOptions
     /// <summary>Maximum streams to one peer, and per incoming connection: 1 to 1,000, default 64.</summary>
     public int MaxStreams { get; set; } = 64;
 
-    /// <summary>How many bytes a stream's writer may run ahead: at least <see cref="MaxPayloadBytes"/>, default 2 MiB.</summary>
-    public int StreamQueueBytes { get; set; } = 2 << 20;
+    /// <summary>
+    /// How many bytes a stream's writer may run ahead: 1 MiB (or <see cref="MaxPayloadBytes"/>, if less) to 256 MiB, default 16 MiB. A
+    /// larger payload waits until the queue is empty.
+    /// </summary>
+    public int StreamQueueBytes { get; set; } = 16 << 20;
 
     /// <summary>How long one attempt to connect may take, certificates included: 100 ms to 60 s, default 3 s.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(3);
@@ -89,6 +94,10 @@ public sealed class SiteLinkOptions
 
     /// <summary>How long a replaced connection may finish its calls before it is closed: 0 to 5 min, default 10 s.</summary>
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether a request may join what is queued. One that exceeds the queue by itself could otherwise never be sent.</summary>
+    internal bool AdmitsToQueue(long queuedBytes, int requestBytes) =>
+        requestBytes > MaxQueuedBytes ? queuedBytes < MaxQueuedBytes : queuedBytes + requestBytes <= MaxQueuedBytes;
 }
 
 /// <summary>Where the link listens, read from <c>https://host:port</c>.</summary>
@@ -196,15 +205,14 @@ internal sealed class SiteLinkOptionsValidator : IValidateOptions<SiteLinkOption
 
     private static void Limits(SiteLinkOptions options, List<string> problems)
     {
-        Range(problems, nameof(options.MaxPayloadBytes), options.MaxPayloadBytes, 1 << 10, 16 << 20);
+        Range(problems, nameof(options.MaxPayloadBytes), options.MaxPayloadBytes, 1 << 10, 64 << 20);
         Range(problems, nameof(options.MaxBatchBytes), options.MaxBatchBytes, 4 << 10, 4 << 20);
         Range(problems, nameof(options.MaxCallsInFlight), options.MaxCallsInFlight, 1, ushort.MaxValue);
         Range(problems, nameof(options.MaxCallsHandled), options.MaxCallsHandled, 1, ushort.MaxValue);
         Range(problems, nameof(options.MaxStreams), options.MaxStreams, 1, 1000);
-        Range(problems, nameof(options.MaxQueuedBytes), options.MaxQueuedBytes, options.MaxPayloadBytes, 1L << 30,
-            " (at least SiteLink:MaxPayloadBytes)");
-        Range(problems, nameof(options.StreamQueueBytes), options.StreamQueueBytes, options.MaxPayloadBytes, 256 << 20,
-            " (at least SiteLink:MaxPayloadBytes)");
+        var leastQueue = Math.Min(options.MaxPayloadBytes, 1 << 20);
+        Range(problems, nameof(options.MaxQueuedBytes), options.MaxQueuedBytes, leastQueue, 1L << 30);
+        Range(problems, nameof(options.StreamQueueBytes), options.StreamQueueBytes, leastQueue, 256 << 20);
     }
 
     private static void Times(SiteLinkOptions options, List<string> problems)

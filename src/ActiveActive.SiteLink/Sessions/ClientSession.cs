@@ -134,7 +134,7 @@ internal sealed class ClientSession : IAsyncDisposable
                 SiteLinkError.PayloadTooLarge, CallOutcome.NotApplied, Peer,
                 $"the request has {request.Length} bytes; at most {_maxPayload} are allowed (SiteLink:MaxPayloadBytes of either end).");
         var size = request.Length + FrameWriter.MaxOverhead;
-        if (Interlocked.Add(ref _queuedBytes, size) > _context.Options.MaxQueuedBytes + FrameWriter.MaxOverhead)
+        if (!_context.Options.AdmitsToQueue(Interlocked.Add(ref _queuedBytes, size) - size, request.Length))
         {
             Interlocked.Add(ref _queuedBytes, -size);
             throw new SiteLinkException(

@@ -50,7 +50,7 @@ internal sealed partial class LinkEndpoint : IDisposable
     {
         var remote = await AdmitAsync(call).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, _stopped.Token);
-        await using var stream = DuplexEnd.Server(_context, remote.Site, reader, writer, ended);
+        await using var stream = DuplexEnd.Server(_context, remote, reader, writer, ended);
         var open = _streams.AddOrUpdate(remote.Site, 1, static (_, count) => count + 1);
         try
         {

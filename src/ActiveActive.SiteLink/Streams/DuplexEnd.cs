@@ -68,12 +68,12 @@ internal sealed class DuplexEnd : ISiteLinkDuplex
     /// <summary>The end that accepts it.</summary>
     public static DuplexEnd Server(
         LinkContext context,
-        SiteId peer,
+        RemoteSilo remote,
         IAsyncStreamReader<LinkMessage> reader,
         IServerStreamWriter<LinkMessage> writer,
         CancellationTokenSource ended) =>
-        new(context, peer, "", context.Options.MaxPayloadBytes, reader, message => writer.WriteAsync(message), null, ended,
-            static () => { });
+        new(context, remote.Site, "", Math.Min(context.Options.MaxPayloadBytes, remote.MaxPayloadBytes), reader,
+            message => writer.WriteAsync(message), null, ended, static () => { });
 
     /// <summary>Sends the opening frame, and waits for the other end to accept it.</summary>
     public async Task OpenAsync(ReadOnlyMemory<byte> opening, TimeSpan deadline, CancellationToken cancellationToken)

@@ -22,7 +22,7 @@ public sealed class SiteLinkOptionsTests
         { "SiteLink:Peers:b:1 is 'http://h:1'", o => o.Peers["b"] = ["https://h:1", "http://h:1"] },
         { "SiteLink:Peers:b:0 is 'https://h:1/path'", o => o.Peers["b"] = ["https://h:1/path"] },
         { "SiteLink:MaxPayloadBytes is 5", o => o.MaxPayloadBytes = 5 },
-        { "SiteLink:MaxQueuedBytes is 10: use 1048576 (at least SiteLink:MaxPayloadBytes)", o => o.MaxQueuedBytes = 10 },
+        { "SiteLink:MaxQueuedBytes is 10: use 1048576 to", o => o.MaxQueuedBytes = 10 },
         { "SiteLink:KeepAliveTimeout is 00:00:01 and SiteLink:KeepAliveInterval is 00:00:01",
             o => o.KeepAliveTimeout = o.KeepAliveInterval },
         { "SiteLink:ReconnectMaxDelay is 00:00:00.0500000: use 00:00:00.1000000 (at least "
