@@ -26,6 +26,7 @@ internal sealed class VolatileKeys
             "HGETALL" => All(key),
             "HKEYS" => Hash(key)?.Keys.ToArray<object?>() ?? [],
             "HLEN" => (long)(Hash(key)?.Count ?? 0),
+            "HSTRLEN" => (long)(Hash(key)?.GetValueOrDefault(rest[0])?.Length ?? 0),
             "HEXISTS" => Number(Hash(key)?.ContainsKey(rest[0]) == true),
             "HSET" => SetFields(key, rest),
             "HMSET" => SetFields(key, rest) >= 0 ? RedisStatus.Ok : null,
@@ -39,10 +40,11 @@ internal sealed class VolatileKeys
             "ZSCORE" => Set(key)?.Score(rest[0]) is { } score ? Text(score) : null,
             "ZRANGE" => Ranks(key, rest),
             "ZREMRANGEBYRANK" => RemoveRanks(key, rest),
-            "ZLEXCOUNT" => (long)(Set(key)?.Between(rest[0], rest[1]).Count() ?? 0),
-            "ZRANGEBYLEX" => Names(key, rest),
-            "ZRANGEBYSCORE" => Scores(Set(key)?.All ?? [], rest[0], rest[1], rest[2..]),
-            "ZREVRANGEBYSCORE" => Scores(Set(key)?.Reversed ?? [], rest[1], rest[0], rest[2..]),
+            "ZLEXCOUNT" => (long)(Set(key)?.Named(rest[0], rest[1]).Count ?? 0),
+            "ZCOUNT" => (long)(Set(key) is { } counted ? Scored(counted, rest[0], rest[1]).Count : 0),
+            "ZRANGEBYLEX" => Set(key) is { } set ? Page(set, set.Named(rest[0], rest[1]), rest[2..]) : [],
+            "ZRANGEBYSCORE" => Set(key) is { } set ? Page(set, Scored(set, rest[0], rest[1]), rest[2..]) : [],
+            "ZREVRANGEBYSCORE" => Set(key) is { } set ? Page(set, Scored(set, rest[1], rest[0]), rest[2..], isReversed: true) : [],
             _ => throw Unknown(command),
         };
     }
@@ -162,29 +164,25 @@ internal sealed class VolatileKeys
     {
         if (Set(key) is not { } set) return [];
         var (from, to) = Range(set.Count, arguments[0], arguments[1]);
-        return Listed(set.All.Take(to).Skip(from), arguments[2..].Contains("WITHSCORES"));
+        return Page(set, (from, Math.Max(0, to - from)), arguments[2..]);
     }
 
     private long RemoveRanks(string key, ReadOnlySpan<string> arguments)
     {
         if (Set(key) is not { } set) return 0;
         var (from, to) = Range(set.Count, arguments[0], arguments[1]);
-        return Remove(key, set.All.Take(to).Skip(from).Select(entry => entry.Member).ToArray());
+        return Remove(key, Enumerable.Range(from, Math.Max(0, to - from)).Select(rank => set[rank].Member).ToArray());
     }
 
-    private object?[] Names(string key, ReadOnlySpan<string> arguments)
-    {
-        var (skip, most) = Limit(arguments[2..]);
-        return [.. (Set(key)?.Between(arguments[0], arguments[1]) ?? []).Skip(skip).Take(most)];
-    }
+    private static (int From, int Count) Scored(SortedMembers set, string least, string most) =>
+        set.Scored(Bound(least), least[0] != '(', Bound(most), most[0] != '(');
 
-    private static object?[] Scores(
-        IEnumerable<(double Score, string Member)> entries, string least, string most, ReadOnlySpan<string> arguments)
+    private static object?[] Page(SortedMembers set, (int From, int Count) ranks, ReadOnlySpan<string> arguments, bool isReversed = false)
     {
-        var (from, to, limit) = (Bound(least), Bound(most), Limit(arguments));
+        var (skip, most) = Limit(arguments);
         return Listed(
-            entries.Where(e => (least[0] == '(' ? e.Score > from : e.Score >= from) && (most[0] == '(' ? e.Score < to : e.Score <= to))
-                .Skip(limit.Skip).Take(limit.Most),
+            Enumerable.Range(skip, Math.Clamp(ranks.Count - skip, 0, most))
+                .Select(nth => set[ranks.From + (isReversed ? ranks.Count - 1 - nth : nth)]),
             arguments.Contains("WITHSCORES"));
     }
 
@@ -205,48 +203,4 @@ internal sealed class VolatileKeys
         "+inf" or "inf" => double.PositiveInfinity,
         var number => double.Parse(number, CultureInfo.InvariantCulture),
     };
-}
-
-/// <summary>A sorted set: members ordered by score, then by their bytes.</summary>
-internal sealed class SortedMembers
-{
-    private readonly Dictionary<string, double> _scores = new(StringComparer.Ordinal);
-    private readonly SortedSet<(double Score, string Member)> _order = new(Comparer<(double Score, string Member)>.Create(
-        static (one, other) =>
-            one.Score.CompareTo(other.Score) is not 0 and var byScore ? byScore : string.CompareOrdinal(one.Member, other.Member)));
-
-    public int Count => _scores.Count;
-
-    /// <summary>Everything, lowest first.</summary>
-    public IEnumerable<(double Score, string Member)> All => _order;
-
-    /// <summary>Everything, highest first.</summary>
-    public IEnumerable<(double Score, string Member)> Reversed => _order.Reverse();
-
-    public double? Score(string member) => _scores.TryGetValue(member, out var score) ? score : null;
-
-    /// <summary>Whether it is new.</summary>
-    public bool Set(string member, double score)
-    {
-        var isKnown = _scores.TryGetValue(member, out var before);
-        if (isKnown) _order.Remove((before, member));
-        _scores[member] = score;
-        _order.Add((score, member));
-        return !isKnown;
-    }
-
-    public bool Remove(string member) => _scores.Remove(member, out var score) && _order.Remove((score, member));
-
-    /// <summary>
-    /// The members in a lexicographic range; for a set whose scores are all equal. A bound is <c>-</c>, <c>+</c>, or a member prefixed with
-    /// <c>[</c> (inclusive) or <c>(</c> (exclusive).
-    /// </summary>
-    public IEnumerable<string> Between(string from, string to)
-    {
-        if (_order.Count == 0 || from == "+" || to == "-") return [];
-        var score = _order.Min.Score;
-        var (first, last) = (from == "-" ? _order.Min : (score, from[1..]), to == "+" ? _order.Max : (score, to[1..]));
-        return string.CompareOrdinal(first.Item2, last.Item2) > 0 ? [] : _order.GetViewBetween(first, last).Select(entry => entry.Member)
-            .Where(member => !(from[0] == '(' && member == first.Item2) && !(to[0] == '(' && member == last.Item2));
-    }
 }
