@@ -40,7 +40,7 @@ internal static class Coordinators
 {
     public const string GrainType = "aa.transactions";
 
-    /// <summary>Each remembers <c>Strong:MaxResultsPerState</c> commits; only coordinators in use are in memory.</summary>
+    /// <summary>Only coordinators in use are in memory; the commits that they remember are in the store.</summary>
     public const int Count = 1024;
 
     public static int NumberOf(OperationId id) => StrongGroups.Of(GrainId.Create(GrainType, id.Value), Count).Value;

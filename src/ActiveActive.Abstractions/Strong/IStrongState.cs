@@ -68,6 +68,14 @@ public interface IStrongState<T> where T : class, new()
     /// <inheritdoc cref="UpdateAsync{TResult}"/>
     Task<TResult> ReplaceAsync<TResult>(
         Func<T, (T State, TResult Result)> operation, OperationId id = default, CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes the state from every store. It is then a new object, as if it had never been written.</summary>
+    /// <param name="id">Idempotency key, as for <see cref="UpdateAsync{TResult}"/>. Earlier results stay until they expire.</param>
+    /// <param name="cancellationToken">Stops waiting; the state may still be deleted.</param>
+    /// <exception cref="OutcomeUnknownException">It may have been deleted. Retry with the same id.</exception>
+    /// <exception cref="TransactionRefusedException">The call is part of a transaction.</exception>
+    Task ClearAsync(OperationId id = default, CancellationToken cancellationToken = default) =>
+        ReplaceAsync(_ => (new T(), true), id, cancellationToken);
 }
 
 /// <summary>How a grain changes its strong state. Replicated state uses the same method names.</summary>

@@ -196,7 +196,7 @@ public sealed class StrongBackup
             var (from, entries) = (Math.Max(_copies[first + i].Known, Number(head[4])), new LogEntry[(int)head[7]]);
             for (var k = 0; k < entries.Length; k++) entries[k] = GroupLogStore.Decode((byte[])answer[at + 8 + k]!, from + 1 + k);
             looks[i] = new LogLook(
-                head[0].ToString(), new Epoch(Number(head[1])), head[2].ToString(), head[3] == "1", Number(head[4]), Number(head[5]),
+                GroupLogStore.IncarnationIn(head[0].ToString()), new Epoch(Number(head[1])), head[2].ToString(), head[3] == "1", Number(head[4]), Number(head[5]),
                 Number(head[6]), entries);
             at += 8 + entries.Length;
         }

@@ -24,8 +24,13 @@ public sealed class StrongStateOptions
     /// </summary>
     public TimeSpan TickEvery { get; set; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Largest encoded state in bytes: 64 to 256 KiB, default 64 KiB. Every write sends the whole state to every store.</summary>
-    public int MaxStateBytes { get; set; } = 64 << 10;
+    /// <summary>The newest format to write: 1 or 2, default 2. Format 2 begins once every silo of every site has that.</summary>
+    /// <remarks>Format 1 keeps the way back to older releases, and their limits.</remarks>
+    public int Format { get; set; } = 2;
+
+    /// <summary>Largest encoded state in bytes: 64 to 16 MiB, default 4 MiB.</summary>
+    /// <remarks>The site link's payload must be three times as large, plus 1 MiB. In format 1, more than 256 KiB counts as 64 KiB.</remarks>
+    public int MaxStateBytes { get; set; } = 4 << 20;
 
     /// <summary>Largest encoded result of an operation with an id in bytes: 0 to 64 KiB, default 64 KiB.</summary>
     public int MaxResultBytes { get; set; } = 64 << 10;
@@ -34,12 +39,23 @@ public sealed class StrongStateOptions
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// Maximum results remembered per state: 100 to 1,000,000, default 100,000. A result over 1 KiB counts once per KiB. Further operations
-    /// with an id are refused as overload.
+    /// Maximum results remembered per state: 100 to 1,000,000, or by default 0 for no limit. A result over 1 KiB counts once per KiB.
+    /// Further operations with an id are refused as overload.
     /// </summary>
-    /// <remarks>They stay in memory while the grain is active. If a state gets more per day, shorten
-    /// <see cref="ResultRetention"/>.</remarks>
-    public int MaxResultsPerState { get; set; } = 100_000;
+    /// <remarks>With a limit they stay in memory while the grain is active. In format 1, 0 counts as 100,000.</remarks>
+    public int MaxResultsPerState { get; set; }
+
+    /// <summary>
+    /// Memory per group for telling new operation ids without a read, two bytes an id: 1 KiB to 256 MiB, default 1 MiB. Beyond it, each
+    /// batch of operations with ids reads the store first.
+    /// </summary>
+    public int ResultFilterBytes { get; set; } = 1 << 20;
+
+    /// <summary>
+    /// How many deleted states of a group are remembered for a store that is away: 0 to 100,000,000, default 100,000. A store that missed
+    /// more gets a full copy.
+    /// </summary>
+    public int MaxKeptDeletions { get; set; } = 100_000;
 
     /// <summary>Maximum reminders per group: 1 to 1,000,000, default 100,000. More are refused as overload.</summary>
     /// <remarks>Each takes some 500 bytes of its holder's memory.</remarks>
@@ -64,8 +80,8 @@ public sealed class StrongStateOptions
     public int MaxUncommittedEntries { get; set; } = 512;
 
     /// <summary>
-    /// Maximum bytes in flight per group: at least <see cref="MaxStateBytes"/>, at most 384 KiB, default 256 KiB. A lost holder's leftovers
-    /// must fit twice into one site link request.
+    /// Maximum bytes in flight per group: 64 to 384 KiB, default 256 KiB. In format 2, entries over 64 KiB have
+    /// <see cref="MaxStateBytes"/> of their own. A lost holder's leftovers must fit into one site link request.
     /// </summary>
     public int MaxUncommittedBytes { get; set; } = 256 << 10;
 
@@ -119,17 +135,20 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         }
 
         Range(problems, nameof(options.TickEvery), options.TickEvery, TimeSpan.FromMilliseconds(5), options.Timings.ResendEvery / 2);
-        Range(problems, nameof(options.MaxStateBytes), options.MaxStateBytes, 64, 256 << 10);
+        Range(problems, nameof(options.MaxStateBytes), options.MaxStateBytes, 64, 16 << 20);
+        Range(problems, nameof(options.Format), options.Format, 1, 2);
+        Range(problems, nameof(options.ResultFilterBytes), options.ResultFilterBytes, 1 << 10, 256 << 20);
+        Range(problems, nameof(options.MaxKeptDeletions), options.MaxKeptDeletions, 0, 100_000_000);
         Range(problems, nameof(options.MaxResultBytes), options.MaxResultBytes, 0, 64 << 10);
         Range(problems, nameof(options.ResultRetention), options.ResultRetention, TimeSpan.FromMinutes(1), TimeSpan.FromDays(30));
-        Range(problems, nameof(options.MaxResultsPerState), options.MaxResultsPerState, 100, 1_000_000);
+        if (options.MaxResultsPerState != 0) Range(problems, nameof(options.MaxResultsPerState), options.MaxResultsPerState, 100, 1_000_000);
         Range(problems, nameof(options.MaxRemindersPerGroup), options.MaxRemindersPerGroup, 1, 1_000_000);
         Range(problems, nameof(options.MaxTransactionStates), options.MaxTransactionStates, 1, 1_000);
         Range(problems, nameof(options.TransactionTimeout), options.TransactionTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         Range(problems, nameof(options.MaxQueuedOperations), options.MaxQueuedOperations, 1, 100_000);
         Range(problems, nameof(options.MaxBatch), options.MaxBatch, 1, 1_000);
         Range(problems, nameof(options.MaxUncommittedEntries), options.MaxUncommittedEntries, 1, 512);
-        Range(problems, nameof(options.MaxUncommittedBytes), options.MaxUncommittedBytes, options.MaxStateBytes, 384 << 10);
+        Range(problems, nameof(options.MaxUncommittedBytes), options.MaxUncommittedBytes, StrongFormat.InFormatOne(options.MaxStateBytes), 384 << 10);
         Range(problems, nameof(options.TrimEvery), options.TrimEvery, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(10));
         Range(problems, nameof(options.ServingWait), options.ServingWait, TimeSpan.Zero, TimeSpan.FromMinutes(1));
         Range(problems, nameof(options.HandOverTimeout), options.HandOverTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(5));

@@ -24,16 +24,17 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         if (name.Length > MaxNameBytes / 3 && Encoding.UTF8.GetByteCount(name) is > MaxNameBytes and var bytes)
             throw new InvalidRequestException(
                 "key", $"the id of a grain with strong state and the state's name have {bytes} bytes, and {MaxNameBytes} are allowed.");
-        var cell = await FindCellAsync<T>(group, name, codec).ConfigureAwait(false);
+        StrongCell<T>? cell = null;
         try
         {
+            cell = await FindCellAsync<T>(group, name, codec).ConfigureAwait(false);
             _ = cell.Value;
             if (cell.ParticipantIfAny?.Prepared is { } prepared) cell.Decode(prepared.After);
             return cell;
         }
         catch (FormatException error)
         {
-            Detach(cell);
+            if (cell is not null) Detach(cell);
             // The other stores in the set have it too, each from the log rather than from this store.
             var other = engine.Reports.Find(group)?.InSync.FirstOrDefault(s => s.Site != engine.Site)?.Site;
             LogUnreadableState(logger, group, name, engine.Site, error.Message);
@@ -59,25 +60,58 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
                 throw new NotOwnerException(group, engine.Site, engine.Silo, held.Token.Epoch).BeforeCall();
         }
 
+        await engine.Format.WhenKnownAsync().ConfigureAwait(false);
+        while (true)
+            if (await LoadAsync<T>(held, name, codec).ConfigureAwait(false) is { } cell) return cell;
+    }
+
+    /// <returns>Null if another load of the cell came first, and has been released again.</returns>
+    private async Task<StrongCell<T>?> LoadAsync<T>(HeldGroup held, string name, IStrongStateCodec codec) where T : class, new()
+    {
         List<(long, CommitBody)> tail;
+        HeldGroup.CellLoad load;
         lock (engine.Gate)
         {
             if (Use<T>(held, name) is { } known) return known;
-            tail = [.. held.TailOf(name)];
+            // Taken before the cell is read, so no entry can slip through. None is added while the cell is not in use.
+            (tail, load) = ([.. held.TailOf(name)], held.BeginLoad(name));
         }
 
-        // The log tail is taken both before and after the cell is read, so no entry can slip through.
-        var stored = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(group);
+        StrongCell<T> cell;
+        try
+        {
+            var stored = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(held.Group);
+            cell = new(held, engine, codec, Continue(stored, tail)) { Users = 1 };
+        }
+        catch (Exception)
+        {
+            lock (engine.Gate) held.EndLoad(name, load);
+            throw;
+        }
+
         lock (engine.Gate)
         {
-            if (held.IsClosed) throw engine.Locator.Refusal(group);
-            if (Use<T>(held, name) is { } meanwhile) return meanwhile;
-            var from = tail.Count == 0 ? 0 : tail[^1].Item1;
-            tail.AddRange(held.TailOf(name).Where(e => e.Place > from));
-            var cell = new StrongCell<T>(name, held, engine, codec, stored, tail) { Users = 1 };
+            var isCurrent = held.EndLoad(name, load);
+            if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
+            if (!isCurrent) return Use<T>(held, name);
             held.AddCell(cell);
             return cell;
         }
+    }
+
+    /// <summary>A stored cell with the entries that its store has yet to trim.</summary>
+    private static StoredCell Continue(StoredCell stored, List<(long Place, CommitBody Body)> tail)
+    {
+        if (tail.Count == 0) return stored;
+        var results = stored.Results.ToDictionary();
+        foreach (var (place, body) in tail)
+        {
+            foreach (var operation in body.Forgotten) results.Remove(operation);
+            foreach (var result in body.Results) results[result.Operation] = result.Record;
+            stored = stored.After(place, body);
+        }
+
+        return stored.Whole() with { Results = [.. results] };
     }
 
     /// <summary>

@@ -21,6 +21,18 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
 
     public IStrongStore Own => own;
 
+    /// <summary>The local store, unless it is an application's own, which knows only format 1.</summary>
+    public ICellStore? OwnCells { get; } = own as ICellStore;
+
+    /// <inheritdoc cref="ICellStore.ExecuteAsync"/>
+    public async Task<CellStanding?> ExecuteAsync(
+        SiteId site, GroupId group, StoreHolder holder, CellRequest request, TimeSpan deadline, CancellationToken cancellationToken) =>
+        site == ownSite
+            ? await OwnCells!.ExecuteAsync(group, holder, request, cancellationToken).ConfigureAwait(false)
+            : StoreCodec.DecodeStanding(await Peer(site)
+                .CallAsync(StrongStoreHandler.Name, StoreCodec.EncodeCells(group, holder, request), deadline, cancellationToken)
+                .ConfigureAwait(false));
+
     public Task<LogReply> ExecuteAsync(SiteId site, GroupId group, StoreRequest request, CancellationToken cancellationToken) =>
         site == ownSite
         ? own.ExecuteAsync(group, request, cancellationToken)
@@ -86,7 +98,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     }
 
     /// <summary>
-    /// Runs an install: reads the local log, then the cells beneath it, and sends both. In this order, anything missing from a cell is in
+    /// Runs an install in format 1: reads the local log, then the cells beneath it, and sends both. In this order, anything missing from a cell is in
     /// the log's entries or in those the joining store receives directly. The latter are received before they are trimmed into a cell
     /// (<see cref="GroupHolder.Trimmable"/>).
     /// </summary>
@@ -190,7 +202,8 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
 
     private static int Size(StoredCell cell) => cell.State.Length + (3 * cell.Name.Length) + 32;
 
-    private async Task<LogReply> CallAsync(
+    /// <summary>Executes a request at another site's store.</summary>
+    public async Task<LogReply> CallAsync(
         SiteId site, GroupId group, StoreRequest request, TimeSpan deadline, CancellationToken cancellationToken) => StoreCodec.DecodeReply(
         await Peer(site).CallAsync(StrongStoreHandler.Name, StoreCodec.EncodeExecute(group, request), deadline, cancellationToken)
         .ConfigureAwait(false));

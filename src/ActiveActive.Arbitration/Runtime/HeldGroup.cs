@@ -11,25 +11,39 @@ internal sealed class HeldGroup : IDisposable
     private const int TrimEntries = 256;
     private const int TrimBytes = 128 << 10;
 
+    /// <summary>In format 2, larger entries have room of their own, so that neither kind keeps the other out.</summary>
+    private const int LargeEntryBytes = 64 << 10;
+
     private readonly List<(long Place, CommitBody Body)> _tail = [];
     private readonly Dictionary<long, Pending> _pending = [];
     private readonly Dictionary<string, StrongCell> _cells = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CellLoad> _loads = new(StringComparer.Ordinal);
     private readonly Dictionary<SiteId, TrimState> _trims = [];
     private readonly CancellationTokenSource _lost = new();
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _tailBytes;
     private int _pendingBytes;
+    private int _pendingLargeBytes;
     private volatile bool _isServing;
 
-    public HeldGroup(GroupHolder holder, string storeIncarnation)
+    public HeldGroup(GroupHolder holder, string storeIncarnation, int filterBytes)
     {
+        (Term, Results) = (CommitBody.TermOf(holder.Epoch, holder.Nonce), new(filterBytes));
         (Holder, Token) = (holder, new FencingToken(holder.Epoch.Value, holder.Nonce));
         Source = new StoreHolder(storeIncarnation, holder.Epoch, holder.Nonce);
         OwnershipLost = _lost.Token;
     }
 
     public GroupHolder Holder { get; }
+
+    /// <summary>Names this hold in the entries that it makes.</summary>
+    public string Term { get; }
+
+    public GroupResults Results { get; }
+
+    /// <summary>The position of the last entry that deleted a state.</summary>
+    public long LastDeletion { get; private set; }
 
     /// <summary>When the hold began.</summary>
     public MonotonicTime Since { get; init; }
@@ -76,7 +90,7 @@ internal sealed class HeldGroup : IDisposable
         {
             Keep(entry);
             if (!_pending.Remove(entry.Sequence, out var pending)) continue;
-            _pendingBytes -= pending.Bytes;
+            (pending.IsLarge ? ref _pendingLargeBytes : ref _pendingBytes) -= pending.Bytes;
             pending.Done.TrySetResult(entry.Sequence);
         }
     }
@@ -112,23 +126,50 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Its token stays usable.</summary>
     public void Dispose() => _lost.Dispose();
 
-    public Task<long> AddPending(long place, int bytes)
+    public Task<long> AddPending(long place, int bytes, StrongFormat format)
     {
-        var pending = new Pending(bytes, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var pending = new Pending(bytes, IsLarge(bytes, format), new(TaskCreationOptions.RunContinuationsAsynchronously));
         _pending.Add(place, pending);
-        _pendingBytes += bytes;
+        (pending.IsLarge ? ref _pendingLargeBytes : ref _pendingBytes) += bytes;
         return pending.Done.Task;
     }
 
-    public bool HasRoom(int bytes, StrongStateOptions options) =>
-        _pending.Count == 0 || (_pending.Count < options.MaxUncommittedEntries && _pendingBytes + bytes <= options.MaxUncommittedBytes);
+    public static bool IsLarge(int bytes, StrongFormat format) => format.IsTwo && bytes > LargeEntryBytes;
+
+    public bool HasRoom(int bytes, StrongStateOptions options, StrongFormat format) =>
+        _pending.Count == 0 || (_pending.Count < options.MaxUncommittedEntries && (IsLarge(bytes, format)
+            ? _pendingLargeBytes < format.MaxStateBytes : _pendingBytes + bytes <= options.MaxUncommittedBytes));
+
+    /// <summary>How far every site's store is known to have trimmed; 0 while one is out of the set.</summary>
+    public long TrimmedEverywhere(IEnumerable<SiteId> sites) =>
+        sites.Min(site => Holder.Required.Any(member => member.Site == site) && _trims.TryGetValue(site, out var trim) ? trim.Base : 0);
+
+    /// <summary>Begins to load a cell that is not in use. Those who do so at once share the token.</summary>
+    public CellLoad BeginLoad(string name)
+    {
+        if (!_loads.TryGetValue(name, out var load)) _loads.Add(name, load = new());
+        load.Count++;
+        return load;
+    }
+
+    /// <returns>False if the cell has been in use since the load began, so that what was read may be old.</returns>
+    public bool EndLoad(string name, CellLoad load)
+    {
+        var isCurrent = _loads.GetValueOrDefault(name) == load;
+        if (--load.Count == 0 && isCurrent) _loads.Remove(name);
+        return isCurrent;
+    }
 
     /// <summary>What the log says of a cell.</summary>
     public IEnumerable<(long Place, CommitBody Body)> TailOf(string cell) => _tail.Where(e => e.Body.Cell == cell);
 
     public StrongCell? FindCell(string name) => _cells.GetValueOrDefault(name);
 
-    public void AddCell(StrongCell cell) => _cells.Add(cell.Name, cell);
+    public void AddCell(StrongCell cell)
+    {
+        _cells.Add(cell.Name, cell);
+        _loads.Remove(cell.Name);
+    }
 
     public void RemoveCell(string name) => _cells.Remove(name);
 
@@ -159,6 +200,7 @@ internal sealed class HeldGroup : IDisposable
         var count = _tail.FindIndex(e => e.Place > upTo);
         if (count < 0) count = _tail.Count;
         _tailBytes -= _tail.Take(count).Sum(e => e.Body.State.Length);
+        foreach (var (_, body) in _tail.Take(count)) Results.OnTrimmed(body);
         _tail.RemoveRange(0, count);
     }
 
@@ -167,9 +209,17 @@ internal sealed class HeldGroup : IDisposable
         var body = CommitBody.Decode(entry.Body);
         _tail.Add((entry.Sequence, body));
         _tailBytes += body.State.Length;
+        Results.OnCommitted(body);
+        if (body.State.IsEmpty) LastDeletion = entry.Sequence;
     }
 
-    private sealed record Pending(int Bytes, TaskCompletionSource<long> Done);
+    private sealed record Pending(int Bytes, bool IsLarge, TaskCompletionSource<long> Done);
+
+    /// <summary>The loads of one cell that are under way.</summary>
+    public sealed class CellLoad
+    {
+        public int Count { get; set; }
+    }
 
     private sealed class TrimState
     {

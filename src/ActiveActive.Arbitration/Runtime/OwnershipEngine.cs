@@ -23,6 +23,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     private readonly List<Action> _effects = [];
     private readonly OwnershipRequests _requests;
     private readonly LeaseTrace _trace;
+    private readonly StoreTidier[] _tidiers;
     private SiloOwnership _ownership;
     private long _deadlineTicks = long.MinValue;
     private bool _isLeaving;
@@ -31,14 +32,17 @@ internal sealed partial class OwnershipEngine : IDisposable
 
     public OwnershipEngine(
         StrongStateOptions options, SiteId site, string silo, IArbiter arbiter, GroupStores stores, TimeProvider time,
-        StrongMetrics metrics, StrongDiagnostics diagnostics, ILogger logger)
+        StrongMetrics metrics, StrongDiagnostics diagnostics, Lazy<IGrainFactory> grains, ILogger logger)
     {
         (Options, Site, Silo, Stores, Clock, Metrics, _diagnostics, _logger) =
             (options, site, silo, stores, time, metrics, diagnostics, logger);
         _started = time.GetTimestamp();
+        Format = new(this, arbiter, logger);
+        _tidiers = [.. options.Sites.Select(other => new StoreTidier(this, other, logger))];
         _ownership = CreateOwnership();
         (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
         (Locator, Cells, Reports) = (new(this), new(this, logger), new(this, logger));
+        Transactions = new(options, Format, time, grains, metrics, logger);
         metrics.Expect(options.Sites);
         Reports.Observe(metrics.Meter);
     }
@@ -49,7 +53,8 @@ internal sealed partial class OwnershipEngine : IDisposable
     public TimeProvider Clock { get; }
     public StrongMetrics Metrics { get; }
     public GroupStores Stores { get; }
-    public required TransactionRuntime Transactions { get; init; }
+    public StrongFormat Format { get; }
+    public TransactionRuntime Transactions { get; }
     public required Action<GroupId> Rebalance { private get; init; }
     public GroupLocator Locator { get; }
     public CellLoader Cells { get; }
@@ -110,6 +115,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     {
         _ownership.Tick(now);
         foreach (var held in _held.Values) held.Trim(now, Options);
+        foreach (var tidier in _tidiers) tidier.Tick(now);
         Reports.TellUnowned(now);
     });
 
@@ -155,30 +161,6 @@ internal sealed partial class OwnershipEngine : IDisposable
     public HeldGroup? FindHeld(GroupId group)
     {
         lock (_gate) return _held.GetValueOrDefault(group);
-    }
-
-    /// <summary>Puts an entry into a group's log.</summary>
-    /// <param name="held">The hold.</param>
-    /// <param name="operation">Names the entry.</param>
-    /// <param name="body">The encoded <see cref="CommitBody"/>.</param>
-    /// <returns>Completes with the commit and its log index; null when the group is not served here now: known not applied.</returns>
-    /// <exception cref="OverloadedException">Too much is in flight.</exception>
-    public Task<long>? Submit(HeldGroup held, OperationId operation, byte[] body)
-    {
-        Task<long>? committed = null;
-        var isFull = false;
-        Step(now =>
-        {
-            if (!_ownership.Serves(held.Group, now) || _held.GetValueOrDefault(held.Group) != held) return;
-            isFull = !held.HasRoom(body.Length, Options);
-            if (isFull) return;
-            if (held.Holder.Submit(operation, body, now) is { } place) committed = held.AddPending(place, body.Length);
-        }, held);
-        return isFull
-            ? throw new OverloadedException(
-                $"group {held.Group} has {Options.MaxUncommittedEntries} entries or {Options.MaxUncommittedBytes} bytes in "
-                + "flight.", Options.Timings.ResendEvery)
-            : committed;
     }
 
     /// <summary>Within a step: defers an action until the lock is released.</summary>
@@ -282,7 +264,7 @@ internal sealed partial class OwnershipEngine : IDisposable
             case HoldGroup hold:
                 var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == Site).StoreIncarnation;
                 if (_held.Remove(hold.Holder.Group, out var previous)) Close(previous, CloseReason.Superseded);
-                _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation) { Since = Now });
+                _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation, Options.ResultFilterBytes) { Since = Now });
                 Locator.TellArrival(hold.Holder.Group);
                 Metrics.Held();
                 _diagnostics.Raise(new StrongEvent.Held(hold.Holder.Group, hold.Holder.Epoch));
@@ -367,7 +349,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     private SiloOwnership CreateOwnership() =>
         new(new SiloIncarnation(Site, Silo, Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8))),
             [.. Options.Sites], Options.Timings)
-        { AsksToRebalance = true };
+        { AsksToRebalance = true, TakesFormatTwo = Format.IsAllowed };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]
     private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);

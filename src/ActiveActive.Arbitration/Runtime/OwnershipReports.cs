@@ -92,7 +92,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
         {
             var now = engine.Now;
             if (held.OutOfRoom is not { } last || now - last.At >= OutOfRoomFor)
-                LogOutOfRoom(logger, cell, engine.Options.MaxResultsPerState);
+                LogOutOfRoom(logger, cell, engine.Format.MaxResultsInCell ?? 0);
             held.OutOfRoom = (cell, now);
         }
     }

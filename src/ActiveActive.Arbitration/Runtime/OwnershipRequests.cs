@@ -39,6 +39,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
             ownership.OnRead(request, read, now);
             engine.Locator.TellArrivals(now);
         });
+        engine.Format.OnListed();
         engine.Locator.OnListed();
     }
 
@@ -85,6 +86,8 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         {
             var reply = request.Kind switch
             {
+                StoreRequestKind.BeginJoin or StoreRequestKind.Install when await IsFormatTwoAsync(held).ConfigureAwait(false) =>
+                    await CopyAsync(held, site, request, OnPart).ConfigureAwait(false),
                 StoreRequestKind.Install => await engine.Stores.InstallAsync(
                     site, held.Group, request, engine.Options.Timings.JoinTimeout, OnPart, held.OwnershipLost).ConfigureAwait(false),
                 StoreRequestKind.Fence => await engine.Stores.FenceAsync(
@@ -125,6 +128,32 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
     /// <inheritdoc/>
     public void Dispose() => _stopping.Dispose();
 
+    /// <summary>Format 1 cannot copy a group that another holder has turned into format 2.</summary>
+    private async Task<bool> IsFormatTwoAsync(HeldGroup held) => engine.Format.IsTwo || (engine.Stores.OwnCells is { } own
+        && await own.DescribeAsync(held.Group, held.Source, held.OwnershipLost).ConfigureAwait(false) is { IsFormatTwo: true });
+
+    private async Task<LogReply?> CopyAsync(HeldGroup held, SiteId site, StoreRequest request, Func<bool> onPart)
+    {
+        var ends = new CopyEnds(engine.Stores, site, held.Group, held.Source, engine.Options.Timings.JoinTimeout / 4, held.OwnershipLost)
+        {
+            Advanced = onPart,
+            Begun = copy =>
+            {
+                engine.Metrics.Copied(copy.IsFull);
+                LogCopy(logger, held.Group, site, copy.IsFull ? "a full copy" : "the changes that it missed");
+            },
+        };
+        LogReply? reply = null;
+        try
+        {
+            return reply = await Task.Run(new GroupCopier(ends, request).RunAsync).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (reply is null) engine.Step(now => held.Holder.OnCopyFailed(site, request, now), held);
+        }
+    }
+
     /// <summary>Network failures are expected; anything else is a bug that they would mask.</summary>
     private void LogSilence(SiteId site, string what, Exception error)
     {
@@ -144,6 +173,9 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
 
     [LoggerMessage(EventId = 7, Level = LogLevel.Debug, Message = "the store of site {Site} gave no answer to {What}: {Reason}")]
     private static partial void LogStoreSilent(ILogger logger, SiteId site, string what, string reason);
+
+    [LoggerMessage(EventId = 30, Level = LogLevel.Information, Message = "group {Group}: the store of site {Site} gets {What}")]
+    private static partial void LogCopy(ILogger logger, GroupId group, SiteId site, string what);
 
     [LoggerMessage(EventId = 9, Level = LogLevel.Error,
         Message = "the request {What} to the store of site {Site} failed unexpectedly")]

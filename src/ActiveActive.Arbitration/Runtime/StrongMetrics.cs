@@ -22,6 +22,8 @@ internal sealed class StrongMetrics
     private readonly RareEvents _lateRenewals;
     private readonly RareEvents _bugs;
     private readonly Counter<long> _reminders;
+    private readonly Counter<long> _copies;
+    private readonly Counter<long> _lookups;
     private long _applied;
     private long _refused;
 
@@ -50,6 +52,10 @@ internal sealed class StrongMetrics
             Meter, "activeactive.strong.machine_failures", null, "Restarts of the ownership state machine caused by a bug.");
         _bugs.Expect();
         _reminders = Meter.CreateCounter<long>("activeactive.strong.reminders", description: "Reminders that were due and called.");
+        _copies = Meter.CreateCounter<long>(
+            "activeactive.strong.copies", "{group}", "Copies begun for a returning store: full, or of the changes that it missed.");
+        _lookups = Meter.CreateCounter<long>(
+            "activeactive.strong.result_lookups", "{read}", "Reads of the store for operation ids that the filter could not rule out.");
     }
 
     /// <summary>For instruments that observe an object's state.</summary>
@@ -81,6 +87,10 @@ internal sealed class StrongMetrics
     public void RenewedLate() => _lateRenewals.Add(1);
 
     public void MachineFailed() => _bugs.Add(1);
+
+    public void Copied(bool isFull) => _copies.Add(1, new KeyValuePair<string, object?>("kind", isFull ? "full" : "changes"));
+
+    public void LookedUp() => _lookups.Add(1);
 
     public void Reminded() => _reminders.Add(1);
 

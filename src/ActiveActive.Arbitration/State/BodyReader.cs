@@ -20,6 +20,15 @@ internal struct BodyReader(ReadOnlyMemory<byte> bytes)
 
     public long Long() => BinaryPrimitives.ReadInt64LittleEndian(Take(8));
 
+    public bool Flag() => Byte() switch { 0 => false, 1 => true, var other => throw new FormatException($"{other} is no flag.") };
+
+    public UInt128 Key() => BinaryPrimitives.ReadUInt128LittleEndian(Take(16));
+
+    /// <summary>Hexadecimal digits.</summary>
+    public string Hex(int length) =>
+        Encoding.Latin1.GetString(Take(length)) is var text && text.All(char.IsAsciiHexDigitLower)
+            ? text : throw new FormatException("not hexadecimal");
+
     public string Text()
     {
         try

@@ -1,15 +1,17 @@
+using ActiveActive.Protocol.Ownership;
+
 namespace ActiveActive.Arbitration;
 
 /// <summary>Runs a cell's operations on its committed state, and makes one log entry of them. Used by the cell's pump only.</summary>
-internal sealed class CellBatch<T>(
-    StrongCell<T> cell, RememberedResults results, IStrongStateCodec codec, StrongStateOptions options, TimeProvider time)
+internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results, IStrongStateCodec codec, OwnershipEngine engine)
     where T : class, new()
 {
     /// <summary>Results of one batch; with the state it has to fit into an entry.</summary>
     private const int MaxBatchResultBytes = 32 << 10;
 
     private readonly Dictionary<OperationId, StoredResult> _new = [];
-    private readonly RememberedResults.Expiry _expiry = results.Expire(time.GetUtcNow() - options.ResultRetention);
+    private readonly RememberedResults.Expiry _expiry = results.Expire(engine.Clock.GetUtcNow() - engine.Options.ResultRetention);
+    private readonly int? _mostInCell = engine.Format.MaxResultsInCell;
 
     /// <summary>The state so far; null while only <see cref="Shared"/> has it.</summary>
     private ReadOnlyMemory<byte>? _encoded = cell.Committed;
@@ -20,6 +22,12 @@ internal sealed class CellBatch<T>(
     private bool _hasChanged;
     private bool _isDue;
     private int _bytes;
+
+    /// <summary>The record key of each operation id in the batch.</summary>
+    public required IReadOnlyDictionary<OperationId, UInt128> Keys { private get; init; }
+
+    /// <summary>Those of them that were applied before.</summary>
+    public required IReadOnlyDictionary<UInt128, StoredRecord> Records { private get; init; }
 
     public List<Action> Answers { get; } = [];
 
@@ -44,7 +52,7 @@ internal sealed class CellBatch<T>(
             return;
         }
 
-        var refusal = Refuse(operation) ?? (operation.Stores is { } store ? Store(store) : Run(operation));
+        var refusal = Refuse(operation) ?? (operation.Stores is { } store ? Store(store, operation.Id) : Run(operation));
         Answers.Add(refusal is null ? operation.Complete : () => operation.Fail(refusal));
     }
 
@@ -60,37 +68,43 @@ internal sealed class CellBatch<T>(
         if (!_isDue && _initial is not null && state.Span.SequenceEqual(_initial)) state = cell.Committed;
         if (TooLarge(state) is { } refusal) throw refusal;
         if (!isDue && state.Span.SequenceEqual(cell.Committed.Span)) return;
-        body = new CommitBody(cell.Name, [.. _new.Values], _expiry.Finish(), state);
+        body = _mostInCell is not null ? new(cell.Name, [.. _new.Values], _expiry.Finish(), state)
+            : new(cell.Name, [], _expiry.Finish(), state) { Records = [.. _new.Values.Select(r => new StoredRecord(Keys[r.Operation], r.Record))] };
     }
 
-    private StrongStateTooLargeException? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store)
+    private StrongStateTooLargeException? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id)
     {
         var next = store(Encoded());
         if (TooLarge(next) is { } refusal) return refusal;
         (_encoded, Shared, _hasChanged, _isDue) = (next, null, true, true);
+        if (!id.IsNone) Remember(id, codec.Encode(true));
         return null;
     }
 
     /// <returns>Why what it returned cannot be kept. An operation that has thrown knows its answer itself.</returns>
     private ActiveActiveException? Run(StrongOperation<T> operation)
     {
-        if (_encoded is { IsEmpty: true }) _initial ??= StrongCell<T>.Encode(codec, cell.Value, cell.Name);
+        if (_encoded is { IsEmpty: true }) _initial ??= StrongCell<T>.Encode(codec, cell.IsNew ? cell.Value : new T(), cell.Name);
         // A copy is never used twice: the operation may have thrown halfway, or kept a part of it.
         var before = operation.ChangesInPlace ? cell.Decode(Encoded() is { IsEmpty: false } stored ? stored : _initial)
             : Shared ??= _hasChanged ? cell.Decode(Encoded()) : cell.Value;
         if (operation.Run(before, codec) is not { } done) return null;
-        if (done.Result is { } result && result.Length > options.MaxResultBytes)
+        if (done.Result is { } result && result.Length > engine.Options.MaxResultBytes)
             return new StrongStateTooLargeException(
-                $"the result of operation '{operation.Id}' has {result.Length} bytes and {options.MaxResultBytes} are "
+                $"the result of operation '{operation.Id}' has {result.Length} bytes and {engine.Options.MaxResultBytes} are "
                 + $"allowed (Strong:MaxResultBytes).");
         if (!ReferenceEquals(done.State, before)) codec.Follow(before, done.State);
         if (!operation.ChangesInPlace) (_encoded, Shared) = (null, done.State);
         else if (Keep(done.State) is { } refusal) return refusal;
         _hasChanged = true;
-        if (done.Result is not { } remembered) return null;
-        _new.Add(operation.Id, StoredResult.Create(operation.Id, time.GetUtcNow(), remembered));
-        _bytes += remembered.Length + (3 * operation.Id.Value.Length);
+        if (done.Result is { } remembered) Remember(operation.Id, remembered);
         return null;
+    }
+
+    private void Remember(OperationId id, byte[] result)
+    {
+        _new.Add(id, StoredResult.Create(id, engine.Clock.GetUtcNow(), result));
+        _bytes += result.Length + (_mostInCell is null ? 2 * StoredRecord.KeyBytes : 3 * id.Value.Length);
     }
 
     private ActiveActiveException? Keep(T copy)
@@ -110,22 +124,23 @@ internal sealed class CellBatch<T>(
 
     private ReadOnlyMemory<byte> Encoded() => _encoded ??= StrongCell<T>.Encode(codec, Shared!, cell.Name);
 
-    private StrongStateTooLargeException? TooLarge(ReadOnlyMemory<byte> state) => state.Length <= options.MaxStateBytes
-        ? null : new($"{cell.Name} would have more than {options.MaxStateBytes} bytes (Strong:MaxStateBytes).");
+    private StrongStateTooLargeException? TooLarge(ReadOnlyMemory<byte> state) => state.Length <= engine.Format.MaxStateBytes
+        ? null : new($"{cell.Name} would have more than {engine.Format.MaxStateBytes} bytes ({engine.Format.StateLimit}).");
 
     private StoredResult? Known(OperationId id)
     {
         if (id.IsNone) return null;
+        if (Records.TryGetValue(Keys[id], out var record)) return new(id, record.Value);
         return results.Find(id) ?? (_new.TryGetValue(id, out var known) ? known : null);
     }
 
     private OverloadedException? Refuse(StrongOperation<T> operation)
     {
-        if (operation.Id.IsNone || _expiry.TryFree(results.Room + _new.Count + 1 - options.MaxResultsPerState)) return null;
+        if (operation.Id.IsNone || _mostInCell is not { } most || _expiry.TryFree(results.Room + _new.Count + 1 - most)) return null;
         IsOutOfRoom = true;
         return new OverloadedException(
-            $"{cell.Name} remembers {results.Count} results (Strong:MaxResultsPerState): shorten "
-            + $"Strong:ResultRetention or spread the load over more grains.",
+            $"{cell.Name} remembers {results.Count} results (Strong:MaxResultsPerState). There is no limit without that setting, once "
+            + "every silo of every site has Strong:Format=2.",
             TimeSpan.FromMinutes(1));
     }
 }

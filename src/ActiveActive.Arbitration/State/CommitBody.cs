@@ -1,6 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Globalization;
+using System.IO.Hashing;
 using System.Text;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Store;
 
 namespace ActiveActive.Arbitration;
 
@@ -9,20 +13,35 @@ namespace ActiveActive.Arbitration;
 /// script too, which moves it into the cell when the log is trimmed.
 /// </summary>
 /// <param name="Cell">Name of the cell: grain and state.</param>
-/// <param name="Results">Results of the operations that have an id.</param>
+/// <param name="Results">Results to keep in the cell.</param>
 /// <param name="Forgotten">Operations whose results need not be remembered any longer.</param>
-/// <param name="State">The encoded state.</param>
+/// <param name="State">The encoded state, or its patch. Empty for a state that is deleted, or was never written.</param>
 /// <remarks>Little-endian: format 1; length and name of the cell; number of results, each length and id of the operation, length and
-/// record; number of forgotten, each length and id; length and state. Lengths are 16 bits, those of records and of the state 32.</remarks>
+/// record; number of forgotten, each length and id; length and state. Lengths are 16 bits, those of records and of the state 32. Format 2
+/// adds the term after the format; a byte before the state, 1 for a patch; and at the end the number of <see cref="Records"/>, each key,
+/// length and value.</remarks>
 internal sealed record CommitBody(
     string Cell, IReadOnlyList<StoredResult> Results, IReadOnlyList<OperationId> Forgotten, ReadOnlyMemory<byte> State)
 {
-    private const byte Format = 1;
+    private const int TermBytes = 12;
+
+    /// <summary>Names the holder that made the entry (<see cref="TermOf"/>); null in format 1. Unlike the epoch, it never changes.</summary>
+    public string? Term { get; init; }
+
+    /// <summary>Whether <see cref="State"/> is a <see cref="BytePatch"/> on the cell's previous state.</summary>
+    public bool IsPatch { get; init; }
+
+    /// <summary>Results to keep outside the cell.</summary>
+    public IReadOnlyList<StoredRecord> Records { get; init; } = [];
+
+    public static string TermOf(Epoch epoch, string nonce) => XxHash3
+        .HashToUInt64(Encoding.UTF8.GetBytes(nonce), epoch.Value).ToString("x16", CultureInfo.InvariantCulture)[..TermBytes];
 
     public byte[] Encode()
     {
         var writer = new ArrayBufferWriter<byte>(State.Length + 256);
-        writer.Write([Format]);
+        writer.Write([Term is null ? (byte)1 : (byte)2]);
+        if (Term is not null) Encoding.ASCII.GetBytes(Term, writer);
         WriteText(writer, Cell);
         WriteShort(writer, Results.Count);
         foreach (var result in Results)
@@ -33,7 +52,15 @@ internal sealed record CommitBody(
 
         WriteShort(writer, Forgotten.Count);
         foreach (var operation in Forgotten) WriteText(writer, operation.Value);
+        if (Term is not null) writer.Write([IsPatch ? (byte)1 : (byte)0]);
         WriteBytes(writer, State.Span);
+        if (Term is not null) WriteShort(writer, Records.Count);
+        foreach (var record in Records)
+        {
+            writer.Write(StoredRecord.Encode(record.Key));
+            WriteBytes(writer, record.Value.Span);
+        }
+
         return writer.WrittenSpan.ToArray();
     }
 
@@ -41,16 +68,23 @@ internal sealed record CommitBody(
     public static CommitBody Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new BodyReader(bytes);
-        if (reader.Byte() != Format)
-            throw new FormatException("a log entry has a format this version does not know; it was written by a newer one.");
+        var term = reader.Byte() switch
+        {
+            1 => null,
+            2 => reader.Hex(TermBytes),
+            _ => throw new FormatException("a log entry has a format this version does not know; it was written by a newer one."),
+        };
         var cell = reader.Text();
         var results = new StoredResult[reader.ShortCount(least: 6)];
         for (var i = 0; i < results.Length; i++) results[i] = new(OperationId.Parse(reader.Text()), reader.Bytes());
         var forgotten = new OperationId[reader.ShortCount(least: 2)];
         for (var i = 0; i < forgotten.Length; i++) forgotten[i] = OperationId.Parse(reader.Text());
+        var isPatch = term is not null && reader.Flag();
         var state = reader.Bytes();
+        var records = term is null ? [] : new StoredRecord[reader.ShortCount(least: StoredRecord.KeyBytes + 4)];
+        for (var i = 0; i < records.Length; i++) records[i] = StoredRecord.Read(reader.Key(), reader.Bytes());
         reader.RequireEnd();
-        return new(cell, results, forgotten, state);
+        return new(cell, results, forgotten, state) { Term = term, IsPatch = isPatch, Records = records };
     }
 
     private static void WriteShort(ArrayBufferWriter<byte> writer, int value)
@@ -109,4 +143,29 @@ public sealed record StoredCell(
 {
     /// <summary>Nothing stored.</summary>
     public static StoredCell None(string name) => new(name, 0, default, []);
+
+    /// <summary>Changes since <see cref="State"/>, oldest first. Stores keep them apart, so that a small change writes little.</summary>
+    internal IReadOnlyList<ReadOnlyMemory<byte>> Patches { get; init; } = [];
+
+    /// <summary>The stored patches that <see cref="State"/> contains already.</summary>
+    internal PatchChain Chain { get; init; }
+
+    /// <summary>Whether it is a further part of a copied cell, without the state.</summary>
+    internal bool HasOnlyResults { get; init; }
+
+    internal bool IsDeleted => State.IsEmpty && Patches.Count == 0 && !HasOnlyResults;
+
+    /// <summary>About its size in a message.</summary>
+    internal int Bytes =>
+        Name.Length + State.Length + Patches.Sum(patch => patch.Length) + Results.Sum(r => r.Key.Value.Length + r.Value.Length);
+
+    /// <summary>Its state after an entry, unless it contains that already. The results stay as they are.</summary>
+    internal StoredCell After(long place, CommitBody body) => place <= Place ? this
+        : body.IsPatch ? this with { Place = place, Patches = [.. Patches, body.State] }
+        : this with { Place = place, State = body.State, Patches = [], Chain = default };
+
+    /// <summary>The cell with its patches applied.</summary>
+    /// <exception cref="FormatException">They do not fit its state.</exception>
+    internal StoredCell Whole() => Patches.Count == 0 ? this
+        : this with { State = BytePatch.Apply(State, Patches), Patches = [], Chain = new(Chain.Cost + PatchChain.Of(Patches).Cost) };
 }

@@ -14,7 +14,7 @@ internal sealed class JsonStrongStateCodec(IServiceProvider? services = null) : 
     private readonly StateCodec _states = new(services is null ? null : services.GetRequiredService<IGrainFactory>);
 
     /// <summary>
-    /// The stored form of a state that was cleared: a new object and a space, which no other state ends with. Every release reads it; an
+    /// The stored form of a cleared imported state: a new object and a space, which no other state ends with. Every release reads it; an
     /// empty form would be taken for a state that has yet to be imported.
     /// </summary>
     public static byte[] AsCleared(byte[] blank) => [.. blank, (byte)' '];

@@ -3,8 +3,8 @@ using System.Text;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The results of a cell's committed operations, which make a retry safe. Only the pump changes them, under the cell's lock; so the pump
-/// may read them without it.
+/// The results that a cell keeps in itself: in format 1, and where their number is limited. Others are in <see cref="GroupResults"/>. Only
+/// the pump changes them, under the cell's lock; so the pump may read them without it.
 /// </summary>
 internal sealed class RememberedResults
 {

@@ -25,13 +25,12 @@ internal abstract class StrongCell(string name, HeldGroup held)
 /// </remarks>
 internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : class, new()
 {
-    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
-
     private readonly OwnershipEngine _engine;
     private readonly IStrongStateCodec _codec;
     private readonly Lock _gate = new();
     private readonly Queue<StrongOperation<T>> _queue = [];
     private readonly RememberedResults _results;
+    private readonly CellWriter _writer;
     private ReadOnlyMemory<byte> _state;
     private long _index;
     private T? _value;
@@ -42,21 +41,15 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     /// <summary>Whether a batch is in flight; it may predate the lock.</summary>
     private bool _isWriting;
 
-    public StrongCell(
-        string name, HeldGroup held, OwnershipEngine engine, IStrongStateCodec codec, StoredCell stored,
-        IEnumerable<(long Place, CommitBody Body)> tail)
-        : base(name, held)
+    /// <param name="held">The hold.</param>
+    /// <param name="engine">The engine.</param>
+    /// <param name="codec">Reads and writes the state.</param>
+    /// <param name="stored">The cell, with everything that was committed for it.</param>
+    public StrongCell(HeldGroup held, OwnershipEngine engine, IStrongStateCodec codec, StoredCell stored)
+        : base(stored.Name, held)
     {
-        (_engine, _codec, _state, _index) = (engine, codec, stored.State, stored.Place);
-        var results = stored.Results.ToDictionary(r => r.Key, r => new StoredResult(r.Key, r.Value));
-        foreach (var (place, body) in tail)
-        {
-            foreach (var operation in body.Forgotten) results.Remove(operation);
-            foreach (var result in body.Results) results[result.Operation] = result;
-            if (place > stored.Place) (_state, _index) = (body.State, place);
-        }
-
-        _results = new RememberedResults(results.Values);
+        (_engine, _codec, _state, _index, _writer) = (engine, codec, stored.State, stored.Place, new(engine, held, stored));
+        _results = new RememberedResults(stored.Results.Select(r => new StoredResult(r.Key, r.Value)));
         if (PreparedState.TryDecode(_state) is not { } prepared) return;
         (_state, _participant) = (prepared.Before, new(this, engine.Transactions.Participants, prepared, isBeingWritten: false));
     }
@@ -69,7 +62,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         }
     }
 
-    /// <summary>Whether nothing was ever written.</summary>
+    /// <summary>Whether nothing is stored: it was never written, or was cleared.</summary>
     public bool IsNew => _state.IsEmpty;
 
     /// <summary>The committed state.</summary>
@@ -145,9 +138,13 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     public T Decode(ReadOnlyMemory<byte> state) => state.IsEmpty ? new T() : _codec.Decode<T>(state);
 
     /// <summary>The encoded result of a committed operation; null when none is remembered.</summary>
-    public ReadOnlyMemory<byte>? Recall(OperationId operation)
+    /// <exception cref="ActiveActiveException">The store did not answer; not applied.</exception>
+    public async ValueTask<ReadOnlyMemory<byte>?> RecallAsync(OperationId operation)
     {
-        lock (_gate) return _results.Find(operation) is { } known ? known.Result : default(ReadOnlyMemory<byte>?);
+        lock (_gate)
+            if (_results.Find(operation) is { } known) return known.Result;
+        var found = await Held.Results.FindAsync(_engine, Held, [StoredRecord.KeyOf(Name, operation)]);
+        return found.Count == 0 ? default(ReadOnlyMemory<byte>?) : new StoredResult(operation, found.Values.Single().Value).Result;
     }
 
     public async Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
@@ -180,8 +177,10 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     }
 
     /// <inheritdoc/>
-    public Task StoreAsync(PreparedState prepared) => prepared.Length <= _engine.Options.MaxUncommittedBytes
-        ? RetainedAsync(() => SubmitAsync(new CommitBody(Name, [], [], prepared.Encode()).Encode()))
+    /// <remarks>Waits for room in the log: the same transaction may be filling it, and would be refused every time.</remarks>
+    public Task StoreAsync(PreparedState prepared) => _engine.Format.IsTwo || prepared.Length <= _engine.Options.MaxUncommittedBytes
+        ? RetainedAsync(async () =>
+            _ = await _writer.CommitAsync(default, new(Name, [], [], prepared.Encode()), waitsForRoom: true) ?? throw Refusal())
         : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,
             $"{Name} has {prepared.Length} bytes before and after the transaction together, and {_engine.Options.MaxUncommittedBytes} "
@@ -244,6 +243,10 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     /// <returns>Whether an entry was committed.</returns>
     private async Task<bool> RunAsync(List<StrongOperation<T>> batch)
     {
+        // Before the lease is checked, since it may read the store. Only this pump adds results of this cell.
+        var keys = batch.Select(operation => operation.Id).Where(id => !id.IsNone).Distinct()
+            .ToDictionary(id => id, id => StoredRecord.KeyOf(Name, id));
+        var records = keys.Count == 0 ? [] : await Held.Results.FindAsync(_engine, Held, keys.Values);
         if (!_engine.Serves(Held) && !await _engine.WaitAsync(Held))
         {
             var refusal = _engine.Locator.Refusal(Held.Group);
@@ -252,7 +255,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             return false;
         }
 
-        var work = new CellBatch<T>(this, _results, _codec, _engine.Options, _engine.Clock);
+        var work = new CellBatch<T>(this, _results, _codec, _engine) { Keys = keys, Records = records };
         CommitBody? body;
         try
         {
@@ -283,14 +286,13 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     {
         var began = _engine.Clock.GetTimestamp();
         var entry = body.Results.Count > 0 ? body.Results[0].Operation : default;
-        if (_engine.Submit(Held, entry, body.Encode()) is not { } committed)
+        if (await _writer.CommitAsync(entry, body, waitsForRoom: false) is not { } index)
         {
             Requeue(batch, oneByOne: false); // it ceased to be served this moment; the next round finds out what that means
             return false;
         }
 
         _engine.Metrics.Batch(batch.Count);
-        var index = await committed;
         _engine.Metrics.Committed(_engine.Clock.GetElapsedTime(began));
         lock (_gate)
         {
@@ -310,24 +312,6 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             _queue.Clear();
             foreach (var operation in batch.Concat(behind)) _queue.Enqueue(operation);
             if (oneByOne) _oneByOne = batch.Count;
-        }
-    }
-
-    /// <summary>Waits for room in the log: the same transaction may be filling it, and would be refused every time.</summary>
-    private async Task SubmitAsync(byte[] body)
-    {
-        var began = _engine.Clock.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                await (_engine.Submit(Held, default, body) ?? throw Refusal());
-                return;
-            }
-            catch (OverloadedException) when (_engine.Clock.GetElapsedTime(began) < _engine.Options.Timings.Duration)
-            {
-                await Task.Delay(RoomPause, _engine.Clock, CancellationToken.None);
-            }
         }
     }
 

@@ -16,8 +16,8 @@ internal abstract class StrongOperation<T>(OperationId id)
     public abstract bool IsAbandoned { get; }
 
     /// <summary>Makes an operation on the stored form. It is always written.</summary>
-    public static StrongOperation<T, bool> Storing(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store) =>
-        new(default, static state => (state, true), changesInPlace: false) { Stores = store };
+    public static StrongOperation<T, bool> Storing(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id = default) =>
+        new(id, static state => (state, true), changesInPlace: false) { Stores = store };
 
     /// <summary>Runs it, in its caller's context.</summary>
     /// <returns>The state after it, and the encoded result; null when it threw, which the caller learns with

@@ -20,6 +20,7 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
     private T? _stored;
 
     private ExceptionDispatchInfo? _failure;
+    private (ReadOnlyMemory<byte> State, string Text) _digest;
 
     /// <inheritdoc/>
     public T State
@@ -37,7 +38,7 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
     /// The log index of the last write, which is the same at every owner, and a digest: after a forced takeover an index may be used again.
     /// </summary>
     public string? Etag => state.Readable().LastWrite is var (index, bytes) && Exists(bytes)
-        ? string.Create(CultureInfo.InvariantCulture, $"{index}-{Convert.ToHexStringLower(SHA256.HashData(bytes.Span).AsSpan(0, 4))}")
+        ? string.Create(CultureInfo.InvariantCulture, $"{index}-{DigestOf(bytes)}")
         : null;
 
     /// <inheritdoc/>
@@ -74,10 +75,15 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
     /// <inheritdoc/>
     public async Task ClearStateAsync()
     {
-        var blank = StrongCell<T>.Encode(codec, new T(), $"'{state.Name}'");
-        await state.StoreAsync(codec is JsonStrongStateCodec ? JsonStrongStateCodec.AsCleared(blank) : blank);
+        await state.ClearAsync();
         _copy = _stored = new T();
         _failure = null;
+    }
+
+    private string DigestOf(ReadOnlyMemory<byte> bytes)
+    {
+        if (!bytes.Equals(_digest.State)) _digest = (bytes, Convert.ToHexStringLower(SHA256.HashData(bytes.Span).AsSpan(0, 4)));
+        return _digest.Text;
     }
 
     private bool Exists(ReadOnlyMemory<byte> bytes) =>

@@ -85,7 +85,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     /// <inheritdoc/>
     public T Value => Readable().Value;
 
-    private TransactionalAccess<T> Access => _access ??= new(_context, this, _codec, _engine.Options);
+    private TransactionalAccess<T> Access => _access ??= new(_context, this, _codec, _engine.Format);
 
     /// <summary>Whether it was never written.</summary>
     public bool IsNew => Require().IsNew;
@@ -131,8 +131,19 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     }
 
     /// <summary>The remembered result of a committed operation; null when there is none.</summary>
-    public TResult? Recall<TResult>(OperationId operation) where TResult : class =>
-        Require().Recall(operation) is { } result ? _codec.DecodeResult<TResult>(result) : null;
+    public async ValueTask<TResult?> RecallAsync<TResult>(OperationId operation) where TResult : class =>
+        await Require().RecallAsync(operation) is { } result ? _codec.DecodeResult<TResult>(result) : null;
+
+    /// <inheritdoc/>
+    /// <remarks>A state that is imported leaves a mark, or it would be imported again.</remarks>
+    public Task ClearAsync(OperationId id = default, CancellationToken cancellationToken = default)
+    {
+        if (Form == StrongStateForm.Persistent) RefuseWithinTransaction();
+        else TransactionFailures.RefuseWithin("clearing", Name, _context, "Replace it with a new object, or clear it afterwards.");
+        var mark = _state.ImportFrom is null ? [] : StrongCell<T>.Encode(_codec, new T(), $"'{Name}'");
+        if (mark.Length > 0 && _codec is JsonStrongStateCodec) mark = JsonStrongStateCodec.AsCleared(mark);
+        return RunAsync(StrongOperation<T>.Storing(_ => mark, id), cancellationToken);
+    }
 
     /// <inheritdoc/>
     public Task<TResult> UpdateAsync<TResult>(

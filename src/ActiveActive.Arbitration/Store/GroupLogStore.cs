@@ -36,7 +36,7 @@ public sealed class GroupLogStore
     internal GroupLogStore(ScriptedStore store, StrongKeys keys, StoreScript script) => (_store, _keys, _script) = (store, keys, script);
 
     /// <summary>The script.</summary>
-    public static StoreScript Script { get; } = StoreScript.FromResource(typeof(GroupLogStore).Assembly, "group-log");
+    public static StoreScript Script { get; } = GroupScripts.Of("cells-fold", "group-log");
 
     /// <summary>Carries out a request.</summary>
     /// <param name="group">The group.</param>
@@ -61,6 +61,13 @@ public sealed class GroupLogStore
         return Reply((RedisResult[])answer!, request);
     }
 
+    /// <summary>The store incarnation that the field <c>i</c> of a group's hash names, in any format.</summary>
+    public static string IncarnationIn(string field)
+    {
+        ArgumentNullException.ThrowIfNull(field);
+        return field.StartsWith(GroupScripts.Mark, StringComparison.Ordinal) ? field[GroupScripts.Mark.Length..] : field;
+    }
+
     /// <summary>The two requests that make a new group's log, empty.</summary>
     internal static IEnumerable<StoreRequest> Creation(string incarnation) =>
     [
@@ -78,7 +85,7 @@ public sealed class GroupLogStore
         {
             RedisKey[] keys =
             [
-                _keys.Log(group), _keys.Generations(group), _keys.Index(group, generation),
+                _keys.Log(group), _keys.Generations(group), .. _keys.Set(group, generation),
                 .. cells.Select(c => _keys.Cell(group, generation, c)),
             ];
             RedisValue[] arguments = [.. Arguments(request, incarnation), generation, .. cells.Select(c => (RedisValue)c)];
@@ -101,7 +108,7 @@ public sealed class GroupLogStore
             StoreRequestKind.Append => "append",
             StoreRequestKind.Trim => "trim",
             StoreRequestKind.BeginJoin => "join",
-            _ => "install",
+            _ => request.Completion is null ? "install" : "complete",
         },
         request.StoreIncarnation,
         request.Epoch.Value,
@@ -118,6 +125,7 @@ public sealed class GroupLogStore
         _ =>
         [
             request.Attempt, request.After, request.Copy.Base, request.Copy.BaseEpoch.Value, request.Copy.Committed,
+            .. request.Completion is { } copy ? [copy.Copy, copy.Horizon, copy.Lineage.Text] : (RedisValue[])[],
             .. request.Copy.Entries.SelectMany(e => new[] { e.Epoch.Value, Encode(e) }),
         ],
     };

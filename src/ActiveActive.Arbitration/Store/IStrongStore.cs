@@ -28,6 +28,7 @@ public interface IStrongStore
     /// <param name="name">The cell.</param>
     /// <param name="cancellationToken">Cancels it.</param>
     /// <returns>The cell; null if the fence or store incarnation is not the caller's.</returns>
+    /// <exception cref="FormatException">It is damaged.</exception>
     Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken);
 
     /// <summary>
@@ -37,7 +38,8 @@ public interface IStrongStore
     /// <param name="holder">Who asks.</param>
     /// <param name="from">0, then the previous page's cursor.</param>
     /// <param name="cancellationToken">Cancels it.</param>
-    /// <returns>The page and the next cursor (null at the end); null if the fence or store incarnation is not the caller's.</returns>
+    /// <returns>The page and the next cursor (null at the end); null if the fence or store incarnation is not the caller's, or if the group
+    /// is in format 2, which is not copied this way.</returns>
     Task<CellPage?> ReadCellsAsync(GroupId group, StoreHolder holder, long from, CancellationToken cancellationToken);
 
     /// <summary>Takes cells of a copy while a join is being received; the same cell may come in parts.</summary>

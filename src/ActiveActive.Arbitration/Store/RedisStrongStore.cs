@@ -9,13 +9,11 @@ namespace ActiveActive.Arbitration;
 /// <summary>Strong state in redis-server or Garnet.</summary>
 /// <remarks>Connects on the first call, and refuses the store if its settings could lose acknowledged writes. After a failed connect, the
 /// next call retries.</remarks>
-public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
+public sealed partial class RedisStrongStore : IStrongStore, ICellStore, IAsyncDisposable
 {
     private const int PageSize = 32;
-    private static readonly StoreScript Read = StoreScript.FromResource(typeof(RedisStrongStore).Assembly, "cells-read");
-    private static readonly StoreScript Receive = StoreScript.FromResource(typeof(RedisStrongStore).Assembly, "cells-receive");
-    private static readonly StoreScript Drop = StoreScript.FromResource(typeof(RedisStrongStore).Assembly, "cells-drop");
-    private static readonly StoreScript Sweep = StoreScript.FromResource(typeof(RedisStrongStore).Assembly, "log-sweep");
+    private static readonly StoreScript Read = GroupScripts.Of("cells-read");
+    private static readonly StoreScript Receive = GroupScripts.Of("cells-receive");
     private static readonly StoreScript Mark = StoreScript.FromResource(typeof(RedisStrongStore).Assembly, "store-mark");
 
     private readonly RedisStrongStoreOptions _options;
@@ -114,7 +112,10 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         // Each of these supersedes what was there: an earlier log, or a failed join attempt.
         if (request.Kind is StoreRequestKind.Install or StoreRequestKind.BeginJoin or StoreRequestKind.Fence
             && reply.Status == LogStatus.Accepted && request.Epoch.Value > 0)
-            _ = DropOldAsync(connection, group, request);
+            _ = DropOldAsync(connection, group);
+        if (request.Kind == StoreRequestKind.Fence && reply.Status == LogStatus.Accepted)
+            await FinishMergeAsync(connection, group, new(request.StoreIncarnation, request.Epoch, request.Nonce), cancellationToken)
+                .ConfigureAwait(false);
         return reply;
     }
 
@@ -123,7 +124,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     {
         var (_, cells) = await ReadAsync(
             await ConnectAsync(cancellationToken).ConfigureAwait(false), group, holder, [name], cancellationToken).ConfigureAwait(false);
-        return cells?[0];
+        return cells?[0].Whole();
     }
 
     /// <inheritdoc/>
@@ -203,34 +204,19 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     private async Task<(string Generation, IReadOnlyList<StoredCell>? Cells)> ReadAsync(
         Connection connection, GroupId group, StoreHolder holder, string[] names, CancellationToken cancellationToken)
     {
-        var generation = string.Empty;
+        var generation = connection.Cells.GenerationOf(group);
         for (var attempt = 0; attempt < 3; attempt++)
         {
             RedisKey[] keys = [_keys.Log(group), _keys.Index(group, generation), .. names.Select(n => _keys.Cell(group, generation, n))];
             var answer = (RedisResult[])(await connection.Store.QueryAsync(
                 Read, keys, [.. Arguments(holder, generation), "get"], cancellationToken).ConfigureAwait(false))!;
             var (status, current) = ((string?)answer[0], (string)answer[1]!);
-            if (status == "ok") return (current, [.. names.Select((name, i) => Cell(name, (RedisResult[])answer[2 + i]!))]);
+            if (status == "ok") return (current, [.. names.Select((name, i) => RedisCells.Cell(name, (RedisResult[])answer[2 + i]!))]);
             if (status != "generation") return (current, null);
-            generation = current;
+            connection.Cells.OnGeneration(group, generation = current);
         }
 
         return (generation, null);
-    }
-
-    private static StoredCell Cell(string name, RedisResult[] fields)
-    {
-        var (place, state, results) =
-            (0L, Array.Empty<byte>(), new List<KeyValuePair<OperationId, ReadOnlyMemory<byte>>>(fields.Length / 2));
-        for (var i = 0; i + 1 < fields.Length; i += 2)
-        {
-            var field = (string)fields[i]!;
-            if (field == "p") place = long.Parse((string)fields[i + 1]!, CultureInfo.InvariantCulture);
-            else if (field == "s") state = (byte[])fields[i + 1]!;
-            else if (field.StartsWith('o')) results.Add(new(OperationId.Parse(field[1..]), (byte[])fields[i + 1]!));
-        }
-
-        return new(name, place, state, results);
     }
 
     /// <summary>
@@ -257,13 +243,17 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         };
         try
         {
-            var store = await ScriptedStore.ConnectAsync(
-                options, [GroupLogStore.Script, GroupAppends.Script, Read, Receive, Drop, Sweep, Mark], _admission, _logger)
-                .ConfigureAwait(false);
+            StoreScript[] scripts =
+            [
+                GroupLogStore.Script, GroupAppends.Script, Read, Receive, Mark, RedisCells.Change, RedisCells.Query, RedisLeftovers.Drop,
+                RedisLeftovers.Sweep,
+            ];
+            var store = await ScriptedStore.ConnectAsync(options, scripts, _admission, _logger).ConfigureAwait(false);
             var logs = new GroupLogStore(store, _keys);
             // A cluster shards the groups across its servers, and a script runs on one server.
             var isWhole = _options.ScriptsSpanGroups && !store.IsClustered;
-            return _connection = new Connection(store, logs, isWhole ? new GroupAppends(store, logs, _keys, _groups) : null);
+            return _connection = new Connection(
+                store, logs, isWhole ? new GroupAppends(store, logs, _keys, _groups) : null, new(store, _keys), new(store, _keys));
         }
         catch (StoreException refused) when (refused.InnerException is null && !_admission.IsArbiterSilent)
         {
@@ -272,28 +262,11 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
     }
 
     /// <summary>What earlier logs and generations left behind is garbage; what is missed now goes the next time.</summary>
-    private async Task DropOldAsync(Connection connection, GroupId group, StoreRequest request)
+    private async Task DropOldAsync(Connection connection, GroupId group)
     {
         try
         {
-            for (var from = "0"; from.Length > 0;)
-                from = (string)(await connection.Store.RunAsync(Sweep, [_keys.Log(group)], [from]).ConfigureAwait(false))!;
-            var current = $"{request.Epoch.Value}.{request.Attempt}";
-            var generations = await connection.Store.ReadLowestAsync(_keys.Generations(group), PageSize).ConfigureAwait(false);
-            foreach (var generation in generations.Select(g => (string)g.Element!).Where(g => g != current))
-            {
-                for (var left = 1L; left > 0;)
-                {
-                    var names = (await connection.Store.ReadLowestAsync(_keys.Index(group, generation), PageSize)
-                        .ConfigureAwait(false)).Select(e => (string)e.Element!).ToArray();
-                    RedisKey[] keys =
-                        [_keys.Log(group), _keys.Generations(group), _keys.Index(group, generation),
-                            .. names.Select(n => _keys.Cell(group, generation, n))];
-                    left = (long)await connection.Store.RunAsync(Drop, keys, [generation, .. names.Select(n => (RedisValue)n)])
-                        .ConfigureAwait(false);
-                    if (names.Length == 0) break;
-                }
-            }
+            await connection.Leftovers.DropAsync(group).ConfigureAwait(false);
         }
         catch (StoreException error)
         {
@@ -301,7 +274,7 @@ public sealed partial class RedisStrongStore : IStrongStore, IAsyncDisposable
         }
     }
 
-    private sealed record Connection(ScriptedStore Store, GroupLogStore Logs, GroupAppends? Appends);
+    private sealed record Connection(ScriptedStore Store, GroupLogStore Logs, GroupAppends? Appends, RedisCells Cells, RedisLeftovers Leftovers);
 
     private sealed record Probe(string Life, long Count);
 

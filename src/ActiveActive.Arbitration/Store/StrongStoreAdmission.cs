@@ -19,7 +19,7 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
     private volatile string? _damaged;
 
     /// <summary>Sets the store incarnation in a group's log.</summary>
-    internal static StoreScript Adopt { get; } = StoreScript.FromResource(typeof(StrongStoreAdmission).Assembly, "log-adopt");
+    internal static StoreScript Adopt { get; } = GroupScripts.Of("log-adopt");
 
     /// <summary>Last settled incarnation.</summary>
     public string Current => _current ?? throw new InvalidOperationException("the store has not been admitted yet");
@@ -109,6 +109,14 @@ public sealed record StrongKeys(string ServiceId)
 
     /// <summary>One cell: value, position and results of one grain's state.</summary>
     public RedisKey Cell(GroupId group, string generation, string cell) => $"{Tag(group)}/cell/{generation}/{cell}";
+
+    /// <summary>The keys of one generation besides its cells, in the order of <c>set_at</c> in <c>group-format.lua</c>.</summary>
+    internal RedisKey[] Set(GroupId group, string generation) =>
+    [
+        Index(group, generation),
+        .. ((string[])["changes", "graves", "aging", "records", "batches", "expiry"]).Select(
+            name => (RedisKey)$"{Tag(group)}/{name}/{generation}"),
+    ];
 
     private string Tag(GroupId group) => $"{{{ServiceId}:s{group.Value:0000}}}";
 }

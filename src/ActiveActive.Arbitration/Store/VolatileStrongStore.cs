@@ -5,11 +5,11 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>An in-memory store for tests, lost with the process. The silos of a site share one.</summary>
 /// <remarks>May be used concurrently.</remarks>
-public sealed class VolatileStrongStore : IStrongStore
+public sealed class VolatileStrongStore : IStrongStore, ICellStore
 {
     private const int PageSize = 16;
     private readonly Lock _gate = new();
-    private readonly Dictionary<GroupId, Group> _groups = [];
+    private readonly Dictionary<GroupId, StoredGroup> _groups = [];
     private int _life;
     private string _incarnation;
 
@@ -30,6 +30,9 @@ public sealed class VolatileStrongStore : IStrongStore
     /// <summary>Called with each request that was carried out and its answer.</summary>
     public Action<GroupId, StoreRequest, LogReply>? OnReply { get; set; }
 
+    /// <summary>Called before each request to the cells; it may throw.</summary>
+    internal Action<GroupId, CellRequest>? OnCellRequest { get; set; }
+
     /// <summary>Whether it answers nobody.</summary>
     public bool IsDown { get; set; }
 
@@ -42,7 +45,7 @@ public sealed class VolatileStrongStore : IStrongStore
     /// <summary>Names of the cells beneath a group's log.</summary>
     public IReadOnlyList<string> Cells(GroupId group)
     {
-        lock (_gate) return [.. _groups[group].Current.Keys];
+        lock (_gate) return [.. _groups[group].Current.Cells.Keys];
     }
 
     /// <summary>Restarts empty, as a new incarnation.</summary>
@@ -75,38 +78,24 @@ public sealed class VolatileStrongStore : IStrongStore
     }
 
     /// <inheritdoc/>
-    public Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken)
-    {
-        RequireUp();
-        lock (_gate) return Task.FromResult(
-            Find(group, holder) is { } found ? found.Current.GetValueOrDefault(name) ?? StoredCell.None(name) : null);
-    }
+    public Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken) =>
+        ReadAsync(group, holder, found => found.Current.Cells.GetValueOrDefault(name)?.Whole() ?? StoredCell.None(name));
 
     /// <inheritdoc/>
-    public Task<CellPage?> ReadCellsAsync(GroupId group, StoreHolder holder, long from, CancellationToken cancellationToken)
-    {
-        RequireUp();
-        lock (_gate)
+    public Task<CellPage?> ReadCellsAsync(GroupId group, StoreHolder holder, long from, CancellationToken cancellationToken) =>
+        ReadAsync(group, holder, found =>
         {
-            if (Find(group, holder) is not { } found) return Task.FromResult<CellPage?>(null);
-            StoredCell[] cells =
-                [.. found.Current.OrderBy(c => c.Key, StringComparer.Ordinal).Skip((int)from).Take(PageSize).Select(c => c.Value)];
-            return Task.FromResult<CellPage?>(new(cells, cells.Length < PageSize ? null : from + PageSize));
-        }
-    }
+            if (found.Standing.IsFormatTwo) return null;
+            StoredCell[] cells = [.. found.Current.Cells.Values.OrderBy(c => c.Name, StringComparer.Ordinal).Skip((int)from).Take(PageSize)];
+            return new CellPage(cells, cells.Length < PageSize ? null : from + PageSize);
+        });
 
     /// <inheritdoc/>
     public Task<bool> ReceiveCellsAsync(
         GroupId group, StoreHolder holder, long attempt, IReadOnlyList<StoredCell> cells, CancellationToken cancellationToken)
     {
         RequireUp();
-        lock (_gate)
-        {
-            if (Find(group, holder) is not { } found || !found.Log.IsReceiving || found.Attempt != (holder.Epoch, attempt))
-                return Task.FromResult(false);
-            foreach (var cell in cells) Merge(found.Received, cell.Name, cell.Place, cell.State, cell.Results, []);
-            return Task.FromResult(true);
-        }
+        lock (_gate) return Task.FromResult(Find(group, holder)?.Receive(holder.Epoch, attempt, cells) ?? false);
     }
 
     /// <inheritdoc/>
@@ -126,68 +115,61 @@ public sealed class VolatileStrongStore : IStrongStore
         }
     }
 
+    /// <inheritdoc/>
+    Task<CellStanding?> ICellStore.ExecuteAsync(GroupId group, StoreHolder holder, CellRequest request, CancellationToken cancellationToken)
+    {
+        RequireUp();
+        OnCellRequest?.Invoke(group, request);
+        lock (_gate)
+        {
+            if (holder.Incarnation.Length == 0) _groups.TryAdd(group, new(_incarnation));
+            return Task.FromResult(_groups.GetValueOrDefault(group)?.Execute(holder, request));
+        }
+    }
+
+    /// <inheritdoc/>
+    Task<CellStanding?> ICellStore.DescribeAsync(GroupId group, StoreHolder holder, CancellationToken cancellationToken) =>
+        ReadAsync(group, holder, found => found.Standing);
+
+    /// <inheritdoc/>
+    Task<ChangePage?> ICellStore.ReadChangesAsync(GroupId group, StoreHolder holder, long after, CancellationToken cancellationToken) =>
+        ReadAsync(group, holder, found => found.ReadChanges(after, PageSize));
+
+    /// <inheritdoc/>
+    Task<IReadOnlyList<StoredRecord>?> ICellStore.ReadRecordsAsync(
+        GroupId group, StoreHolder holder, IReadOnlyList<UInt128> keys, CancellationToken cancellationToken) =>
+        ReadAsync<IReadOnlyList<StoredRecord>>(
+            group, holder, found => [.. keys.Where(found.Current.Records.ContainsKey).Select(key => found.Current.Records[key])]);
+
+    /// <inheritdoc/>
+    Task<IReadOnlyList<RecordKeys>?> ICellStore.ReadKeysAsync(
+        GroupId group, StoreHolder holder, long after, CancellationToken cancellationToken) =>
+        ReadAsync<IReadOnlyList<RecordKeys>>(group, holder, found => found.Current.Keys(after, PageSize));
+
+    /// <summary>Looks at all groups at one moment.</summary>
+    internal T Inspect<T>(Func<IEnumerable<StoredGroup>, T> look)
+    {
+        lock (_gate) return look(_groups.Values);
+    }
+
     private LogReply Execute(GroupId group, StoreRequest request)
     {
-        if (!_groups.TryGetValue(group, out var found))
-        {
-            if (request.Kind != StoreRequestKind.BeginJoin) return new(LogStatus.OtherIncarnation, string.Empty, 0, default, 0, null);
-            _groups.Add(group, found = new(new GroupLog(_incarnation)));
-        }
-
-        var before = found.Log.Copy();
-        var wasReceiving = found.Log.IsReceiving;
-        var reply = request.ApplyTo(found.Log);
-        var isNewAttempt = request.Kind == StoreRequestKind.BeginJoin && reply.Status == LogStatus.Accepted
-            && found.Attempt != (request.Epoch, request.Attempt);
-        if (isNewAttempt) (found.Attempt, found.Received) = ((request.Epoch, request.Attempt), new(StringComparer.Ordinal));
-        // The cells are updated before the log drops the entries; readers see both change atomically.
-        if (request.Kind == StoreRequestKind.Trim)
-            foreach (var entry in before.Entries.Take((int)(found.Log.Base - before.Base))) BringUp(found.Current, entry);
-        if (wasReceiving && !found.Log.IsReceiving && request.Kind == StoreRequestKind.Install)
-            (found.Current, found.Received) = (found.Received, new(StringComparer.Ordinal));
-        return reply;
+        if (request.Kind == StoreRequestKind.BeginJoin) _groups.TryAdd(group, new(_incarnation));
+        return _groups.GetValueOrDefault(group)?.Execute(request) ?? new(LogStatus.OtherIncarnation, string.Empty, 0, default, 0, null);
     }
 
-    private static void BringUp(Dictionary<string, StoredCell> cells, LogEntry entry)
+    private Task<T?> ReadAsync<T>(GroupId group, StoreHolder holder, Func<StoredGroup, T?> read) where T : class
     {
-        var body = CommitBody.Decode(entry.Body);
-        Merge(cells, body.Cell, entry.Sequence, body.State, body.Results.Select(r => KeyValuePair.Create(r.Operation, r.Record)),
-            body.Forgotten);
+        RequireUp();
+        lock (_gate) return Task.FromResult(Find(group, holder) is { } found ? read(found) : null);
     }
 
-    private static void Merge(
-        Dictionary<string, StoredCell> cells,
-        string name,
-        long place,
-        ReadOnlyMemory<byte> state,
-        IEnumerable<KeyValuePair<OperationId, ReadOnlyMemory<byte>>> results,
-        IEnumerable<OperationId> forgotten)
-    {
-        var known = cells.GetValueOrDefault(name) ?? StoredCell.None(name);
-        var merged = known.Results.ToDictionary(r => r.Key, r => r.Value);
-        foreach (var operation in forgotten) merged.Remove(operation);
-        foreach (var (operation, record) in results) merged[operation] = record;
-        cells[name] = known.Place >= place && known.Place > 0 ? known with { Results = [.. merged] } : new(name, place, state, [.. merged]);
-    }
-
-    private Group? Find(GroupId group, StoreHolder holder) =>
-        holder.Incarnation == _incarnation && _groups.TryGetValue(group, out var found) && found.Log.FenceEpoch == holder.Epoch
-        && found.Log.FenceNonce == holder.Nonce ? found : null;
+    private StoredGroup? Find(GroupId group, StoreHolder holder) =>
+        _groups.TryGetValue(group, out var found) && found.IsHeldBy(holder) ? found : null;
 
     private void RequireUp()
     {
         if (IsDown) throw new StoreException(CallOutcome.NotApplied, "the store is down");
-    }
-
-    private sealed class Group(GroupLog log)
-    {
-        public GroupLog Log { get; } = log;
-
-        public (Epoch Epoch, long Number) Attempt { get; set; }
-
-        public Dictionary<string, StoredCell> Current { get; set; } = new(StringComparer.Ordinal);
-
-        public Dictionary<string, StoredCell> Received { get; set; } = new(StringComparer.Ordinal);
     }
 }
 

@@ -12,7 +12,7 @@ namespace ActiveActive.Arbitration;
 /// <param name="context">The silo.</param>
 /// <param name="ending">Cancelled when the activation ends.</param>
 internal sealed class Coordinator(
-    int number, IStrongState<TransactionLedger> ledger, Func<OperationId, CommitRecord?> recall, CoordinatorContext context,
+    int number, IStrongState<TransactionLedger> ledger, Func<OperationId, ValueTask<CommitRecord?>> recall, CoordinatorContext context,
     CancellationToken ending) : ITransactionCoordinator
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
@@ -30,7 +30,7 @@ internal sealed class Coordinator(
     }
 
     /// <inheritdoc/>
-    public Task<TransactionStart> BeginAsync(OperationId id) => Task.FromResult(new TransactionStart(ledger.Value.Round, recall(id)));
+    public async Task<TransactionStart> BeginAsync(OperationId id) => new(ledger.Value.Round, await recall(id));
 
     /// <inheritdoc/>
     public async Task<CommitRecord> CommitAsync(CommitRequest request)
@@ -50,9 +50,9 @@ internal sealed class Coordinator(
     /// <inheritdoc/>
     public async Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt)
     {
-        if (recall(id) is { } committed) return committed;
+        if (await recall(id) is { } committed) return committed;
         await FenceAsync(attempt?.ToString() ?? id.Value);
-        return recall(id);
+        return await recall(id);
     }
 
     /// <inheritdoc/>
@@ -66,7 +66,7 @@ internal sealed class Coordinator(
     private async Task<CommitRecord> DecideAsync(CommitRequest request)
     {
         var attempt = request.Record.Attempt;
-        var committed = recall(request.Id);
+        var committed = await recall(request.Id);
         var refusal = committed is null ? Exceeded(request) ?? await PrepareAsync(request) : null;
         try
         {
@@ -114,7 +114,7 @@ internal sealed class Coordinator(
     {
         try
         {
-            return (await ChangeAsync(now => (now.Commit(request, context.MostLedgerBytes), request.Record), request.Id), null);
+            return (await ChangeAsync(now => (now.Commit(request, context.MostLedgerBytes()), request.Record), request.Id), null);
         }
         catch (ActiveActiveException error) when (error.Outcome == CallOutcome.NotApplied)
         {
@@ -196,7 +196,7 @@ internal sealed class Coordinator(
 /// <param name="Unfinished">Receives changes in the number of states that could not be notified of a commit.</param>
 /// <param name="NotFinished">Called on each failed notification.</param>
 internal sealed record CoordinatorContext(
-    LockLimits Limits, int MostStates, int MostLedgerBytes, TimeProvider Time, Func<StateAddress, ITransactionParticipant> Participants,
+    LockLimits Limits, int MostStates, Func<int> MostLedgerBytes, TimeProvider Time, Func<StateAddress, ITransactionParticipant> Participants,
     Action<int> Unfinished, Action<Guid, StateAddress, Exception> NotFinished);
 
 /// <summary>Puts a <see cref="Coordinator"/> where its ledger is owned, in whichever site.</summary>
@@ -208,7 +208,7 @@ internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<Tran
 
     private Coordinator Coordinator => field ??= new(
         int.Parse(this.GetPrimaryKeyString(), CultureInfo.InvariantCulture), ledger,
-        ((StrongStateFacet<TransactionLedger>)ledger).Recall<CommitRecord>, runtime.Engine.Transactions.Coordinators, _ending.Token);
+        ((StrongStateFacet<TransactionLedger>)ledger).RecallAsync<CommitRecord>, runtime.Engine.Transactions.Coordinators, _ending.Token);
 
     /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)

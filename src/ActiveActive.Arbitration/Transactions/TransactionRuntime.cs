@@ -18,7 +18,7 @@ internal sealed partial class TransactionRuntime
 
     /// <remarks>The grain factory is resolved at the first call: it depends on this class.</remarks>
     public TransactionRuntime(
-        StrongStateOptions options, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics, ILogger logger)
+        StrongStateOptions options, StrongFormat format, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics, ILogger logger)
     {
         var limits = new LockLimits(Patience, options.Timings.Duration, options.TransactionTimeout);
         Participants = new(
@@ -26,7 +26,7 @@ internal sealed partial class TransactionRuntime
             (coordinator, attempt) => grains.Value.Coordinator(coordinator).HasCommittedAsync(attempt),
             change => Interlocked.Add(ref _waiting, change));
         Coordinators = new(
-            limits, options.MaxTransactionStates, options.MaxStateBytes, time, state => state.In(grains.Value),
+            limits, options.MaxTransactionStates, () => format.MaxStateBytes, time, state => state.In(grains.Value),
             change => Interlocked.Add(ref _unfinished, change),
             (attempt, state, error) => LogNotFinished(logger, LevelOf(error), attempt, state, error.Message));
         metrics.Meter.CreateObservableGauge(

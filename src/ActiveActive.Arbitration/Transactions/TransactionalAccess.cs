@@ -8,7 +8,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>Reads and changes one state of one activation within transactions. Used from the activation's turns.</summary>
 /// <remarks>Each access gets its own copy, so an exception leaves no partial change, and its result shares nothing with the
 /// state.</remarks>
-internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet state, IStrongStateCodec codec, StrongStateOptions options)
+internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet state, IStrongStateCodec codec, StrongFormat format)
     where T : class, new()
 {
     private bool _isWithin;
@@ -74,9 +74,9 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
     private byte[] Encode(T value)
     {
         var bytes = StrongCell<T>.Encode(codec, value, $"{grain.GrainId}|{state.Name}");
-        return bytes.Length <= options.MaxStateBytes ? bytes : throw new TransactionRefusedException(
+        return bytes.Length <= format.MaxStateBytes ? bytes : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,
-            $"'{state.Name}' of {grain.GrainId} would have more than {options.MaxStateBytes} bytes (Strong:MaxStateBytes).");
+            $"'{state.Name}' of {grain.GrainId} would have more than {format.MaxStateBytes} bytes ({format.StateLimit}).");
     }
 }
 

@@ -8,7 +8,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>Requests to the other site's store and their answers, as they travel over the site link.</summary>
 /// <remarks>Little-endian; one byte of version and one of kind, then the fields in the order written here. Reading never allocates more
 /// than a small multiple of what arrived, and throws a <see cref="FormatException"/> for everything it does not know.</remarks>
-internal static class StoreCodec
+internal static partial class StoreCodec
 {
     private const byte Version = 1;
     private const int LeastEntry = 22;
@@ -24,7 +24,8 @@ internal static class StoreCodec
     public static byte[] EncodeExecute(GroupId group, StoreRequest request)
     {
         var writer = Begin(
-            StoreCallKind.Execute, 256 + request.Entries.Sum(e => e.Body.Length + 64) + request.Copy.Entries.Sum(e => e.Body.Length + 64));
+            request.Completion is null ? StoreCallKind.Execute : StoreCallKind.CompleteCopy,
+            256 + request.Entries.Sum(e => e.Body.Length + 64) + request.Copy.Entries.Sum(e => e.Body.Length + 64));
         WriteLong(writer, group.Value);
         WriteLong(writer, request.Id);
         writer.Write([(byte)request.Kind]);
@@ -38,12 +39,14 @@ internal static class StoreCodec
         WriteLong(writer, request.Attempt);
         WriteEntries(writer, request.Entries);
         WriteCopy(writer, request.Copy);
+        if (request.Completion is { } completion) WriteCompletion(writer, completion);
         return writer.WrittenSpan.ToArray();
     }
 
     public static (GroupId Group, StoreRequest Request) DecodeExecute(ReadOnlyMemory<byte> call)
     {
-        var reader = Open(call, StoreCallKind.Execute);
+        var completes = KindOf(call) == StoreCallKind.CompleteCopy;
+        var reader = Open(call, completes ? StoreCallKind.CompleteCopy : StoreCallKind.Execute);
         var group = Group(reader.Long());
         var id = reader.Long();
         var kind = (StoreRequestKind)reader.Byte();
@@ -58,6 +61,7 @@ internal static class StoreCodec
             Attempt = reader.Long(),
             Entries = ReadEntries(ref reader),
             Copy = ReadCopy(ref reader),
+            Completion = completes ? new(reader.Text(), reader.Long(), new(reader.Text())) : null,
         };
         reader.RequireEnd();
         return (group, request);
@@ -95,19 +99,7 @@ internal static class StoreCodec
         WriteText(writer, holder.Nonce);
         WriteLong(writer, attempt);
         WriteInt(writer, cells.Count);
-        foreach (var cell in cells)
-        {
-            WriteText(writer, cell.Name);
-            WriteLong(writer, cell.Place);
-            WriteBytes(writer, cell.State.Span);
-            WriteInt(writer, cell.Results.Count);
-            foreach (var (operation, record) in cell.Results)
-            {
-                WriteText(writer, operation.Value);
-                WriteBytes(writer, record.Span);
-            }
-        }
-
+        foreach (var cell in cells) WriteCell(writer, cell);
         return writer.WrittenSpan.ToArray();
     }
 
@@ -119,14 +111,7 @@ internal static class StoreCodec
         var holder = new StoreHolder(reader.Text(), new Epoch(reader.Long()), reader.Text());
         var attempt = reader.Long();
         var cells = new StoredCell[reader.Count(LeastCell)];
-        for (var i = 0; i < cells.Length; i++)
-        {
-            var (name, place, state) = (reader.Text(), reader.Long(), reader.Bytes());
-            var results = new KeyValuePair<OperationId, ReadOnlyMemory<byte>>[reader.Count(6)];
-            for (var k = 0; k < results.Length; k++) results[k] = new(OperationId.Parse(reader.Text()), reader.Bytes());
-            cells[i] = new(name, place, state, results);
-        }
-
+        for (var i = 0; i < cells.Length; i++) cells[i] = ReadCell(ref reader);
         reader.RequireEnd();
         return (group, holder, attempt, cells);
     }
@@ -169,6 +154,27 @@ internal static class StoreCodec
 
     private static GroupId Group(long value) =>
         value is >= 0 and < StrongGroups.Max ? new GroupId((int)value) : throw new FormatException($"{value} is no group.");
+
+    private static void WriteCell(IBufferWriter<byte> writer, StoredCell cell)
+    {
+        WriteText(writer, cell.Name);
+        WriteLong(writer, cell.Place);
+        WriteBytes(writer, cell.State.Span);
+        WriteInt(writer, cell.Results.Count);
+        foreach (var (operation, record) in cell.Results)
+        {
+            WriteText(writer, operation.Value);
+            WriteBytes(writer, record.Span);
+        }
+    }
+
+    private static StoredCell ReadCell(ref BodyReader reader)
+    {
+        var (name, place, state) = (reader.Text(), reader.Long(), reader.Bytes());
+        var results = new KeyValuePair<OperationId, ReadOnlyMemory<byte>>[reader.Count(6)];
+        for (var k = 0; k < results.Length; k++) results[k] = new(OperationId.Parse(reader.Text()), reader.Bytes());
+        return new(name, place, state, results);
+    }
 
     private static void WriteCopy(IBufferWriter<byte> writer, LogCopy copy)
     {
@@ -245,4 +251,10 @@ internal enum StoreCallKind : byte
 
     /// <summary>Make the logs of new groups.</summary>
     Prepare = 3,
+
+    /// <summary>As <see cref="Execute"/>, for an install in format 2.</summary>
+    CompleteCopy = 4,
+
+    /// <summary>A request of a holder to a group's cells.</summary>
+    ChangeCells = 5,
 }

@@ -20,7 +20,7 @@ internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
         {
             switch (StoreCodec.KindOf(payload))
             {
-                case StoreCallKind.Execute:
+                case StoreCallKind.Execute or StoreCallKind.CompleteCopy:
                     var (group, call) = StoreCodec.DecodeExecute(payload);
                     // A fence returns the whole log and is only for this site's silos: nobody holds a group from across the link.
                     if (call.Kind == StoreRequestKind.Fence) throw new FormatException("a store is not fenced over the link.");
@@ -30,6 +30,11 @@ internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
                     var (of, holder, attempt, cells) = StoreCodec.DecodeReceive(payload);
                     response.Write([await store.ReceiveCellsAsync(of, holder, attempt, cells, cancellationToken).ConfigureAwait(false)
                         ? (byte)1 : (byte)0]);
+                    break;
+                case StoreCallKind.ChangeCells when store is ICellStore cellStore:
+                    var (whose, asker, change) = StoreCodec.DecodeCells(payload);
+                    StoreCodec.EncodeStanding(
+                        response, await cellStore.ExecuteAsync(whose, asker, change, cancellationToken).ConfigureAwait(false));
                     break;
                 case StoreCallKind.Prepare:
                     var incarnation = await store.PrepareAsync(StoreCodec.DecodePrepare(payload), cancellationToken).ConfigureAwait(false);

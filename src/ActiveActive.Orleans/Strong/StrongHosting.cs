@@ -19,6 +19,9 @@ internal static class StrongHosting
             foreach (var peer in settings.Peers) options.Sites.Add(peer);
             options.Timings = Timings(section, settings.Arbiter);
             options.MaxStateBytes = section.MaxStateBytes;
+            options.Format = section.Format;
+            options.ResultFilterBytes = section.ResultFilterBytes;
+            options.MaxKeptDeletions = section.MaxKeptDeletions;
             options.MaxResultBytes = section.MaxResultBytes;
             options.MaxResultsPerState = section.MaxResultsPerState;
             options.MaxRemindersPerGroup = section.MaxRemindersPerGroup;
@@ -69,19 +72,29 @@ public sealed class StrongSection
     [Description("extra time the other site waits while the owner's site has live silos")]
     public TimeSpan SiteGrace { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// Largest encoded strong state of one grain in bytes; 64 to 262144. Every write sends the whole state to every store.
-    /// </summary>
+    /// <summary>The newest format to write, 1 or 2. Format 1 keeps the way back to older releases, and their limits.</summary>
+    [Description("newest format of strong state to write; 1 keeps the way back to older releases, and their limits")]
+    public int Format { get; set; } = 2;
+
+    /// <summary>Largest encoded strong state of one grain in bytes; 64 to 16 MiB.</summary>
     [Description("maximum strong state per grain, in bytes")]
-    public int MaxStateBytes { get; set; } = 64 << 10;
+    public int MaxStateBytes { get; set; } = 4 << 20;
 
     /// <summary>Largest encoded result of an operation with an id in bytes; 0 to 65536.</summary>
     [Description("maximum result of an operation with an id, in bytes")]
     public int MaxResultBytes { get; set; } = 64 << 10;
 
-    /// <summary>Maximum results remembered per state, 100 to 1,000,000; a result over 1 KiB counts once per KiB.</summary>
-    [Description("maximum results kept per state, each counting once per started KiB; further operations with an id are rejected")]
-    public int MaxResultsPerState { get; set; } = 100_000;
+    /// <summary>Maximum results remembered per state, 100 to 1,000,000, or 0 for no limit; a result counts once per started KiB.</summary>
+    [Description("maximum results kept per state, each counting once per started KiB; 0 for no limit")]
+    public int MaxResultsPerState { get; set; }
+
+    /// <summary>Memory per group for telling new operation ids without a read, two bytes an id: 1 KiB to 256 MiB.</summary>
+    [Description("memory per group for telling new operation ids without a read of the store, two bytes an id")]
+    public int ResultFilterBytes { get; set; } = 1 << 20;
+
+    /// <summary>How many deleted states of a group are remembered for a store that is away: 0 to 100,000,000.</summary>
+    [Description("deleted states per group that are remembered for a store that is away; one that missed more gets a full copy")]
+    public int MaxKeptDeletions { get; set; } = 100_000;
 
     /// <summary>Maximum reminders per group: 1 to 1,000,000. Each takes about 500 bytes of its holder's memory.</summary>
     [Description("maximum reminders per ownership group")]
@@ -118,12 +131,18 @@ internal static class StrongSectionValidator
             section.Groups is >= 1 and <= StrongGroups.Max, "Strong:Groups", section.Groups,
             $"1 to {StrongGroups.Max}, the number the groups were created with.");
         problems.Require(
-            section.MaxStateBytes is >= 64 and <= 256 << 10, "Strong:MaxStateBytes", section.MaxStateBytes, $"64 to {256 << 10}.");
+            section.MaxStateBytes is >= 64 and <= 16 << 20, "Strong:MaxStateBytes", section.MaxStateBytes, $"64 to {16 << 20}.");
+        problems.Require(section.Format is 1 or 2, "Strong:Format", section.Format, "1 or 2.");
+        problems.Require(
+            section.ResultFilterBytes is >= 1 << 10 and <= 256 << 20, "Strong:ResultFilterBytes", section.ResultFilterBytes,
+            $"1024 to {256 << 20}.");
+        problems.Require(
+            section.MaxKeptDeletions is >= 0 and <= 100_000_000, "Strong:MaxKeptDeletions", section.MaxKeptDeletions, "0 to 100000000.");
         problems.Require(
             section.MaxResultBytes is >= 0 and <= 64 << 10, "Strong:MaxResultBytes", section.MaxResultBytes, $"0 to {64 << 10}.");
         problems.Require(
-            section.MaxResultsPerState is >= 100 and <= 1_000_000, "Strong:MaxResultsPerState", section.MaxResultsPerState,
-            "100 to 1000000.");
+            section.MaxResultsPerState is 0 or (>= 100 and <= 1_000_000), "Strong:MaxResultsPerState", section.MaxResultsPerState,
+            "100 to 1000000, or 0 for no limit.");
         problems.Require(
             section.MaxRemindersPerGroup is >= 1 and <= 1_000_000, "Strong:MaxRemindersPerGroup", section.MaxRemindersPerGroup,
             "1 to 1000000.");

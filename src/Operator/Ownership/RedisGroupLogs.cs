@@ -46,7 +46,8 @@ public sealed class RedisGroupLogs : IGroupLogs, IAsyncDisposable
         // not been created yet.
         var fields = await _store.ReadAsync(_keys.Log(group), ["i", "e"], cancellationToken).ConfigureAwait(false);
         return fields[1].IsNull
-            ? ("", default) : ((string)fields[0]!, new Epoch(long.Parse((string)fields[1]!, CultureInfo.InvariantCulture)));
+            ? ("", default)
+            : (GroupLogStore.IncarnationIn((string)fields[0]!), new Epoch(long.Parse((string)fields[1]!, CultureInfo.InvariantCulture)));
     }
 
     /// <inheritdoc/>

@@ -15,7 +15,7 @@ internal sealed class SimulatedCoordinator(TransactionSimulation run, int number
     public Ledgers Group { get; } = new(run, $"coordinator {number}", new(new(), []), hold =>
     {
         var ledger = new Ledger(hold, run.Mutant, run.World);
-        var coordinator = new Coordinator(number, ledger, ledger.Recall, run.CoordinatorContext, hold.Lost);
+        var coordinator = new Coordinator(number, ledger, id => new(ledger.Recall(id)), run.CoordinatorContext, hold.Lost);
         coordinator.Resume();
         return coordinator;
     });

@@ -31,7 +31,7 @@ public sealed class TransactionSimulation
         ParticipantContext = new(
             Limits, 1_000, time, NextValue, (number, attempt) => CoordinatorOf(number).HasCommittedAsync(attempt),
             change => _waiting += change);
-        CoordinatorContext = new(Limits, 256, 64 << 10, time, RegisterOf, _ => { }, (_, _, _) => { });
+        CoordinatorContext = new(Limits, 256, () => 64 << 10, time, RegisterOf, _ => { }, (_, _, _) => { });
         Ending = new(CoordinatorOf, RegisterOf, time);
         Registers = [.. Enumerable.Range(0, 5).Select(n => new SimulatedRegister(this, $"r{n}"))];
         _coordinators = [.. Enumerable.Range(0, 2).Select(n => new SimulatedCoordinator(this, n))];

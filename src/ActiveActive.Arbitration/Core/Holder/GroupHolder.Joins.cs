@@ -19,11 +19,20 @@ public sealed partial class GroupHolder
     /// installed.</returns>
     public bool OnCopyAdvanced(SiteId site, long attempt, MonotonicTime now)
     {
-        if (Phase == HolderPhase.Closed || _members[site] is not { Stage: JoinStage.Copying } member || member.Attempt != attempt)
-            return false;
-        member.StageSince = now;
+        if (Joiner(site, attempt) is not { } member) return false;
+        (member.StageSince, member.HasAdvanced) = (now, true);
         return true;
     }
+
+    /// <summary>A copy broke off: the next attempt need not wait for the timeout.</summary>
+    internal void OnCopyFailed(SiteId site, StoreRequest request, MonotonicTime now)
+    {
+        if (Joiner(site, request.Attempt) is { HasAdvanced: true } member) member.Leave(now, _timings.RejoinEvery, _nextRequest);
+    }
+
+    private HolderMember? Joiner(SiteId site, long attempt) =>
+        Phase != HolderPhase.Closed && _members[site] is { Stage: JoinStage.Beginning or JoinStage.Copying } member
+        && member.Attempt == attempt ? member : null;
 
     private void OnJoinBegun(HolderMember member, StoreRequest request, LogReply reply, MonotonicTime now)
     {
@@ -68,7 +77,8 @@ public sealed partial class GroupHolder
 
     private void BeginJoins(MonotonicTime now)
     {
-        if (Phase != HolderPhase.Serving || _doubts.Count > 0) return;
+        // Until the local store may be trimmed as far as under the last holder, a returning one may be ahead of it.
+        if (Phase != HolderPhase.Serving || _doubts.Count > 0 || Trimmable < _recovered) return;
         foreach (var member in _members.Values)
         {
             if (member.Stage != JoinStage.None || member.Site == _ownSite || now < member.NextAttemptAt
@@ -76,13 +86,20 @@ public sealed partial class GroupHolder
             member.Stage = JoinStage.Beginning;
             member.StageSince = now;
             member.Attempt++;
-            Send(member, new StoreRequest(++_nextRequest, StoreRequestKind.BeginJoin, Epoch, Nonce) { Attempt = member.Attempt });
+            Send(member, new StoreRequest(++_nextRequest, StoreRequestKind.BeginJoin, Epoch, Nonce)
+            {
+                SourceIncarnation = _members[_ownSite].Incarnation,
+                Attempt = member.Attempt,
+                After = _members[_ownSite].Confirmed,
+                Committed = Committed,
+                Trim = Trimmable,
+            });
         }
     }
 
     private bool HasStalled(HolderMember member, MonotonicTime now) => member.Stage switch
     {
-        JoinStage.Beginning => now - member.StageSince >= _timings.PeerSilence,
+        JoinStage.Beginning => now - member.StageSince >= (member.HasAdvanced ? _timings.JoinTimeout : _timings.PeerSilence),
         JoinStage.Copying when now - member.StageSince >= _timings.JoinTimeout => true,
         // It cannot keep up with the writes: waiting for it would use ever more memory.
         JoinStage.Copying or JoinStage.Joined when Last - member.Confirmed > _limits.MaxJoinerLag => true,

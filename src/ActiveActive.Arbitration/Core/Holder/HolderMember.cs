@@ -44,6 +44,9 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>How far a join has come.</summary>
     public JoinStage Stage { get; set; }
 
+    /// <summary>Whether the store has answered in this attempt. In format 2 the copy is made before the join begins.</summary>
+    public bool HasAdvanced { get; set; }
+
     /// <summary>When it entered that stage.</summary>
     public MonotonicTime StageSince { get; set; }
 
@@ -95,7 +98,7 @@ internal sealed class HolderMember(SiteId site)
     }
 
     /// <summary>It is in the recorded set.</summary>
-    public void OnRecorded() => (Stage, _failedCopies) = (JoinStage.None, 0);
+    public void OnRecorded() => (Stage, HasAdvanced, _failedCopies) = (JoinStage.None, false, 0);
 
     /// <summary>
     /// Treats appends in flight as lost: the next one follows the last confirmed position. The store still owes an answer.
@@ -124,7 +127,7 @@ internal sealed class HolderMember(SiteId site)
         NextAttemptAt = now + (pause * (1 << _failedCopies));
         if (Stage == JoinStage.Copying && _failedCopies < MostDoublings) _failedCopies++;
         VoidUpTo = lastRequest;
-        Stage = JoinStage.None;
+        (Stage, HasAdvanced) = (JoinStage.None, false);
         Incarnation = string.Empty;
         _underWay.Clear();
         WaitingSince = null;

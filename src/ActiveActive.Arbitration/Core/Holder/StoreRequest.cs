@@ -10,7 +10,7 @@ public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, s
     /// <summary>The target store incarnation; empty for <see cref="StoreRequestKind.BeginJoin"/>, which discovers it.</summary>
     public string StoreIncarnation { get; init; } = string.Empty;
 
-    /// <summary>For an install, the local store incarnation to copy from; a copy of any other is worthless.</summary>
+    /// <summary>For a join or install, the local store incarnation to copy from; a copy of any other is worthless.</summary>
     public string SourceIncarnation { get; init; } = string.Empty;
 
     /// <summary>The position the entries follow; for an install, the one the copy must reach.</summary>
@@ -33,6 +33,9 @@ public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, s
 
     /// <summary>Attempt to join.</summary>
     public long Attempt { get; init; }
+
+    /// <summary>For an install in format 2, the copy that it completes; filled in by the executor.</summary>
+    internal CopyCompletion? Completion { get; init; }
 
     /// <summary>Applies the request to a log.</summary>
     public LogReply ApplyTo(GroupLog log) => Kind switch

@@ -17,6 +17,9 @@ public static class OwnershipKeys
     /// <summary>Key of the <see cref="TakeOverRule"/>.</summary>
     public const string TakeOvers = Root + "take-overs";
 
+    /// <summary>Exists once all silos have agreed to format 2, so that it stays in force while a site is away.</summary>
+    internal const string FormatTwo = Root + "format-2";
+
     /// <summary>Key of a silo's session.</summary>
     public static string Session(SiteId site, string silo) => $"{Sessions}{site}/{silo}";
 

@@ -104,6 +104,10 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     /// <summary>Whether the silo is stopping, and so is handed no groups. Older code neither says nor heeds this.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsLeaving { get; set; }
+
+    /// <summary>Whether the silo agrees to format 2 of strong state.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool TakesFormatTwo { get; set; }
 }
 
 /// <summary>Who holds a group, and whose stores have all of it.</summary>

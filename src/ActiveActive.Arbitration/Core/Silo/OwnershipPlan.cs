@@ -25,11 +25,11 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public bool EndsSession { get; private set; }
 
-    public void RenewSession(string key, ArbiterRevision expected, string nonce, bool end, bool isLeaving)
+    public void RenewSession(string key, ArbiterRevision expected, string nonce, bool end, bool isLeaving, bool takesFormatTwo)
     {
         EndsSession = end;
         _keys.Add(key);
-        var session = new SessionRecord(nonce, attempt, end) { IsLeaving = isLeaving && !end };
+        var session = new SessionRecord(nonce, attempt, end) { IsLeaving = isLeaving && !end, TakesFormatTwo = takesFormatTwo };
         Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(session));
     }
 

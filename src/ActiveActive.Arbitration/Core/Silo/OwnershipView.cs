@@ -22,6 +22,8 @@ internal sealed class OwnershipView
     /// <summary>Whether groups are taken over from other sites. An unreadable rule is ignored.</summary>
     public TakeOverRule TakeOvers { get; private set; } = TakeOverRule.Initial;
 
+    public bool IsFormatTwoNoted { get; private set; }
+
     /// <summary>Sorted by number. Every tick iterates them and none is ever removed, so they are re-sorted only after an add.</summary>
     public IEnumerable<GroupId> Groups => _ordered.Length == _groups.Count ? _ordered : _ordered = [.. _groups.Keys.OrderBy(g => g.Value)];
 
@@ -79,6 +81,10 @@ internal sealed class OwnershipView
                  && OwnershipRecords.DecodeNote(entry.Value.Span) is { } note)
         {
             _notes[group] = (epoch, note); // notes never change
+        }
+        else if (entry.Key == OwnershipKeys.FormatTwo)
+        {
+            IsFormatTwoNoted = true;
         }
         else if (entry.Key == OwnershipKeys.TakeOvers && _takeOversAt.CompareTo(entry.Revision) < 0)
         {

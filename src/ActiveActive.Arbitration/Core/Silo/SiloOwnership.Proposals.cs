@@ -25,6 +25,17 @@ public sealed partial class SiloOwnership
     /// <summary>Whether rebalancing is left to the host (<see cref="RebalanceGroup"/>), which has grains to deactivate first.</summary>
     internal bool AsksToRebalance { get; init; }
 
+    /// <summary>Whether this silo's session agrees to format 2.</summary>
+    internal bool TakesFormatTwo { get; init; }
+
+    /// <summary>Whether the arbiter says that all silos have agreed to format 2.</summary>
+    internal bool IsFormatTwoNoted => _view.IsFormatTwoNoted;
+
+    /// <summary>Whether every live silo agrees to format 2; null if that is so, but a site has none.</summary>
+    internal bool? AllTakeFormatTwo(MonotonicTime now) =>
+        _view.Sessions.Any(s => s.IsLive(now, _timings) && !s.Record.TakesFormatTwo) ? false
+        : _sites.All(site => _view.Sessions.Any(s => s.Site == site && s.IsLive(now, _timings))) ? true : null;
+
     /// <summary>The silo that a handover to a site would choose now; null when none is possible.</summary>
     internal SiloIncarnation? TargetOf(GroupId group, SiteId site, MonotonicTime now) =>
         Serves(group, now) && _view.Group(group).Record.InSync.Any(m => m.Site == site) ? Candidate(group, site, now) : null;
@@ -114,7 +125,7 @@ public sealed partial class SiloOwnership
             && (_isEnding || (_isLeaving && (_isLast ? _holders.Values.All(h => h.IsDrained) : _holders.Count == 0)));
         plan.RenewSession(
             _sessionKey, _hasSession ? _session : _view.Session(_self.Site, _self.Silo)?.Revision ?? ArbiterRevision.Absent, _self.Nonce,
-            isDone, _isLeaving);
+            isDone, _isLeaving, TakesFormatTwo);
         if (_hasSession && !isDone)
         {
             CancelHopelessHandOvers(now);

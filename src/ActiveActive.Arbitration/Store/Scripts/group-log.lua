@@ -1,25 +1,25 @@
 -- One request to the log of one ownership group: fence, append, trim, join or install. The rules are those of GroupLog, which is held against this
 -- script request by request. Everything is fields of one hash, committed by the one HSET at the end: what is written before it and deleted behind it nothing
 -- points to, so that a death in mid-script leaves at most garbage. That, and what joins leave behind, is for log-sweep.lua.
--- KEYS[1] hash of the group; for a trim also KEYS[2] generations of cells, KEYS[3] index of the current one, KEYS[4]… cells
+-- Runs behind group-format.lua and cells-fold.lua.
+-- KEYS[1] hash of the group; for a trim also KEYS[2] generations of cells, KEYS[3]… the current one's seven keys, KEYS[10]… cells
 -- ARGV: request, store incarnation meant, epoch, nonce, then by request:
 --   fence   nothing
 --   append  after, committed, trimmable, then per entry its operation and body
---   trim    up to, generation of the cells meant, names of KEYS[4]…
+--   trim    up to, generation of the cells meant, names of KEYS[10]…
 --   join    attempt, incarnation of the store as its admission settled it
 --   install attempt, at least, base, epoch there, committed, then per entry its epoch and its operation and body
+--   complete  as install, and before the entries the name of the copy in format 2 that it installs, horizon, lineage
 -- Answers {status, incarnation, confirmed, epoch there, committed}; an accepted fence also base, epoch there and every entry. A trim to which other cells
 -- belong than were named changes nothing and answers 'cells', with the generation and their names behind the five.
 -- Fields: i incarnation; e, n fence; c committed; b base, be its epoch, tb epoch that trimmed; l last; t trimmable; j attempt to join, r whether it
 -- receives, rf first place received; g as b, for scripts of earlier versions; sg generation of the cells; x1, x2, … entries 'epoch:operation and body'; y<epoch>.<attempt>.<place> entries received for that
 -- attempt to join, so that what an earlier attempt left behind is never taken for this one's
-local unpack = table.unpack or unpack
 local key, request, meant, epoch, nonce = KEYS[1], ARGV[1], ARGV[2], tonumber(ARGV[3]), ARGV[4]
-local function number(v) return tonumber(v or '0') or 0 end
-local function text(v) return string.format('%.0f', v) end
 
-local head = redis.call('HMGET', key, 'i', 'e', 'n', 'c', 'b', 'be', 'tb', 'l', 't', 'j', 'r', 'rf', 'sg')
-local i, e, n = head[1] or '', number(head[2]), head[3] or ''
+local head = redis.call('HMGET', key, 'i', 'e', 'n', 'c', 'b', 'be', 'tb', 'l', 't', 'j', 'r', 'rf', 'sg', 'mg')
+local i, two = life_of(head[1])
+local e, n = number(head[2]), head[3] or ''
 local c, b, be, tb = number(head[4]), number(head[5]), number(head[6]), number(head[7])
 local l, t, j = number(head[8]), number(head[9]), number(head[10])
 local r, rf, sg = head[11] == '1', number(head[12]), head[13] or ''
@@ -29,7 +29,6 @@ local function put(field, value)
   fields[#fields + 1] = field
   fields[#fields + 1] = value
 end
-local function epoch_of(entry) return number(string.sub(entry, 1, string.find(entry, ':', 1, true) - 1)) end
 local function rest_of(entry) return string.sub(entry, string.find(entry, ':', 1, true) + 1) end
 local function place(at, entry)
   put('x' .. text(at), entry)
@@ -53,7 +52,7 @@ end
 
 local function finish(status, confirmed, log)
   if changed then
-    put('i', i) put('e', text(e)) put('n', n) put('c', text(c)) put('b', text(b)) put('be', text(be)) put('tb', text(tb))
+    put('i', two and MARK .. i or i) put('e', text(e)) put('n', n) put('c', text(c)) put('b', text(b)) put('be', text(be)) put('tb', text(tb))
     put('l', text(l)) put('t', text(t)) put('j', text(j)) put('r', r and '1' or '0') put('rf', text(rf)) put('g', text(b)) put('sg', sg)
     redis.call('HSET', key, unpack(fields))
     if #garbage > 0 then redis.call('HDEL', key, unpack(garbage)) end
@@ -67,104 +66,6 @@ local function finish(status, confirmed, log)
     for _, entry in ipairs(entries(b + 1, l)) do answer[#answer + 1] = entry end
   end
   return answer
-end
-
-local function u16(s, p)
-  local x, y = string.byte(s, p, p + 1)
-  return x + y * 256
-end
-local function u32(s, p) return u16(s, p) + u16(s, p + 2) * 65536 end
-
--- Where the body of an entry names its cell, and where the name ends; see CommitBody. Nil for a format that this script does not know.
-local function cell_in(entry)
-  local p = string.find(entry, ':', 1, true) + 1
-  p = p + 2 + u16(entry, p)
-  if string.byte(entry, p) ~= 1 then return nil end
-  return p + 3, p + 2 + u16(entry, p + 1)
-end
-
--- Adds to a cell's changes what an entry makes of it: of each result and of the state the last word counts.
-local function change(cell, entry, p)
-  local count = u16(entry, p)
-  p = p + 2
-  for _ = 1, count do
-    local id = u16(entry, p)
-    local record = u32(entry, p + 2 + id)
-    if id > 0 then cell.results['o' .. string.sub(entry, p + 2, p + 1 + id)] = string.sub(entry, p + 6 + id, p + 5 + id + record) end
-    p = p + 6 + id + record
-  end
-  count = u16(entry, p)
-  p = p + 2
-  for _ = 1, count do
-    local id = u16(entry, p)
-    cell.results['o' .. string.sub(entry, p + 2, p + 1 + id)] = false
-    p = p + 2 + id
-  end
-  cell.entry, cell.state = entry, p
-end
-
-local function in_blocks(command, from, list)
-  local at = 1
-  while at <= #list do
-    redis.call(command, from, unpack(list, at, math.min(#list, at + 499)))
-    at = at + 500
-  end
-end
-
--- Brings the cells up to a place before the log lets go of it. Repeating it is harmless: a state never goes back, and results come before the state
--- that shows them, or with it.
-local function bring_up(from, upto)
-  local known, names, missing, cells = {}, {}, false, {}
-  for k = 7, #ARGV do known[ARGV[k]] = KEYS[k - 3] end
-  local changes, ends = entries(from, upto), {}
-  for k, entry in ipairs(changes) do
-    local first, last = cell_in(entry)
-    if not first then return nil, redis.error_reply('ERR place ' .. text(from + k - 1) .. ' has a format this script does not know') end
-    local name = string.sub(entry, first, last)
-    if not cells[name] then
-      cells[name] = {results = {}}
-      names[#names + 1] = name
-    end
-    if not known[name] then missing = true end
-    ends[k] = {cells[name], last + 1}
-  end
-  if missing or ARGV[6] ~= sg then return names end
-  redis.call('ZADD', KEYS[2], 0, sg)
-  local index = {}
-  for _, name in ipairs(names) do
-    index[#index + 1] = 0
-    index[#index + 1] = name
-  end
-  in_blocks('ZADD', KEYS[3], index)
-  for k, entry in ipairs(changes) do
-    change(ends[k][1], entry, ends[k][2])
-    ends[k][1].place = from + k - 1
-  end
-  for _, name in ipairs(names) do
-    local key, cell, kept, forgotten = known[name], cells[name], {}, {}
-    for result, record in pairs(cell.results) do
-      if record then
-        kept[#kept + 1] = result
-        kept[#kept + 1] = record
-      else
-        forgotten[#forgotten + 1] = result
-      end
-    end
-    if number(redis.call('HGET', key, 'p')) < cell.place then
-      -- Place and state belong into one block.
-      if #kept > 496 then
-        in_blocks('HSET', key, kept)
-        kept = {}
-      end
-      kept[#kept + 1] = 'p'
-      kept[#kept + 1] = text(cell.place)
-      kept[#kept + 1] = 's'
-      kept[#kept + 1] = string.sub(cell.entry, cell.state + 4, cell.state + 3 + u32(cell.entry, cell.state))
-    end
-    in_blocks('HDEL', key, forgotten)
-    in_blocks('HSET', key, kept)
-  end
-  return nil
 end
 
 -- Which life the store is was settled before this script was loaded, and told to every log. A request that means an earlier one was on its way
@@ -185,6 +86,7 @@ end
 
 if request == 'fence' then
   if r then r, rf, changed = false, 0, true end
+  if two and redis.call('HGET', key, 'sc') ~= '' then redis.call('HSET', key, 'sc', '') end
   return finish('ok', l, true)
 end
 
@@ -231,14 +133,28 @@ end
 
 if request == 'trim' then
   local upto = math.min(number(ARGV[5]), t, b + 500)
-  if upto <= b or r then return finish('ok', b) end
-  local names, wrong = bring_up(b + 1, upto)
-  if wrong then return wrong end
-  if names then
+  if upto <= b or r or (two and head[14] ~= '') then return finish('ok', b) end
+  local found, unknown = survey(entries(b + 1, upto))
+  if not found then return redis.error_reply('ERR place ' .. text(b + unknown) .. ' has a format this script does not know') end
+  local known, missing = {}, ARGV[6] ~= sg
+  for k = 7, #ARGV do known[ARGV[k]] = KEYS[k + 3] end
+  for _, name in ipairs(found.names) do missing = missing or not known[name] end
+  if missing then
     local answer = finish('cells', b)
     answer[6] = sg
-    for _, name in ipairs(names) do answer[#answer + 1] = name end
+    for _, name in ipairs(found.names) do answer[#answer + 1] = name end
     return answer
+  end
+  if found.is_two and not two then
+    two = true
+    redis.call('HSET', key, 'i', MARK .. i, unpack(format_two(b, be)))
+  end
+  redis.call('ZADD', KEYS[2], 0, sg)
+  fold(found, b + 1, set_at(3), known, two)
+  if two then
+    local was = redis.call('HMGET', key, 'ln', 'lt')
+    local lineage, term = lineage_after(found, b + 1, was[1], was[2])
+    if lineage ~= was[1] then put('ln', lineage) put('lt', term) end
   end
   be, tb = epoch_of(entry_at(upto)), epoch
   for at = b + 1, upto do garbage[#garbage + 1] = 'x' .. text(at) end
@@ -253,18 +169,24 @@ if request == 'join' then
   return finish('ok', l)
 end
 
-if request == 'install' then
+if request == 'install' or request == 'complete' then
   local attempt, least, base, baseepoch, committed = number(ARGV[5]), number(ARGV[6]), number(ARGV[7]), number(ARGV[8]), number(ARGV[9])
-  local count = (#ARGV - 9) / 2
+  local first = request == 'complete' and 12 or 9
+  local count = (#ARGV - first) / 2
   if attempt ~= j or attempt < 1 then return finish('stale', l) end
   if not r then return finish('ok', l) end
   local last = base + count
   if last < least or (rf > 0 and rf > last + 1) then return finish('gap', last) end
+  local copy = request == 'complete' and redis.call('HMGET', key, 'sc', 'sk', 'sx', 'sr', 'hz')
+  -- The cells must be exactly those beneath the log that comes with them.
+  if copy and not (two and copy[1] == ARGV[10] and number(copy[3]) == base and number(copy[4]) <= base and (copy[2] == '1' or b <= base)) then
+    return finish('gap', last)
+  end
   -- Any number of entries may have been received, and a command takes only so many: what the log has no entry for yet does not wait for the head.
   local function take(at, entry)
     if at > b and at <= l then place(at, entry) else redis.call('HSET', key, 'x' .. text(at), entry) end
   end
-  for k = 1, count do take(base + k, ARGV[8 + 2 * k] .. ':' .. ARGV[9 + 2 * k]) end
+  for k = 1, count do take(base + k, ARGV[first - 1 + 2 * k] .. ':' .. ARGV[first + 2 * k]) end
   local received = rf > 0 and redis.call('HGET', key, received_at(last + 1))
   while received do
     last = last + 1
@@ -272,7 +194,14 @@ if request == 'install' then
     received = redis.call('HGET', key, received_at(last + 1))
   end
   b, be, tb, c, t, l, r, rf, changed = base, baseepoch, epoch, committed, base, last, false, 0, true
-  sg = text(e) .. '.' .. text(j)
+  if not copy then
+    sg, two = text(e) .. '.' .. text(j), false
+    return finish('ok', l)
+  end
+  local is_full = copy[2] == '1'
+  if is_full then sg = copy[1] put('ix', '') else put('mg', copy[1]) end
+  put('hz', is_full and ARGV[11] or text(math.max(number(copy[5]), number(ARGV[11]))))
+  put('ln', ARGV[12]) put('lt', string.match(ARGV[12], '([^,:]*):%d+,$') or '') put('sc', '') put('u', '')
   return finish('ok', l)
 end
 

@@ -9,6 +9,7 @@ for g = 1, #KEYS do
   local committed, trimmable, stamp, place = tonumber(ARGV[at + 5]), tonumber(ARGV[at + 6]), epoch .. ':', tonumber(after)
   local log = redis.call('HMGET', key, 'i', 'e', 'n', 'l', 'r', 'c', 't', 'b')
   answer[g] = -1
+  if log[1] == 'format 2 ' .. ARGV[at + 1] then log[1] = ARGV[at + 1] end -- see group-format.lua
   -- Behind what is committed an entry of an earlier holder may stand, where this one has sent another that is still to come.
   if log[1] == ARGV[at + 1] and log[2] == epoch and log[3] == ARGV[at + 3] and log[4] == after and log[5] == '0'
       and (place <= math.max(committed, tonumber(log[8])) or string.sub(redis.call('HGET', key, 'x' .. after) or '', 1, #stamp) == stamp) then

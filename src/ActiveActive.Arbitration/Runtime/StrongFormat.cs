@@ -1,0 +1,83 @@
+using ActiveActive.Protocol.Arbiter;
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Which format this silo writes strong state in, and how large a state may therefore be. Format 2 begins once every silo of every site
+/// agrees, and never ends. Thread-safe.
+/// </summary>
+internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbiter, ILogger logger)
+{
+    /// <summary>The most that releases with format 1 can be set to.</summary>
+    private const int MostInFormatOne = 256 << 10;
+
+    private const int UsualInFormatOne = 64 << 10;
+    private const int ResultsInFormatOne = 100_000;
+
+    /// <summary>For so long after its start, a silo expects to see the others any moment.</summary>
+    private static readonly TimeSpan Starting = TimeSpan.FromSeconds(15);
+
+    private volatile bool _isTwo;
+    private volatile bool _missesSite = true;
+    private int _isNoting;
+
+    /// <summary>Whether this silo agrees to format 2.</summary>
+    public bool IsAllowed => engine.Options.Format >= 2 && engine.Stores.OwnCells is not null;
+
+    public bool IsTwo => _isTwo;
+
+    /// <summary>
+    /// The site link's largest payload. One call may carry three states: a prepared one is two, and comes with its patches or other entries.
+    /// </summary>
+    public int LinkBytes { private get; set; } = int.MaxValue;
+
+    public int MaxStateBytes => Limit.Bytes;
+
+    /// <summary>Names what <see cref="MaxStateBytes"/> comes from.</summary>
+    public string StateLimit => Limit.Setting;
+
+    /// <summary>How many results a cell may keep in itself; null if they are records, which have no limit.</summary>
+    public int? MaxResultsInCell => engine.Options.MaxResultsPerState is > 0 and var most ? most : IsTwo ? null : ResultsInFormatOne;
+
+    private (int Bytes, string Setting) Limit => engine.Options.MaxStateBytes switch
+    {
+        > MostInFormatOne when !IsTwo => (UsualInFormatOne, "Strong:MaxStateBytes applies once every silo of every site has Strong:Format=2"),
+        var set when Math.Max(MostInFormatOne, (LinkBytes - (1 << 20)) / 3) is var fits && fits < set =>
+            (fits, "Strong:MaxStateBytes needs a SiteLink:MaxPayloadBytes of three times its size, plus 1 MiB"),
+        var set => (set, "Strong:MaxStateBytes"),
+    };
+
+    /// <summary>What a limit on states counts as in format 1.</summary>
+    public static int InFormatOne(int maxStateBytes) => maxStateBytes > MostInFormatOne ? UsualInFormatOne : maxStateBytes;
+
+    /// <summary>Looks for the other silos first, so that a new installation's first states do not meet the limits of format 1.</summary>
+    public Task WhenKnownAsync() =>
+        IsAllowed && !IsTwo && _missesSite && engine.Now.SinceStart < Starting ? engine.Locator.RefreshAsync() : Task.CompletedTask;
+
+    public void OnListed()
+    {
+        if (!IsAllowed) return;
+        bool isNoted;
+        bool? agree;
+        lock (engine.Gate) (isNoted, agree) = (engine.Machine.IsFormatTwoNoted, IsTwo ? true : engine.Machine.AllTakeFormatTwo(engine.Now));
+        _missesSite = agree is null;
+        if (!isNoted && agree != true) return;
+        if (!IsTwo) LogFormatTwo(logger);
+        _isTwo = true;
+        if (!isNoted && Interlocked.Exchange(ref _isNoting, 1) == 0) _ = NoteAsync();
+    }
+
+    /// <summary>Whatever comes of it, the next listing tells.</summary>
+    private async Task NoteAsync()
+    {
+        using var deadline = new CancellationTokenSource(engine.Options.Timings.ArbiterTimeout, engine.Clock);
+        var note = ArbiterTransaction.Empty.Put(OwnershipKeys.FormatTwo, ArbiterRevision.Absent, "{}"u8.ToArray());
+        await ((Task)arbiter.CommitAsync(note, deadline.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Volatile.Write(ref _isNoting, 0);
+    }
+
+    [LoggerMessage(EventId = 31, Level = LogLevel.Information, Message = "strong state is written in format 2: every silo reads it")]
+    private static partial void LogFormatTwo(ILogger logger);
+}
