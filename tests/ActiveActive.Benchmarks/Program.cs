@@ -62,6 +62,9 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("b3", "the first part of strong alone", StrongLatencyBenchmark.RunAsync),
     ("b45", "the second part of strong alone", StrongBenchmark.RunRatesAsync),
     ("b6", "the last part of strong alone", StrongReadBenchmark.RunAsync),
+    ("strong-ids", "processor time and memory while one strong grain takes ten million ids", StrongGrowthBenchmark.IdsAsync),
+    ("strong-size", "bytes sent and logged for a small change of a strong state of 1 MB over one of 1 KB", StrongGrowthBenchmark.SizeAsync),
+    ("rejoin", "time until a store is in sync again, with ten times the states; a full copy", RejoinBenchmark.RunAsync),
     ("b14", "pause of strong writes when the owner's site is killed, and when it hands over as planned", FailOverBenchmark.RunAsync),
     ("b16", "replicated and strong writes over plain [PersistentState] writes through the gateway of a "
         + "whole world, on both profiles", WorldWriteBenchmark.RunAsync),

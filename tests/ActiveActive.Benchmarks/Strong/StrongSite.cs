@@ -29,7 +29,9 @@ internal sealed class StrongSite : IAsyncDisposable
     /// <param name="place">Where it is.</param>
     /// <param name="arbiter">Where ownership is recorded.</param>
     /// <param name="timings">The durations of ownership.</param>
-    public static async Task<StrongSite> StartAsync(StrongPlace place, IArbiter arbiter, LeaseTimings timings)
+    /// <param name="configure">Changes the other options.</param>
+    public static async Task<StrongSite> StartAsync(
+        StrongPlace place, IArbiter arbiter, LeaseTimings timings, Action<StrongStateOptions>? configure = null)
     {
         var site = SiteId.Parse(place.Site);
         var other = site == A ? B : A;
@@ -56,6 +58,7 @@ internal sealed class StrongSite : IAsyncDisposable
                 options.Sites.Add(A);
                 options.Sites.Add(B);
                 options.Timings = timings;
+                configure?.Invoke(options);
             });
             silo.AddRedisStrongStore(options => (options.ConnectionString, options.Needed) = (place.Redis, StoreDurability.ProcessDeath));
             silo.AddRedisGrainStorage(ReplicatedSilo.PlainStorage);
@@ -80,6 +83,17 @@ internal sealed class StrongSite : IAsyncDisposable
         foreach (var direction in Enum.GetValues<SiteLinkDirection>())
             faults.Inject(new SiteLinkFault(peer.Site, direction, Cut: false, roundTrip / 2, LongestFault));
     }
+
+    /// <summary>Cuts the link, until the next <see cref="SetRoundTrip"/>.</summary>
+    public void Cut()
+    {
+        var faults = _app.Services.GetRequiredService<ISiteLinkFaults>();
+        faults.HealAll();
+        foreach (var direction in Enum.GetValues<SiteLinkDirection>())
+            faults.Inject(new SiteLinkFault(Peer.Site, direction, Cut: true, TimeSpan.Zero, LongestFault));
+    }
+
+    public Task WhenConnectedAsync() => Peer.WaitForConnectionAsync();
 
     /// <summary>Median of some round trips over the link as it is now.</summary>
     public async Task<TimeSpan> MeasureRoundTripAsync()

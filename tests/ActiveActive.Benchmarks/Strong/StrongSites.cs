@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using ActiveActive.Arbitration;
 using ActiveActive.Benchmarks.Replicated;
 using ActiveActive.Protocol.Ownership;
+using StackExchange.Redis;
 
 namespace ActiveActive.Benchmarks.Strong;
 
@@ -12,7 +13,7 @@ namespace ActiveActive.Benchmarks.Strong;
 internal sealed class StrongSites : IAsyncDisposable
 {
     /// <summary>Nobody loses anything because the machine is busy.</summary>
-    private static readonly LeaseTimings Patient = new()
+    public static readonly LeaseTimings Patient = new()
     {
         Duration = TimeSpan.FromSeconds(60), RenewEvery = TimeSpan.FromSeconds(1), StoreFreshness = TimeSpan.FromSeconds(60),
         SiteGrace = TimeSpan.FromSeconds(60),
@@ -28,14 +29,17 @@ internal sealed class StrongSites : IAsyncDisposable
 
     public IReadOnlyList<Process> Processes => [.. _stores.Select(s => s.Process)];
 
-    public static async Task<StrongSites> StartAsync()
+    /// <summary>Connects to the store of site a (0) or b (1), with the right to look into it.</summary>
+    public Task<ConnectionMultiplexer> InspectAsync(int site) => ConnectionMultiplexer.ConnectAsync($"{_stores[site].Connection},allowAdmin=true");
+
+    public static async Task<StrongSites> StartAsync(LeaseTimings? timings = null, Action<StrongStateOptions>? configure = null)
     {
         var sites = new StrongSites();
         sites._stores.Add(await BenchmarkRedis.StartAsync());
         sites._stores.Add(await BenchmarkRedis.StartAsync());
         var (a, b) = Places(sites._folder, sites._stores[0].Connection, sites._stores[1].Connection);
-        sites.A = await StrongSite.StartAsync(a, sites._arbiter, Patient);
-        sites._b = await StrongSite.StartAsync(b, sites._arbiter, Patient);
+        sites.A = await StrongSite.StartAsync(a, sites._arbiter, timings ?? Patient, configure);
+        sites._b = await StrongSite.StartAsync(b, sites._arbiter, timings ?? Patient, configure);
         await OwnAsync(sites.A);
         return sites;
     }

@@ -73,7 +73,8 @@ public sealed class OwnershipChangeTests
             () => world.Silos.Any(s => s.Name != "a-2" && s.Ownership.Find(group) is { IsServedHere: true }));
 
         Assert.False(world["a-2"].Engine.Serves(held));
-        Assert.Null(world["a-2"].Engine.Submit(held, OperationId.Parse("late"), new CommitBody("x", [], [], default).Encode()));
+        var writer = new CellWriter(world["a-2"].Engine, held, StoredCell.None("x"));
+        Assert.Null(await writer.CommitAsync(OperationId.Parse("late"), new("x", [], [], default), waitsForRoom: false));
         await told.Task.WaitAsync(Limit); // the refusals are the clock's; the notice follows with the silo's next look at it
         // S3: anything it had still sent would have been fenced.
         var late = new StoreRequest(

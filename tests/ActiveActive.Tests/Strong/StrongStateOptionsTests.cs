@@ -16,7 +16,7 @@ public sealed class StrongStateOptionsTests
         Broken(o => o.Sites.Add(StrongWorld.A), "name each site once");
         Broken(o => o.TickEvery = o.Timings.ResendEvery, "StrongStateOptions.TickEvery");
         Broken(o => o.Timings = new LeaseTimings { Duration = TimeSpan.FromSeconds(2) }, "raise Duration");
-        Broken(o => o.MaxUncommittedBytes = o.MaxStateBytes - 1, "StrongStateOptions.MaxUncommittedBytes");
+        Broken(o => o.MaxUncommittedBytes = (64 << 10) - 1, "StrongStateOptions.MaxUncommittedBytes");
         Broken(o => o.ResultRetention = TimeSpan.Zero, "StrongStateOptions.ResultRetention");
     }
 

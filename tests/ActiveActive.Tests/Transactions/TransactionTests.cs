@@ -269,7 +269,7 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         string[] many = [.. Enumerable.Range(0, MostStates).Select(_ => bank.KeyAt(B))];
 
         var states = await RefusedAsync(bank.KeyAt(A), () => Task.WhenAll(many.Select(key => Account(A, key).Add(1))));
-        var bytes = await RefusedAsync(bank.KeyAt(A), () => Account(A, many[0]).Note(70_000));
+        var bytes = await RefusedAsync(bank.KeyAt(A), () => Account(A, many[0]).Note(5_000_000));
 
         Assert.Equal((TransactionRefusal.TooLarge, TransactionRefusal.TooLarge), (states.Reason, bytes.Reason));
         Assert.Contains("Strong:MaxTransactionStates", states.Message, StringComparison.Ordinal);

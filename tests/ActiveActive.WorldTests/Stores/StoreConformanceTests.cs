@@ -20,3 +20,7 @@ public sealed class RedisClusterTombstoneStoreTests(SharedRedisCluster cluster)
     : KilledTombstoneStoreConformance(cluster.Server), IClassFixture<SharedRedisCluster>;
 
 public sealed class GarnetGroupLogTests(SharedGarnet garnet) : GroupLogConformance(garnet.Server), IClassFixture<SharedGarnet>;
+
+public sealed class RedisCellStoreTests() : CellStoreConformance(new RedisProcess());
+
+public sealed class GarnetCellStoreTests(SharedGarnet garnet) : CellStoreConformance(garnet.Server), IClassFixture<SharedGarnet>;

@@ -91,7 +91,9 @@ public sealed partial class GroupHolder
     private void Remind(HolderMember member, MonotonicTime now)
     {
         if (!IsSentTo(member) || member.Stage != JoinStage.None || member.UnderWay > 0 || member.Confirmed < Last) return;
-        if (now - member.QuietSince < (member.KnowsCommitted < Committed ? _timings.ResendEvery : 5 * _timings.PeerSilence)) return;
+        var pause = member.KnowsCommitted < Committed ? _timings.ResendEvery
+            : member.KnowsTrimmable < Trimmable ? 4 * _timings.ResendEvery : 5 * _timings.PeerSilence;
+        if (now - member.QuietSince < pause) return;
         member.QuietSince = now;
         Send(member, AppendTo(member, member.Sent));
     }

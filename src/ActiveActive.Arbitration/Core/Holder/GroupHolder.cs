@@ -295,6 +295,7 @@ public sealed partial class GroupHolder
         {
             if (member.Stage != JoinStage.Copying && request.Id > member.WatermarkVoidUpTo)
                 member.KnowsCommitted = Math.Max(member.KnowsCommitted, reply.Committed);
+            if (member.Stage == JoinStage.None) member.KnowsTrimmable = Math.Max(member.KnowsTrimmable, request.Trim);
             member.Confirm(reply.Confirmed, now);
             return;
         }

@@ -21,6 +21,9 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>The committed watermark the store itself is known to hold.</summary>
     public long KnowsCommitted { get; set; }
 
+    /// <summary>How far it has been told that it may trim.</summary>
+    public long KnowsTrimmable { get; set; }
+
     /// <summary>Requests up to this one are void: the store has since been dropped, and its content may have changed.</summary>
     public long VoidUpTo { get; set; }
 
@@ -132,7 +135,7 @@ internal sealed class HolderMember(SiteId site)
         _underWay.Clear();
         WaitingSince = null;
         Confirmed = 0;
-        KnowsCommitted = 0;
+        (KnowsCommitted, KnowsTrimmable) = (0, 0);
         _repeats = 0;
     }
 
