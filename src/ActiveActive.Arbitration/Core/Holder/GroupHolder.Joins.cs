@@ -14,6 +14,9 @@ public sealed partial class GroupHolder
         }
     }
 
+    /// <summary>Whether a returning store has answered in its current attempt.</summary>
+    internal bool IsCopyAdvancing => _members.Values.Any(member => member.HasAdvanced);
+
     /// <summary>Part of a copy arrived: the attempt continues, however long it takes.</summary>
     /// <returns>False if the attempt is over. Data read for it since may be ahead of what that store has received, and must not be
     /// installed.</returns>

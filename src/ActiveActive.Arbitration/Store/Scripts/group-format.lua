@@ -80,7 +80,7 @@ end
 -- The fields with which a group enters format 2.
 local function format_two(base, base_epoch)
   local term = base > 0 and '#' .. text(base_epoch) or ''
-  return {'ln', base > 0 and term .. ':' .. text(base) .. ',' or '', 'lt', term, 'hz', '0', 'ix', base > 0 and 'n' or '', 'u', '', 'sc', '', 'mg', ''}
+  return {'ln', base > 0 and term .. ':' .. text(base) .. ',' or '', 'lt', term, 'hz', '0', 'ix', base > 0 and 'n' or '', 'sc', '', 'mg', ''}
 end
 
 -- How a group stands, as RedisCells reads it. Only with the current generation's keys can it be known to be sound.

@@ -196,6 +196,7 @@ if request == 'install' or request == 'complete' then
   b, be, tb, c, t, l, r, rf, changed = base, baseepoch, epoch, committed, base, last, false, 0, true
   if not copy then
     sg, two = text(e) .. '.' .. text(j), false
+    garbage[1] = 'u'
     return finish('ok', l)
   end
   local is_full = copy[2] == '1'
