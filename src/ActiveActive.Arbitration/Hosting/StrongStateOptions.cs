@@ -29,7 +29,9 @@ public sealed class StrongStateOptions
     public int Format { get; set; } = 2;
 
     /// <summary>Largest encoded state in bytes: 64 to 16 MiB, default 4 MiB.</summary>
-    /// <remarks>The site link's payload must be three times as large, plus 1 MiB. In format 1, more than 256 KiB counts as 64 KiB.</remarks>
+    /// <remarks>
+    /// The site link's payload must be three times as large, plus 1 MiB. In format 1, more than 256 KiB counts as 64 KiB.
+    /// </remarks>
     public int MaxStateBytes { get; set; } = 4 << 20;
 
     /// <summary>Largest encoded result of an operation with an id in bytes: 0 to 64 KiB, default 64 KiB.</summary>
@@ -141,14 +143,16 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         Range(problems, nameof(options.MaxKeptDeletions), options.MaxKeptDeletions, 0, 100_000_000);
         Range(problems, nameof(options.MaxResultBytes), options.MaxResultBytes, 0, 64 << 10);
         Range(problems, nameof(options.ResultRetention), options.ResultRetention, TimeSpan.FromMinutes(1), TimeSpan.FromDays(30));
-        if (options.MaxResultsPerState != 0) Range(problems, nameof(options.MaxResultsPerState), options.MaxResultsPerState, 100, 1_000_000);
+        if (options.MaxResultsPerState != 0)
+            Range(problems, nameof(options.MaxResultsPerState), options.MaxResultsPerState, 100, 1_000_000);
         Range(problems, nameof(options.MaxRemindersPerGroup), options.MaxRemindersPerGroup, 1, 1_000_000);
         Range(problems, nameof(options.MaxTransactionStates), options.MaxTransactionStates, 1, 1_000);
         Range(problems, nameof(options.TransactionTimeout), options.TransactionTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         Range(problems, nameof(options.MaxQueuedOperations), options.MaxQueuedOperations, 1, 100_000);
         Range(problems, nameof(options.MaxBatch), options.MaxBatch, 1, 1_000);
         Range(problems, nameof(options.MaxUncommittedEntries), options.MaxUncommittedEntries, 1, 512);
-        Range(problems, nameof(options.MaxUncommittedBytes), options.MaxUncommittedBytes, StrongFormat.InFormatOne(options.MaxStateBytes), 384 << 10);
+        Range(problems, nameof(options.MaxUncommittedBytes), options.MaxUncommittedBytes, StrongFormat.InFormatOne(options.MaxStateBytes),
+            384 << 10);
         Range(problems, nameof(options.TrimEvery), options.TrimEvery, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(10));
         Range(problems, nameof(options.ServingWait), options.ServingWait, TimeSpan.Zero, TimeSpan.FromMinutes(1));
         Range(problems, nameof(options.HandOverTimeout), options.HandOverTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(5));

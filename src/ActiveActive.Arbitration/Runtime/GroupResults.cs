@@ -94,7 +94,8 @@ internal sealed class GroupResults(int filterBytes)
         var outcome = Filling.NotBegun;
         try
         {
-            for (var after = 0L; await store.ReadKeysAsync(held.Group, held.Source, after, held.OwnershipLost).ConfigureAwait(false) is { } page;)
+            var after = 0L;
+            while (await store.ReadKeysAsync(held.Group, held.Source, after, held.OwnershipLost).ConfigureAwait(false) is { } page)
             {
                 if (page.Count == 0 || !page.All(batch => TryAdd(engine, batch)))
                 {

@@ -98,9 +98,9 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     }
 
     /// <summary>
-    /// Runs an install in format 1: reads the local log, then the cells beneath it, and sends both. In this order, anything missing from a cell is in
-    /// the log's entries or in those the joining store receives directly. The latter are received before they are trimmed into a cell
-    /// (<see cref="GroupHolder.Trimmable"/>).
+    /// Runs an install in format 1: reads the local log, then the cells beneath it, and sends both. In this order, anything missing from a
+    /// cell is in the log's entries or in those the joining store receives directly. The latter are received before they are trimmed into a
+    /// cell (<see cref="GroupHolder.Trimmable"/>).
     /// </summary>
     /// <param name="site">Whose store joins.</param>
     /// <param name="group">The group.</param>

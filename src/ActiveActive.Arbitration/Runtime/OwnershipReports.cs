@@ -130,8 +130,8 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
     }
 
     [LoggerMessage(EventId = 14, Level = LogLevel.Warning,
-        Message = "{State} remembers {Most} results and refuses operations with an id until some expire: shorten Strong:ResultRetention, "
-            + "or raise Strong:MaxResultsPerState")]
+        Message = "{State} remembers {Most} results and refuses operations with an id until some expire: remove Strong:MaxResultsPerState, "
+            + "and give every silo Strong:Format=2")]
     private static partial void LogOutOfRoom(ILogger logger, string state, int most);
 
     [LoggerMessage(EventId = 11, Level = LogLevel.Warning,

@@ -46,9 +46,12 @@ internal sealed partial class StoreTidier(OwnershipEngine engine, SiteId site, I
         try
         {
             while (due.TryDequeue(out var next))
-                if (!next.Held.IsClosed && await engine.Stores.ExecuteAsync(
-                    site, next.Held.Group, next.Holder, next.Tidy, Every, CancellationToken.None).ConfigureAwait(false) is { HasMore: true })
-                    due.Enqueue(next);
+            {
+                if (next.Held.IsClosed) continue;
+                var standing = await engine.Stores
+                    .ExecuteAsync(site, next.Held.Group, next.Holder, next.Tidy, Every, CancellationToken.None).ConfigureAwait(false);
+                if (standing is { HasMore: true }) due.Enqueue(next);
+            }
         }
         catch (Exception error)
         {

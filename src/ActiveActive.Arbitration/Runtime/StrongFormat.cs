@@ -29,7 +29,7 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
     public bool IsTwo => _isTwo;
 
     /// <summary>
-    /// The site link's largest payload. One call may carry three states: a prepared one is two, and comes with its patches or other entries.
+    /// The site link's largest payload. One call may carry three states: a prepared one is two, and comes with its patches.
     /// </summary>
     public int LinkBytes { private get; set; } = int.MaxValue;
 
@@ -43,7 +43,8 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
 
     private (int Bytes, string Setting) Limit => engine.Options.MaxStateBytes switch
     {
-        > MostInFormatOne when !IsTwo => (UsualInFormatOne, "Strong:MaxStateBytes applies once every silo of every site has Strong:Format=2"),
+        > MostInFormatOne when !IsTwo =>
+            (UsualInFormatOne, "Strong:MaxStateBytes applies once every silo of every site has Strong:Format=2"),
         var set when Math.Max(MostInFormatOne, (LinkBytes - (1 << 20)) / 3) is var fits && fits < set =>
             (fits, "Strong:MaxStateBytes needs a SiteLink:MaxPayloadBytes of three times its size, plus 1 MiB"),
         var set => (set, "Strong:MaxStateBytes"),

@@ -51,12 +51,13 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
                     $"strong state reaches the store of site '{other}' over the site link, which has no such peer: set "
                     + $"SiteLink:ListenUrl and SiteLink:Peers:{other}, or remove the site from StrongStateOptions.Sites.");
         var stores = new GroupStores(store, site, link, options.Value.Timings.PeerSilence);
-        Engine = new OwnershipEngine(
-            options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, new(services.GetRequiredService<IGrainFactory>), logger)
+        var grains = new Lazy<IGrainFactory>(services.GetRequiredService<IGrainFactory>);
+        Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, grains, logger)
         {
             Rebalance = group => HandOvers!.RebalanceAsync(group).Ignore(),
         };
-        if (options.Value.Sites.Count > 1) Engine.Format.LinkBytes = Required<IOptions<SiteLinkOptions>>(services, "services.AddSiteLink(…)").Value.MaxPayloadBytes;
+        if (options.Value.Sites.Count > 1)
+            Engine.Format.LinkBytes = Required<IOptions<SiteLinkOptions>>(services, "services.AddSiteLink(…)").Value.MaxPayloadBytes;
         GroupActivations[] groups = [.. Enumerable.Range(0, Groups).Select(group => new GroupActivations(new(group), time))];
         Activations = groups.ToFrozenDictionary(group => group.Id);
         HandOvers = new(Engine, groups, logger);

@@ -68,8 +68,10 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         if (!_isDue && _initial is not null && state.Span.SequenceEqual(_initial)) state = cell.Committed;
         if (TooLarge(state) is { } refusal) throw refusal;
         if (!isDue && state.Span.SequenceEqual(cell.Committed.Span)) return;
-        body = _mostInCell is not null ? new(cell.Name, [.. _new.Values], _expiry.Finish(), state)
-            : new(cell.Name, [], _expiry.Finish(), state) { Records = [.. _new.Values.Select(r => new StoredRecord(Keys[r.Operation], r.Record))] };
+        body = new CommitBody(cell.Name, _mostInCell is null ? [] : [.. _new.Values], _expiry.Finish(), state)
+        {
+            Records = _mostInCell is null ? [.. _new.Values.Select(r => new StoredRecord(Keys[r.Operation], r.Record))] : [],
+        };
     }
 
     private StrongStateTooLargeException? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id)

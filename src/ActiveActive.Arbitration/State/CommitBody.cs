@@ -25,7 +25,9 @@ internal sealed record CommitBody(
 {
     private const int TermBytes = 12;
 
-    /// <summary>Names the holder that made the entry (<see cref="TermOf"/>); null in format 1. Unlike the epoch, it never changes.</summary>
+    /// <summary>
+    /// Names the holder that made the entry (<see cref="TermOf"/>); null in format 1. Unlike the epoch, it never changes.
+    /// </summary>
     public string? Term { get; init; }
 
     /// <summary>Whether <see cref="State"/> is a <see cref="BytePatch"/> on the cell's previous state.</summary>

@@ -70,10 +70,9 @@ internal sealed class RedisCells(ScriptedStore store, StrongKeys keys)
         return new(
             Standing(answer), (long)answer[StandingFields],
             [.. pairs.Take(count).Select(pair => Cell((string)pair[0]!, (RedisResult[])pair[1]!))],
-            [
-                .. pairs.Skip(count).Select(pair => new RecordBatch(
-                    (long)pair[0], [.. ((RedisResult[])pair[1]!).Chunk(2).Select(r => StoredRecord.Read(Key((byte[])r[0]!), (byte[])r[1]!))])),
-            ]);
+            [.. pairs.Skip(count).Select(pair => new RecordBatch((long)pair[0], [.. ((RedisResult[])pair[1]!).Chunk(2).Select(Record)]))]);
+
+        static StoredRecord Record(RedisResult[] pair) => StoredRecord.Read(Key((byte[])pair[0]!), (byte[])pair[1]!);
     }
 
     public async Task<IReadOnlyList<StoredRecord>?> ReadRecordsAsync(
@@ -157,8 +156,10 @@ internal sealed class RedisCells(ScriptedStore store, StrongKeys keys)
         GroupId group, StoreHolder holder, string kind, RedisValue[] rest, CancellationToken cancellationToken) =>
         AskAsync(group, (generation, _, names) => store.QueryAsync(
             Query,
-            [keys.Log(group), keys.Generations(group), .. keys.Set(group, generation), .. names.Select(n => keys.Cell(group, generation, n))],
-            [kind, holder.Incarnation, holder.Epoch.Value, holder.Nonce, generation, names.Length, .. names.Select(n => (RedisValue)n), .. rest],
+            [keys.Log(group), keys.Generations(group), .. keys.Set(group, generation),
+                .. names.Select(n => keys.Cell(group, generation, n))],
+            [kind, holder.Incarnation, holder.Epoch.Value, holder.Nonce, generation, names.Length, .. names.Select(n => (RedisValue)n),
+                .. rest],
             cancellationToken));
 
     /// <param name="group">The group.</param>

@@ -27,7 +27,8 @@ internal sealed class RedisLeftovers(ScriptedStore store, StrongKeys keys)
         for (var names = Array.Empty<string>(); ;)
         {
             RedisKey[] all =
-                [keys.Log(group), keys.Generations(group), .. keys.Set(group, generation), .. names.Select(n => keys.Cell(group, generation, n))];
+                [keys.Log(group), keys.Generations(group), .. keys.Set(group, generation),
+                    .. names.Select(n => keys.Cell(group, generation, n))];
             RedisValue[] arguments = [generation, PageSize, .. names.Select(n => (RedisValue)n)];
             names = (string[])(await store.RunAsync(Drop, all, arguments).ConfigureAwait(false))!;
             if (names.Length == 0) return;

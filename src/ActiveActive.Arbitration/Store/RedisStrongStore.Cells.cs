@@ -38,7 +38,8 @@ public sealed partial class RedisStrongStore
         var standing = await connection.Cells.ExecuteAsync(group, holder, request, _admission.Current, cancellationToken)
             .ConfigureAwait(false);
         // A new copy supersedes the last, and one that has just been merged is no longer needed.
-        if (standing is not null && (request is BeginCopy || (request == TidyCells.Nothing && standing is { IsSettled: true, HasMore: true })))
+        if (standing is not null
+            && (request is BeginCopy || (request == TidyCells.Nothing && standing is { IsSettled: true, HasMore: true })))
             _ = DropOldAsync(connection, group);
         return standing;
     }

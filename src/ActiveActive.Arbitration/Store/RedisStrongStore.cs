@@ -274,7 +274,8 @@ public sealed partial class RedisStrongStore : IStrongStore, ICellStore, IAsyncD
         }
     }
 
-    private sealed record Connection(ScriptedStore Store, GroupLogStore Logs, GroupAppends? Appends, RedisCells Cells, RedisLeftovers Leftovers);
+    private sealed record Connection(
+        ScriptedStore Store, GroupLogStore Logs, GroupAppends? Appends, RedisCells Cells, RedisLeftovers Leftovers);
 
     private sealed record Probe(string Life, long Count);
 

@@ -86,7 +86,8 @@ public sealed class VolatileStrongStore : IStrongStore, ICellStore
         ReadAsync(group, holder, found =>
         {
             if (found.Standing.IsFormatTwo) return null;
-            StoredCell[] cells = [.. found.Current.Cells.Values.OrderBy(c => c.Name, StringComparer.Ordinal).Skip((int)from).Take(PageSize)];
+            StoredCell[] cells =
+                [.. found.Current.Cells.Values.OrderBy(c => c.Name, StringComparer.Ordinal).Skip((int)from).Take(PageSize)];
             return new CellPage(cells, cells.Length < PageSize ? null : from + PageSize);
         });
 

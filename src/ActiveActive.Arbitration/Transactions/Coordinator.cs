@@ -196,8 +196,8 @@ internal sealed class Coordinator(
 /// <param name="Unfinished">Receives changes in the number of states that could not be notified of a commit.</param>
 /// <param name="NotFinished">Called on each failed notification.</param>
 internal sealed record CoordinatorContext(
-    LockLimits Limits, int MostStates, Func<int> MostLedgerBytes, TimeProvider Time, Func<StateAddress, ITransactionParticipant> Participants,
-    Action<int> Unfinished, Action<Guid, StateAddress, Exception> NotFinished);
+    LockLimits Limits, int MostStates, Func<int> MostLedgerBytes, TimeProvider Time,
+    Func<StateAddress, ITransactionParticipant> Participants, Action<int> Unfinished, Action<Guid, StateAddress, Exception> NotFinished);
 
 /// <summary>Puts a <see cref="Coordinator"/> where its ledger is owned, in whichever site.</summary>
 [GrainType(Coordinators.GrainType)]

@@ -18,7 +18,8 @@ internal sealed partial class TransactionRuntime
 
     /// <remarks>The grain factory is resolved at the first call: it depends on this class.</remarks>
     public TransactionRuntime(
-        StrongStateOptions options, StrongFormat format, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics, ILogger logger)
+        StrongStateOptions options, StrongFormat format, TimeProvider time, Lazy<IGrainFactory> grains, StrongMetrics metrics,
+        ILogger logger)
     {
         var limits = new LockLimits(Patience, options.Timings.Duration, options.TransactionTimeout);
         Participants = new(

@@ -66,7 +66,8 @@ internal static partial class StoreCodec
         WriteText(writer, standing.Lineage.Text);
         WriteLong(writer, standing.Horizon);
         WriteFlags(
-            writer, standing.IsFormatTwo, standing.IsSettled, standing.IsMerging, standing.IsSound, standing.HasMore, standing.Copy is not null);
+            writer, standing.IsFormatTwo, standing.IsSettled, standing.IsMerging, standing.IsSound, standing.HasMore,
+            standing.Copy is not null);
         if (standing.Copy is not { } copy) return;
         WriteText(writer, copy.Id);
         WriteFlags(writer, copy.IsFull);
@@ -83,7 +84,8 @@ internal static partial class StoreCodec
         RequireVersion(reader.Byte());
         var standing = new CellStanding(reader.Text(), reader.Long(), new(reader.Text()), reader.Long())
         {
-            IsFormatTwo = reader.Flag(), IsSettled = reader.Flag(), IsMerging = reader.Flag(), IsSound = reader.Flag(), HasMore = reader.Flag(),
+            IsFormatTwo = reader.Flag(), IsSettled = reader.Flag(), IsMerging = reader.Flag(), IsSound = reader.Flag(),
+            HasMore = reader.Flag(),
             Copy = reader.Flag() ? new(reader.Text(), reader.Flag(), reader.Long(), reader.Long(), reader.Long(), reader.Text()) : null,
         };
         reader.RequireEnd();

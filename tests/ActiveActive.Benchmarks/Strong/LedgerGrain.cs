@@ -18,7 +18,8 @@ public interface ILedgerGrain : IGrainWithIntegerKey
 [GrainType("bench.ledger")]
 internal sealed class LedgerGrain([StrongState("ledger")] IStrongState<Ledger> state) : Grain, ILedgerGrain
 {
-    public Task Fill(int lines) => state.UpdateAsync(ledger => (ledger.Lines = [.. Enumerable.Range(0, lines).Select(n => Line(-n))]).Count);
+    public Task Fill(int lines) =>
+        state.UpdateAsync(ledger => (ledger.Lines = [.. Enumerable.Range(0, lines).Select(n => Line(-n))]).Count);
 
     public Task<long> Post(OperationId id) => state.UpdateAsync(
         ledger =>

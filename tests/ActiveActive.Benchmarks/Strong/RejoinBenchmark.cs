@@ -16,8 +16,8 @@ internal static class RejoinBenchmark
 
     private static readonly LeaseTimings Timings = new()
     {
-        Duration = StrongSites.Patient.Duration, StoreFreshness = StrongSites.Patient.StoreFreshness, SiteGrace = StrongSites.Patient.SiteGrace,
-        RejoinEvery = TimeSpan.FromMilliseconds(100),
+        Duration = StrongSites.Patient.Duration, StoreFreshness = StrongSites.Patient.StoreFreshness,
+        SiteGrace = StrongSites.Patient.SiteGrace, RejoinEvery = TimeSpan.FromMilliseconds(100),
     };
 
     public static async Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress)
@@ -64,7 +64,8 @@ internal static class RejoinBenchmark
     {
         sites.A.SetRoundTrip(TimeSpan.Zero);
         await Parallel.ForAsync(
-            from, to, new ParallelOptions { MaxDegreeOfParallelism = 100 }, async (n, _) => await sites.A.Grains.GetGrain<ILedgerGrain>(n).Fill(10));
+            from, to, new ParallelOptions { MaxDegreeOfParallelism = 100 },
+            async (n, _) => await sites.A.Grains.GetGrain<ILedgerGrain>(n).Fill(10));
         await UntilAsync(sites, inSync: 2);
     }
 

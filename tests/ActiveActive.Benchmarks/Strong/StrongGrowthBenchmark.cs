@@ -30,13 +30,13 @@ internal static class StrongGrowthBenchmark
             var rate = ids / Slices / Stopwatch.GetElapsedTime(began).TotalSeconds;
             if (costs.Count % 5 != 0) continue;
             var (heap, stored) = (GC.GetTotalMemory(forceFullCollection: true) >> 20, await ReadAsync(store, "used_memory") >> 20);
-            progress(Invariant(
-                $"{done + (ids / Slices):N0} ids: {costs.TakeLast(5).Average():0.0} µs a write, {rate:N0}/s, silos {heap} MB, a store {stored} MB"));
+            var (count, cost) = (done + (ids / Slices), costs.TakeLast(5).Average());
+            progress(Invariant($"{count:N0} ids: {cost:0.0} µs a write, {rate:N0}/s, silos {heap} MB, a store {stored} MB"));
         }
 
         for (var n = 0; n < ids; n += 1_000) await grain.Post(Id(n));
-        if (await grain.Post(default) is var count && count != ids + 1)
-            throw new InvalidOperationException($"{ids} ids and their retries counted {count - 1} times");
+        if (await grain.Post(default) is var total && total != ids + 1)
+            throw new InvalidOperationException($"{ids} ids and their retries counted {total - 1} times");
         var ratio = Interval.Of([.. costs.TakeLast(5).Zip(costs, (last, first) => last / first)], new Random(options.Seed));
         Console.WriteLine($"processor time a write, last tenth / first tenth: {ratio}");
         return [];
@@ -58,10 +58,12 @@ internal static class StrongGrowthBenchmark
             for (var i = 0; i < Changes; i++) await grain.Post(default);
             var after = await SettledAsync(store);
             costs.Add(((after.Sent - before.Sent) / (double)Changes, (after.Logged - before.Logged) / (double)Changes));
-            progress(Invariant($"{lines / 10} KB: the other site's store gets {costs[^1].Sent:0} bytes a change, and logs {costs[^1].Logged:0}"));
+            progress(Invariant(
+                $"{lines / 10} KB: the other site's store gets {costs[^1].Sent:0} bytes a change, and logs {costs[^1].Logged:0}"));
         }
 
-        Console.WriteLine(Invariant($"1 MB / 1 KB: sent {costs[1].Sent / costs[0].Sent:0.00}, logged {costs[1].Logged / costs[0].Logged:0.00}"));
+        Console.WriteLine(
+            Invariant($"1 MB / 1 KB: sent {costs[1].Sent / costs[0].Sent:0.00}, logged {costs[1].Logged / costs[0].Logged:0.00}"));
         return [];
     }
 

@@ -30,7 +30,8 @@ internal sealed class StrongSites : IAsyncDisposable
     public IReadOnlyList<Process> Processes => [.. _stores.Select(s => s.Process)];
 
     /// <summary>Connects to the store of site a (0) or b (1), with the right to look into it.</summary>
-    public Task<ConnectionMultiplexer> InspectAsync(int site) => ConnectionMultiplexer.ConnectAsync($"{_stores[site].Connection},allowAdmin=true");
+    public Task<ConnectionMultiplexer> InspectAsync(int site) =>
+        ConnectionMultiplexer.ConnectAsync($"{_stores[site].Connection},allowAdmin=true");
 
     public static async Task<StrongSites> StartAsync(LeaseTimings? timings = null, Action<StrongStateOptions>? configure = null)
     {

@@ -61,7 +61,8 @@ internal sealed class CellHistory(int seed)
             {
                 0 => [],
                 1 => Noise(40),
-                _ => States.GetValueOrDefault(cell) is { Length: > PatchChain.LeastState } large ? [.. large[9..], .. Noise(9)] : Noise(5_000),
+                _ => States.GetValueOrDefault(cell) is { Length: > PatchChain.LeastState } large
+                    ? [.. large[9..], .. Noise(9)] : Noise(5_000),
             };
             Write(cell, state, _random.Next(3));
         }

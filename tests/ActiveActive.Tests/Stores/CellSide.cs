@@ -25,7 +25,8 @@ internal sealed class CellSide(IStrongStore store, StoreHolder holder)
         return side;
     }
 
-    public StoreRequest Request(StoreRequestKind kind) => new(1, kind, Holder.Epoch, Holder.Nonce) { StoreIncarnation = Holder.Incarnation };
+    public StoreRequest Request(StoreRequestKind kind) =>
+        new(1, kind, Holder.Epoch, Holder.Nonce) { StoreIncarnation = Holder.Incarnation };
 
     public async Task<LogReply> RequireAsync(StoreRequest request)
     {
@@ -78,7 +79,8 @@ internal sealed class CellSide(IStrongStore store, StoreHolder holder)
         await FollowAsync(history);
         var (cells, records) = await ListAsync();
         Assert.Equal(
-            history.States.Where(state => state.Value.Length > 0).Select(state => Show(state.Key, state.Value)).Order(StringComparer.Ordinal),
+            history.States.Where(state => state.Value.Length > 0).Select(state => Show(state.Key, state.Value))
+                .Order(StringComparer.Ordinal),
             cells.Where(cell => !cell.IsDeleted).Select(cell => Show(cell.Name, cell.Whole().State)).Order(StringComparer.Ordinal));
         var inCells = cells.SelectMany(cell => cell.Results.Select(r => new StoredRecord(StoredRecord.KeyOf(cell.Name, r.Key), r.Value)));
         Assert.Equal(

@@ -190,7 +190,8 @@ public abstract class CellStoreConformance : IAsyncLifetime
         _joiner.Last = (await _joiner.RequireAsync(_joiner.Request(StoreRequestKind.Fence))).Confirmed;
 
         Assert.Equal(
-            _history.States["c299"], (await _joiner.Store.ReadCellAsync(CellSide.Group, _joiner.Holder, "c299", Cancellation))!.State.ToArray());
+            _history.States["c299"],
+            (await _joiner.Store.ReadCellAsync(CellSide.Group, _joiner.Holder, "c299", Cancellation))!.State.ToArray());
         await _joiner.AssertHoldsAsync(_history);
     }
 
@@ -198,7 +199,8 @@ public abstract class CellStoreConformance : IAsyncLifetime
     public async Task Copy_LateOrIncompleteOrByADeposedHolder_IsRefused()
     {
         await InSyncAsync(cells: 3);
-        Task<CellStanding?> AskAsync(CellRequest request) => _joiner.Cells.ExecuteAsync(CellSide.Group, _joiner.Holder, request, Cancellation);
+        Task<CellStanding?> AskAsync(CellRequest request) =>
+            _joiner.Cells.ExecuteAsync(CellSide.Group, _joiner.Holder, request, Cancellation);
         Assert.NotNull(await AskAsync(new BeginCopy(2, IsFull: true, 3, "t")));
         Assert.Null(await AskAsync(new BeginCopy(1, IsFull: true, 3, "t")));
         Assert.Null(await AskAsync(new ReceiveChanges("1.1", 3, 3, "t", [], [])));
@@ -209,7 +211,8 @@ public abstract class CellStoreConformance : IAsyncLifetime
         foreach (var place in (long[])[2, 3])
             Assert.Equal(
                 LogStatus.Gap,
-                (await _joiner.Store.ExecuteAsync(CellSide.Group, install with { Copy = new(place, new(1), [], place) }, Cancellation)).Status);
+                (await _joiner.Store.ExecuteAsync(CellSide.Group, install with { Copy = new(place, new(1), [], place) }, Cancellation))
+                    .Status);
 
         var deposed = _joiner.Holder;
         _joiner.Holder = deposed with { Epoch = new(2) };

@@ -76,6 +76,7 @@ public sealed class StrongGrowthTests
 
         Assert.Equal(40_005, await feed.PostAsync(1, default).WaitAsync(Limit));
         Assert.InRange(sizes.Max(), 1, 1_000);
+        await Until.TrueAsync("the transaction's commit is a record too", () => Stored(world.StoreA).Records == 4);
         Assert.Contains("4194304 bytes (Strong:MaxStateBytes)", refusal.Message, StringComparison.Ordinal);
     }
 
@@ -85,7 +86,8 @@ public sealed class StrongGrowthTests
         await using var world = await StartAsync(silosAtA: 1, configure: o => (o.Groups, o.MaxStateBytes) = (1, 300_000));
 
         var counts = await Task.WhenAll(
-            Enumerable.Range(0, 20).Select(i => world["a-1"].Grains.GetGrain<IFeedGrain>($"k{i}").PostAsync(2_000, default))).WaitAsync(Limit);
+            Enumerable.Range(0, 20).Select(i => world["a-1"].Grains.GetGrain<IFeedGrain>($"k{i}").PostAsync(2_000, default)))
+                .WaitAsync(Limit);
 
         Assert.All(counts, count => Assert.Equal(2_000, count));
     }
@@ -154,7 +156,8 @@ public sealed class StrongGrowthTests
         Assert.False(world.StoreB.Inspect(groups => groups.Any(group => group.Standing.IsFormatTwo)));
         await RestartAsync("b-1");
         await Until.AnswerAsync(
-            "the arbiter has the note", () => world.Arbiter.ReadAsync([OwnershipKeys.FormatTwo], CancellationToken.None), read => read.Entries[0].Exists);
+            "the arbiter has the note", () => world.Arbiter.ReadAsync([OwnershipKeys.FormatTwo], CancellationToken.None),
+            read => read.Entries[0].Exists);
         await world.StopAsync("b-1");
         await RestartAsync("a-1");
 

@@ -27,7 +27,7 @@ internal static class StateSymptoms
                 Sign.StateFull, "",
                 $"the strong state {full} remembers too many results, and refuses operations with an id"
                 + (others.Length > 0 ? $"; so do states of {Count(others.Length, "other group")}" : ""),
-                "shorten Strong:ResultRetention, raise Strong:MaxResultsPerState, or spread the load over more grains");
+                "remove Strong:MaxResultsPerState, and give every silo Strong:Format=2; or shorten Strong:ResultRetention");
         string[] sites = [.. ownership.Groups.SelectMany(g => g.InSync).Concat(found.Views().Select(v => v.Site)).Distinct()];
         foreach (var site in sites)
             if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)
