@@ -31,6 +31,9 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     public List<Action> Answers { get; } = [];
 
+    /// <summary>The first operation with an id that took effect; it names the entry.</summary>
+    public OperationId FirstApplied => _new.Keys.FirstOrDefault();
+
     public int Taken { get; private set; }
 
     /// <summary>Whether an operation was refused because the cell remembers too many results.</summary>

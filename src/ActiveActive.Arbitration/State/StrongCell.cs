@@ -285,8 +285,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     private async Task<bool> CommitAsync(CommitBody body, CellBatch<T> work, List<StrongOperation<T>> batch)
     {
         var began = _engine.Clock.GetTimestamp();
-        var entry = body.Results.Count > 0 ? body.Results[0].Operation : default;
-        if (await _writer.CommitAsync(entry, body, waitsForRoom: false) is not { } index)
+        if (await _writer.CommitAsync(work.FirstApplied, body, waitsForRoom: false) is not { } index)
         {
             Requeue(batch, oneByOne: false); // it ceased to be served this moment; the next round finds out what that means
             return false;
