@@ -180,7 +180,9 @@ public sealed class CausalContext
     /// <exception cref="CrdtFormatException">The bytes do not begin with a context.</exception>
     public static CausalContext Peek(ReadOnlyMemory<byte> state)
     {
-        var reader = new CrdtReader(state, CrdtLimits.Default);
+        // Only the context is read, however large the state is.
+        var reader = new CrdtReader(
+            state, state.Length <= CrdtLimits.Default.MaxBytes ? CrdtLimits.Default : new() { MaxBytes = state.Length });
         var format = reader.ReadByte();
         return format is Causal<GrowOnlyCounter>.Format or MergedEncoding.Format
             ? Read(reader) : throw new CrdtFormatException($"format {format} is not known.");

@@ -20,16 +20,16 @@ public sealed class ReplicationSection
     [Description("file with a second key, also accepted during key rotation")]
     public string SecondKeyFile { get; set; } = "";
 
-    /// <summary>Largest encoded replicated state of one grain in bytes; 1 KiB to 900,000.</summary>
+    /// <summary>Largest encoded replicated state of one grain in bytes; 1 KiB to 8 MiB.</summary>
     [Description("maximum replicated state per grain, in bytes")]
-    public int MaxStateBytes { get; set; } = 512 << 10;
+    public int MaxStateBytes { get; set; } = 4 << 20;
 
     /// <summary>How far the other site's timestamp may be ahead of the local clock before the silo warns; 1 s to 1 h.</summary>
     [Description("how far the other site's timestamps may be ahead of this clock before the silo warns")]
     public TimeSpan MaxClockAhead { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The newest format that state classes are written in, once every silo reads it; 1 or 2.</summary>
-    [Description("the newest format of replicated state classes; 1 keeps the way back to a release that reads only that")]
+    [Description("the newest format of replicated state; 1 keeps the way back to a release that reads only that")]
     public int StateClassFormat { get; set; } = 2;
 
     /// <summary>Shortest time between two shipments to one partition of the hub; 0 to 10 s.</summary>

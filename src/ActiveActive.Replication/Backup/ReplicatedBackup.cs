@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
 using StackExchange.Redis;
 
@@ -9,7 +10,7 @@ namespace ActiveActive.Replication;
 /// <para>Each grain is one hash and is read atomically. Different grains are read at different times, as another site would receive them,
 /// so every such copy is a valid state of a site (G4).</para>
 /// <para>Pending deltas and the grain life of this site's writes are left out. A restored store begins new lives (G5), and the other site
-/// is filled by comparison.</para>
+/// is filled by comparison. A state is copied whole, however it is stored.</para>
 /// </remarks>
 public static class ReplicatedBackup
 {
@@ -19,7 +20,7 @@ public static class ReplicatedBackup
     /// <inheritdoc cref="Lives"/>
     internal const string Parked = "/parked";
 
-    private const int PageSize = 64;
+    private const int PageSize = 32;
     private static readonly string[] NotKept = ["p", "d", "l", "h"];
 
     /// <summary>Copies.</summary>
@@ -37,13 +38,14 @@ public static class ReplicatedBackup
         var (keys, damaged) = (new ReplicatedKeys(serviceId), new List<string>());
         for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
         {
-            await SaveGrainsAsync(store, keys, partition, backup, damaged, cancellationToken).ConfigureAwait(false);
+            var marks = await SaveGrainsAsync(store, keys, partition, backup, damaged, cancellationToken).ConfigureAwait(false);
             // After the grains, so that it includes the lives of any grain that was collected before its turn.
             var lives = (await store.ReadAsync(keys.Partition(partition), ["rl"], cancellationToken).ConfigureAwait(false))[0];
             if (!lives.IsNullOrEmpty)
                 await backup.WriteAsync(
                     new BackupRecord(BackupPart.Replicated, partition, Lives, [new BackupField("rl", lives)]), cancellationToken)
                     .ConfigureAwait(false);
+            await ArchiveBackup.SaveAsync(store, keys, partition, marks, backup, cancellationToken).ConfigureAwait(false);
             foreach (var parked in await store.ReadAllAsync(keys.Parked(partition), cancellationToken).ConfigureAwait(false))
                 await backup.WriteAsync(
                     new BackupRecord(BackupPart.Replicated, partition, Parked, FieldsOf([parked])), cancellationToken)
@@ -53,10 +55,12 @@ public static class ReplicatedBackup
         return damaged;
     }
 
-    private static async Task SaveGrainsAsync(
+    /// <returns>The marks of the grains that have something in the archive.</returns>
+    private static async Task<Dictionary<UInt128, long>> SaveGrainsAsync(
         ScriptedStore store, ReplicatedKeys keys, int partition, BackupWriter backup, List<string> damaged,
         CancellationToken cancellationToken)
     {
+        Dictionary<UInt128, long> marks = [];
         IReadOnlyList<string> page = [];
         do
         {
@@ -68,30 +72,38 @@ public static class ReplicatedBackup
             {
                 // The index may name one that was never written.
                 if (hashes[i].Length == 0) continue;
-                if (!IsSound(page[i], hashes[i]))
+                if (ReadSound(page[i], hashes[i]) is not { } grain)
                 {
                     damaged.Add(page[i]);
                     continue;
                 }
 
-                var fields = hashes[i].Where(f => !NotKept.Contains((string?)f.Name));
+                if (grain.Archived.Newest > 0) marks[ArchivePage.DigestOf(page[i])] = grain.Archived.Count;
+                var fields = Whole(grain, hashes[i]).Where(f => !NotKept.Contains((string?)f.Name));
                 await backup.WriteAsync(
                     new BackupRecord(BackupPart.Replicated, partition, ReplicatedKeys.ShortNameOf(page[i]), FieldsOf(fields)),
                     cancellationToken).ConfigureAwait(false);
             }
         }
         while (page.Count == PageSize);
+        return marks;
     }
 
-    private static bool IsSound(string key, HashEntry[] fields)
+    private static HashEntry[] Whole(GrainRecord grain, HashEntry[] fields) => grain.Patches.Count == 0 ? fields :
+    [
+        new("v", GrainHash.VersionOf(grain.Version, grain.WriteName, grain.Schema, grain.Digest)), new("s", grain.State),
+        .. fields.Where(field => (string?)field.Name is not ("v" or ['s', ..])),
+    ];
+
+    private static GrainRecord? ReadSound(string key, HashEntry[] fields)
     {
         try
         {
-            return GrainHash.IsSound(key, GrainHash.Read(fields));
+            return GrainHash.Read(fields) is var grain && GrainHash.IsSound(key, grain) ? grain : null;
         }
         catch (StoreException)
         {
-            return false;
+            return null;
         }
     }
 

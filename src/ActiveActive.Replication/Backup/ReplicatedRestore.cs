@@ -52,7 +52,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(record);
         switch (record.Name)
         {
-            case ReplicatedBackup.Lives:
+            case ReplicatedBackup.Lives when !ArchiveBackup.Holds(record):
                 // Treated like a silo that was late to tell its grains: some may remember lives that were retired during the copy.
                 var lives = LifeSet.Decode(record.Find("rl") ?? default, TombstoneStore.AllLives);
                 if (await _store.Tombstones.RetireAsync(
@@ -86,7 +86,11 @@ public sealed class ReplicatedRestore : IAsyncDisposable
 
     private async Task FlushAsync()
     {
-        await Task.WhenAll(_waiting.Select(w => WriteGrainAsync(w.Partition, w.Record))).ConfigureAwait(false);
+        // Pages in their order: an id that was used again after it had expired is on two.
+        foreach (var (_, record) in _waiting.Where(w => ArchiveBackup.Holds(w.Record)))
+            if (!await ArchiveBackup.RestoreAsync(_store, record).ConfigureAwait(false)) throw Refused("operation ids");
+        await Task.WhenAll(_waiting.Where(w => !ArchiveBackup.Holds(w.Record)).Select(w => WriteGrainAsync(w.Partition, w.Record)))
+            .ConfigureAwait(false);
         _waiting.Clear();
         _waitingBytes = 0;
     }
@@ -103,6 +107,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
                 Name = grain.WriteName, Schema = grain.Schema, State = grain.State, Life = "", LastDot = 0, Digest = grain.Digest,
                 DigestBefore = version == 0 ? GrainDigest.Absent : grain.Digest, IsTombstone = grain.Digest == GrainDigest.Absent,
                 Operations = portions[version], OperationCount = grain.OperationCount,
+                Eviction = grain.Archived == default ? null : new Eviction([], grain.Archived),
                 Conflicts = version == 0 && grain.Conflicts.Count > 0
                     ? new ConflictEntries([.. grain.Conflicts.Select(AtItsTime)], grain.ConflictCount, 0, []) : null,
             }).ConfigureAwait(false);

@@ -19,6 +19,7 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// <summary>Grain property by which a silo tells the others in its cluster which format it allows.</summary>
     public const string GrainProperty = "aa.class-format";
 
+    private const int EarlierDefaultBytes = 512 << 10;
     private const string FormatNote = "format";
 
     /// <summary>Says that no earlier release has used this store.</summary>
@@ -34,12 +35,27 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// <inheritdoc/>
     public ClassFormat Format => _format;
 
+    /// <summary>
+    /// What format 2 allows every kind of state: patches, and sizes that no earlier release could be set to. In format 1 such a setting
+    /// gives way to the default of those releases.
+    /// </summary>
+    public (bool WritesPatches, int MaxGrownBytes) LargeStates => _format == ClassFormat.Two
+        ? (true, int.MaxValue)
+        : (false, runtime.Options.MaxStateBytes > HubRoom.MostDelta ? EarlierDefaultBytes : int.MaxValue);
+
     public bool HasAsked => _asked.Task.IsCompleted;
 
     /// <summary>Waits a little for the first answers, so that a grain's first write does not use format 1 for nothing.</summary>
     public async Task WhenAskedAsync(CancellationToken cancellationToken) =>
         await _asked.Task.WaitAsync(10 * Patience, runtime.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+    /// <summary>For a state that was too large in a silo's first moments: whether the first answers have lifted that limit.</summary>
+    public async Task<bool> AllowsLargeStatesAsync(CancellationToken cancellationToken)
+    {
+        await WhenAskedAsync(cancellationToken);
+        return HasAsked && _format == ClassFormat.Two;
+    }
 
     /// <summary>Reads what is noted, before this silo registers its site.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>

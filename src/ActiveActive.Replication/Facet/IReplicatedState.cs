@@ -104,7 +104,7 @@ public static class ReplicatedStateChanges
     /// written.
     /// </param>
     /// <param name="operation">Idempotency key: a retry has no effect in this site, even if the original changed nothing. A grain
-    /// remembers its last 1,000 for 24 h.</param>
+    /// remembers each for 24 h.</param>
     /// <param name="cancellationToken">Cancels only before the change starts; a change in flight is awaited, so that its outcome is
     /// known.</param>
     /// <returns>False if the operation was already applied.</returns>

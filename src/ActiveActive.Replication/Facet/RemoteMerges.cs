@@ -59,6 +59,18 @@ internal static partial class RemoteMerges
             LogClockAhead(facet.Logger, facet.Context.GrainId, facet.Name, facet.Runtime.Options.MaxClockAhead);
     }
 
+    /// <summary>Counts the conflicts that a committed write has found.</summary>
+    public static void Count(ReplicationRuntime runtime, string grain, ConflictEntries conflicts)
+    {
+        foreach (var conflict in conflicts.Found)
+        {
+            var (kept, other) = (conflict.Kept.Dot.Life.Site, conflict.Other.Dot.Life.Site);
+            // A removal names no site.
+            var peer = new[] { kept, other }.Concat(runtime.Peers).FirstOrDefault(site => !site.IsNone && site != runtime.Site, other);
+            if (!conflict.LosesNothing) runtime.Lags.Conflict(peer, GrainTypes.Of(grain));
+        }
+    }
+
     public static bool TryDecode<T>(
         ReplicatedStateFacet<T> facet, int schema, ReadOnlyMemory<byte> delta, [NotNullWhen(true)] out Causal<T>? decoded,
         out MergeAnswer refusal) where T : class, IDotStore<T>

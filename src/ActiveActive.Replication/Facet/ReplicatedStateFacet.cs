@@ -106,6 +106,7 @@ internal sealed partial class ReplicatedStateFacet<T>
             },
             write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint);
         var step = CallEffects.Current?.BeginStep();
+        var isFormatKnown = _runtime.Formats.HasAsked;
         ChangeOutcome outcome;
         try
         {
@@ -115,6 +116,8 @@ internal sealed partial class ReplicatedStateFacet<T>
         catch (ActiveActiveException error)
         {
             step?.OnFailed(error);
+            if (error is StateTooLargeException && !isFormatKnown && await _runtime.Formats.AllowsLargeStatesAsync(cancellationToken))
+                return await ApplyAsync(mutation, write, cancellationToken);
             IRefusalLog.Tell(_context, error);
             if (error is not ConflictException && change.Task.IsCompleted) _runtime.Metrics.WriteFailed(error.Outcome);
             throw;
@@ -268,6 +271,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         while (true)
         {
             TakeNotes();
+            (_replica.WritesPatches, _replica.MaxGrownBytes) = _runtime.Formats.LargeStates;
             ReplicaStep step = default;
             var (began, confirmations) = (_runtime.Time.GetTimestamp(), _replica.Confirmations);
             try
@@ -309,6 +313,10 @@ internal sealed partial class ReplicatedStateFacet<T>
             case ReplicaStepKind.ReserveLife:
                 _replica.OnLife(await _runtime.Lives.TakeAsync(_partition));
                 break;
+            case ReplicaStepKind.LookUp:
+                _replica.OnLookedUp(
+                    await _runtime.Store.Operations.FindAsync(_partition, Key, step.Operations!), _runtime.Time.GetUtcNow());
+                break;
             default:
                 var before = _replica.State;
                 HasMerged = false;
@@ -319,22 +327,11 @@ internal sealed partial class ReplicatedStateFacet<T>
                 if (commit.Status == GrainCommitStatus.Committed)
                 {
                     if (step.Write!.Pending is not null) _runtime.Relay.Mark(_partition, Key);
-                    if (step.Write.Conflicts is { } conflicts) Count(conflicts);
+                    if (step.Write.Conflicts is { } conflicts) RemoteMerges.Count(_runtime, Grain, conflicts);
                     if (HasMerged) Tell(before.Value);
                 }
 
                 break;
-        }
-    }
-
-    private void Count(ConflictEntries conflicts)
-    {
-        foreach (var conflict in conflicts.Found)
-        {
-            var (kept, other) = (conflict.Kept.Dot.Life.Site, conflict.Other.Dot.Life.Site);
-            // A removal names no site.
-            var peer = new[] { kept, other }.Concat(_runtime.Peers).FirstOrDefault(site => !site.IsNone && site != _runtime.Site, other);
-            if (!conflict.LosesNothing) _runtime.Lags.Conflict(peer, GrainTypes.Of(Grain));
         }
     }
 

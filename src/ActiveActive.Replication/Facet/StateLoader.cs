@@ -233,6 +233,8 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             Delta = ships ? whole.Encode() : default,
             // A retry of a lost operation must be applied again.
             Operations = lost == 0 ? record.Operations : [.. record.Operations.Where(o => o.At < record.Since)],
+            LostSince = lost == 0 ? 0 : record.Since,
+            Patches = StoredPatches.Closed(record.Patches.Count),
         };
         return (rest, new Restored(whole, facet, lost));
     }

@@ -29,10 +29,10 @@ public sealed class ReplicationOptions
     public IDictionary<SiteId, Action<EventHubStreamOptions>> Peers { get; } = new Dictionary<SiteId, Action<EventHubStreamOptions>>();
 
     /// <summary>
-    /// Largest encoded state of a grain, in bytes. Default 512 KiB; 1 KiB to 900,000, the size of one event of a hub. After the limit is
-    /// lowered, larger states can still be read and may shrink.
+    /// Largest encoded state of a grain, in bytes. Default 4 MiB; 1 KiB to 8 MiB. After the limit is lowered, larger states can
+    /// still be read and may shrink. Until format 2 is in force (<see cref="StateClassFormat"/>), a value above 900,000 counts as 512 KiB.
     /// </summary>
-    public int MaxStateBytes { get; set; } = 512 << 10;
+    public int MaxStateBytes { get; set; } = 4 << 20;
 
     /// <summary>
     /// How far ahead of the wall clock a stamp may be for later writes to follow it; beyond that, the silo logs a warning.
@@ -42,7 +42,8 @@ public sealed class ReplicationOptions
 
     /// <summary>
     /// The newest format that state classes are written in, once every silo of every site reads it. Default 2; with 1, the earlier rules of
-    /// merging stay in force, and so does the way back to a release that reads only that.
+    /// merging stay in force, and so does the way back to a release that reads only that. Patches and states above 900,000 bytes are
+    /// part of format 2, for every kind of replicated state.
     /// </summary>
     public int StateClassFormat { get; set; } = (int)ClassFormat.Two;
 
@@ -112,8 +113,8 @@ public sealed class ReplicationOptions
 /// <summary>Valid ranges of the options, for the validator and for hosts with their own configuration.</summary>
 public static class ReplicationBounds
 {
-    /// <summary>Of <see cref="ReplicationOptions.MaxStateBytes"/>: an event must fit into a hub.</summary>
-    public static (int Least, int Most) StateBytes => (1 << 10, 900_000);
+    /// <summary>Of <see cref="ReplicationOptions.MaxStateBytes"/>: a state must fit into a message of the site link.</summary>
+    public static (int Least, int Most) StateBytes => (1 << 10, ReplicaLimits.MostStateBytes);
 
     /// <summary>Of the grains of a partition that may wait for the hub.</summary>
     public static (int Least, int Most) DirtyGrains => (1, 10_000_000);
@@ -195,7 +196,7 @@ internal sealed class ReplicationOptionsValidator(ISiteIdentity site) : IValidat
         Within("Store.MaxParked", options.Store.MaxParked, ReplicationBounds.Records);
         Within("Store.MaxConflicts", options.Store.MaxConflicts, ReplicationBounds.Records);
         Within("Conflicts.PerGrain", options.Conflicts.PerGrain, ReplicationBounds.ConflictsPerGrain);
-        Range("Conflicts.MaxValueBytes", options.Conflicts.MaxValueBytes, 0, ReplicationBounds.StateBytes.Most);
+        Range("Conflicts.MaxValueBytes", options.Conflicts.MaxValueBytes, 0, 900_000);
         Within("StateClassFormat", options.StateClassFormat, ReplicationBounds.ClassFormats);
         Within("MaxClockAhead", options.MaxClockAhead, ReplicationBounds.ClockAhead);
         Within("SweepPeriod", options.SweepPeriod, (TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1)));

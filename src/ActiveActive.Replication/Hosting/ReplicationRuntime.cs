@@ -55,6 +55,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         Limits = ReplicaLimits.Default with
         {
             MaxStateBytes = _options.MaxStateBytes,
+            ArchivesOperations = true,
             MaxClockAhead = _options.MaxClockAhead,
             MaxQueue = _options.MaxChangesPerGrain
         };

@@ -20,6 +20,10 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     private readonly UnconfirmedShipments _unconfirmed = new();
     private readonly Dictionary<string, (string Life, long Dot)> _unrecorded = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _toldAt = new(StringComparer.Ordinal);
+
+    /// <summary>Grains that are with <see cref="Direct"/>. Their later writes wait, because these may depend on the large one.</summary>
+    private readonly HashSet<string> _direct = new(StringComparer.Ordinal);
+
     private readonly PartitionSweep _sweep = new(partition, runtime, logger);
     private readonly int _mostUnrecorded = runtime.Options.Store.MaxDirtyGrains / 4;
     private string _incarnation = "";
@@ -32,6 +36,9 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
 
     /// <summary>Called when there is something to tell the store.</summary>
     public required Action Shipped { get; init; }
+
+    /// <summary>Takes what the hub does not.</summary>
+    public required DirectShipping Direct { get; init; }
 
     /// <summary>The incarnation of the current numbers, and the last number known to be in the hub.</summary>
     public (string Incarnation, long Confirmed) Head
@@ -47,7 +54,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     {
         get
         {
-            lock (_gate) return _outbox.Depth;
+            lock (_gate) return _outbox.Depth + _direct.Count;
         }
     }
 
@@ -149,6 +156,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         List<(string Grain, long? ToldAt, Task<GrainRecord> Reading)>? elsewhere = null;
         foreach (var grain in grains)
         {
+            if (IsDirect(grain)) continue;
             // Before the read: any mark from now on belongs to a later write.
             var toldAt = TakeTold(grain);
             var replica = runtime.Directory.Find(grain);
@@ -250,6 +258,28 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         return true;
     }
 
+    private bool IsDirect(string grain)
+    {
+        lock (_gate) return _direct.Contains(grain);
+    }
+
+    private async Task ShipDirectlyAsync(string grain, PendingShipment pending, IReplica? replica)
+    {
+        lock (_gate) _direct.Add(grain);
+        replica?.OnShipping(pending.Life, pending.Delta.To);
+        var isShipped = await Direct.ShipAsync(partition, grain, pending);
+        if (isShipped) replica?.OnShipped(pending.Life, pending.Delta.To);
+        lock (_gate)
+        {
+            _direct.Remove(grain);
+            if (isShipped) _unrecorded[grain] = (pending.Life, pending.Delta.To);
+        }
+
+        if (runtime.Stopping.IsCancellationRequested) return;
+        if (isShipped) Shipped();
+        if (isShipped || _owned) Mark(grain);
+    }
+
     private long? TakeTold(string grain)
     {
         lock (_gate) return _toldAt.Remove(grain, out var at) ? at : null;
@@ -274,6 +304,12 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
 
     private void Add(PartitionShipment shipment, string key, int schema, PendingShipment pending, IReplica? replica, int room)
     {
+        if (pending.Delta.Delta.Length > HubRoom.MostDelta)
+        {
+            _ = ShipDirectlyAsync(key, pending, replica);
+            return;
+        }
+
         if (shipment.Events.Count > 0 && shipment.Bytes + pending.Delta.Delta.Length > room)
         {
             shipment.Later.Add(key);
@@ -310,8 +346,8 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
 
         if (!shipment.Hub.Fits(bytes.Length))
         {
-            // As above. The other site gets it when the two are compared.
             lock (_gate) _outbox.ReturnNumber();
+            _ = ShipDirectlyAsync(key, pending, replica);
             return;
         }
 
@@ -327,31 +363,4 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     [LoggerMessage(5, LogLevel.Error,
         "partition {Partition}: the pending delta of '{Key}' cannot be encoded as an event, and stays in the outbox: {Reason}")]
     private static partial void LogNoEvent(ILogger logger, int partition, string key, string reason);
-}
-
-/// <summary>One partition's events that go to the hub together, signed and in order.</summary>
-internal sealed class PartitionShipment(PartitionRelay relay, HubRoom hub)
-{
-    public PartitionRelay Relay => relay;
-
-    /// <summary>The hub's limit.</summary>
-    public HubRoom Hub => hub;
-
-    /// <summary>The events.</summary>
-    public List<byte[]> Events { get; } = [];
-
-    /// <summary>What each event says, in the same order.</summary>
-    public List<Sent> Grains { get; } = [];
-
-    /// <summary>Marked grains with nothing to ship, and how far the store knows them to be shipped.</summary>
-    public List<(string Grain, string Life, long Dot)> Idle { get; } = [];
-
-    /// <summary>Grains for which there was no room.</summary>
-    public List<string> Later { get; } = [];
-
-    /// <summary>Size of the events.</summary>
-    public int Bytes { get; set; }
-
-    /// <summary>One grain's event.</summary>
-    public readonly record struct Sent(string Grain, string Type, PendingShipment Pending, IReplica? Replica, long Number, int Bytes);
 }

@@ -12,6 +12,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     private const int MostGrains = 1_000;
 
     private readonly WakeSignal _signal = new();
+    private readonly OperationExpiry _expiry = new(partition, runtime, logger);
     private readonly FarFutureRelease _release = new(partition, runtime, logger);
     private readonly TombstoneCollector _collector = new(partition, runtime, logger);
     private volatile Action<string>? _mark;
@@ -30,6 +31,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
         {
             try
             {
+                if (_mark is null) _expiry.Leave();
                 if (_mark is { } mark) await SweepAsync(mark, cancellationToken);
                 else await _signal.WaitAsync(cancellationToken);
             }
@@ -62,6 +64,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     {
         // One query for all partitions nearly always shows that there is nothing to do.
         var counts = await runtime.Store.Counts.ReadAsync(partition, cancellationToken);
+        _expiry.Run(cancellationToken);
         if (counts.Dirty > 0)
             foreach (var (grain, _) in await runtime.Store.Outbox.ReadDirtyAsync(partition, MostGrains, cancellationToken)) mark(grain);
         await _release.SweepAsync(counts, cancellationToken);

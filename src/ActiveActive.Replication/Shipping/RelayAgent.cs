@@ -29,16 +29,18 @@ internal sealed partial class RelayAgent : IDisposable
     private readonly ConcurrentDictionary<SiloAddress, RemoteMarks> _remote = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly ShippingLane[] _lanes;
+    private readonly DirectShipping _direct;
     private readonly WakeSignal _shipped = new();
     private Task[] _loops = [];
 
     public RelayAgent(ReplicationRuntime runtime, IServiceProvider services, ILogger logger)
     {
         (_runtime, _services, _logger) = (runtime, services, logger);
+        _direct = new DirectShipping(runtime, logger);
         var lanes = _lanes = new ShippingLane[runtime.HubPartitions(runtime.Site)];
         _relays = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => new PartitionRelay(partition, runtime, logger)
         {
-            Marked = () => lanes[partition % lanes.Length].Wake(), Shipped = _shipped.Wake,
+            Marked = () => lanes[partition % lanes.Length].Wake(), Shipped = _shipped.Wake, Direct = _direct,
         })];
         for (var lane = 0; lane < lanes.Length; lane++)
         {
@@ -77,6 +79,7 @@ internal sealed partial class RelayAgent : IDisposable
         foreach (var relay in _relays) relay.Dispose();
         foreach (var lane in _lanes) lane.Dispose();
         _shipped.Dispose();
+        _direct.Dispose();
         _stopping.Dispose();
     }
 

@@ -120,10 +120,10 @@ internal sealed partial class ShippingLane(
         LogTooLarge(logger, hubPartition, _largest);
     }
 
-    [LoggerMessage(3, LogLevel.Error,
-        "partition {HubPartition} of the local hub rejects messages of {Bytes} bytes. Smaller ones are still shipped; a single grain of "
-        + "that size reaches the other site only when the two are compared. Use a hub with a higher limit (the standard tier of Event "
-        + "Hubs, max.message.bytes of Kafka), or lower Replication:MaxStateBytes")]
+    [LoggerMessage(3, LogLevel.Warning,
+        "partition {HubPartition} of the local hub rejects messages of {Bytes} bytes. Smaller ones are still shipped; a single change of "
+        + "that size goes over the site link, with its whole state. To avoid that, use a hub with a higher limit (the standard tier of "
+        + "Event Hubs, max.message.bytes of Kafka)")]
     private static partial void LogTooLarge(ILogger logger, int hubPartition, int bytes);
 
     [LoggerMessage(2, LogLevel.Warning, "partition {HubPartition} of the local hub: {Depth} grains are waiting to be shipped: {Reason}")]
@@ -171,6 +171,9 @@ internal sealed class HubRoom
 {
     /// <summary>Fits every hub: with overhead, below the 256 KB of the Azure Event Hubs basic tier.</summary>
     public const int UsualPack = 240 << 10;
+
+    /// <summary>A larger delta is offered to no hub. It is also the largest state of earlier releases.</summary>
+    public const int MostDelta = 900_000;
 
     /// <summary>After this the hub is tried again; its limit may have been raised.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);

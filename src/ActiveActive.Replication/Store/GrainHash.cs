@@ -11,7 +11,8 @@ namespace ActiveActive.Replication;
 /// <c>s</c>: state. <c>p</c>: what is pending (empty if nothing), as last dot, dot before the first, since when, and <c>=</c> for the
 /// current state or <c>+</c> for the delta in <c>d</c>. <c>l</c> and <c>h</c>: the life and its highest dot in the hub, written when it
 /// begins and when it is recorded. <c>on</c>: operations ever remembered; <c>o0</c>, <c>o1</c>, …: the operations. <c>kn</c>: conflicts
-/// ever recorded; <c>k0</c>, <c>k1</c>, …: their records.
+/// ever recorded; <c>k0</c>, <c>k1</c>, …: their records. <c>oa</c>: the <see cref="ArchiveMark"/>. <c>sn</c>, <c>s1</c>, <c>s2</c>, …:
+/// see <see cref="PatchFields"/>.
 /// </summary>
 internal static class GrainHash
 {
@@ -27,7 +28,7 @@ internal static class GrainHash
     private const char IsState = '=';
     private const char IsDelta = '+';
 
-    public static readonly RedisValue[] PendingFields = ["v", "p", "d", "l", "h"];
+    public static readonly RedisValue[] PendingFields = ["v", "p", "d", "l", "h", PatchFields.Head];
     public static readonly RedisValue[] StateFields = ["v", "s"];
 
     /// <summary>The fields of a grain that has no life here: nothing is pending, and nothing was shipped.</summary>
@@ -38,6 +39,9 @@ internal static class GrainHash
     private static readonly RedisValue[] ConflictNames =
         [.. Enumerable.Range(0, ConflictRules.MostPerGrain).Select(slot => (RedisValue)$"k{slot}")];
 
+    /// <summary>The field that holds the operation of a slot.</summary>
+    public static RedisValue OperationField(int slot) => SlotNames[slot];
+
     /// <summary>The field that holds the conflict of a slot.</summary>
     public static RedisValue ConflictField(int slot) => ConflictNames[slot];
 
@@ -47,8 +51,8 @@ internal static class GrainHash
     public static void Append(RedisValue[] arguments, ref int at, GrainWrite write)
     {
         arguments[at++] = string.Create(CultureInfo.InvariantCulture, $"{write.ExpectedVersion} ");
-        arguments[at++] = string.Create(CultureInfo.InvariantCulture, $"{write.Version} {write.Name} {write.Schema} {write.Digest}");
-        arguments[at++] = write.State;
+        arguments[at++] = VersionOf(write.Version, write.Name, write.Patch is null ? write.Schema : PatchFields.Schema, write.Digest);
+        arguments[at++] = write.Patch?.Bytes ?? write.State;
         arguments[at++] = write.Pending is { } pending
             ? string.Create(
                 CultureInfo.InvariantCulture, $"{pending.To} {pending.From} {pending.Since} {(write.ShipsState ? IsState : IsDelta)}")
@@ -56,7 +60,11 @@ internal static class GrainHash
         arguments[at++] = write.Digest - write.DigestBefore;
         arguments[at++] = write.Retired is null && !write.IsTombstone
             ? RedisValue.EmptyString : string.Create(CultureInfo.InvariantCulture, $"{(write.IsTombstone ? "t" : "")}{write.Retired}");
-        arguments[at++] = FurtherOf(write);
+        arguments[at++] = !TouchesPatches(write) ? FurtherOf(write)
+            : string.Create(CultureInfo.InvariantCulture, $"{FurtherOf(write)} s{write.Patch?.Number} {write.ReplacedPatches}");
+        if (TouchesPatches(write)) (arguments[at++], arguments[at++]) = (PatchFields.Head, PatchFields.HeadOf(write));
+        if (write.Eviction is { Mark: var mark })
+            (arguments[at++], arguments[at++]) = ("oa", string.Create(CultureInfo.InvariantCulture, $"{mark.Count} {mark.Newest}"));
         if (write.Pending is not null && !write.ShipsState) (arguments[at++], arguments[at++]) = ("d", write.Pending.Delta);
         // Dots restart in a new life: none of it is in the hub.
         if (write.BeginsLife) (arguments[at++], arguments[at++], arguments[at++], arguments[at++]) = ("l", write.Life, "h", 0);
@@ -77,10 +85,14 @@ internal static class GrainHash
         foreach (var operation in write.Operations) (arguments[at++], arguments[at++]) = (SlotNames[operation.Slot], operation.Encode());
     }
 
+    public static string VersionOf(long version, string name, int schema, long digest) =>
+        string.Create(CultureInfo.InvariantCulture, $"{version} {name} {schema} {digest}");
+
     public static GrainRecord Read(HashEntry[] fields)
     {
         var record = GrainRecord.None;
-        RedisValue pending = default, delta = default, shipped = default;
+        RedisValue pending = default, delta = default, shipped = default, archived = default, head = default;
+        Dictionary<int, ReadOnlyMemory<byte>>? patches = null;
         List<OperationSlot>? operations = null;
         List<ConflictSlot>? conflicts = null;
         foreach (var field in fields)
@@ -90,6 +102,9 @@ internal static class GrainHash
             {
                 case "v": record = WithVersion(record, value); break;
                 case "s": record = record with { State = Bytes(value) }; break;
+                case PatchFields.Head: head = value; break;
+                case ['s', ..] name when PatchFields.TryNumber(name, out var number): (patches ??= [])[number] = Bytes(value); break;
+                case "oa": archived = value; break;
                 case "p": pending = value; break;
                 case "d": delta = value; break;
                 case "l": record = record with { Life = value.ToString() }; break;
@@ -109,23 +124,29 @@ internal static class GrainHash
 
         if (record.Version == 0 && fields.Length > 0) throw Damaged("v", RedisValue.Null);
         if (record.Life.Length > 0 && !GrainLife.TryParse(record.Life, out _)) throw Damaged("l", record.Life);
-        record = WithPending(record, pending, delta, shipped);
+        record = WithPending(PatchFields.Apply(record, head, patches), pending, delta, shipped);
+        if (!archived.IsNull) record = record with { Archived = MarkIn(archived, operations) };
         if (conflicts is not null)
             record = record with { Conflicts = conflicts, ConflictCount = Math.Max(record.ConflictCount, conflicts.Count) };
         return operations is null
             ? record : record with { Operations = operations, OperationCount = Math.Max(record.OperationCount, operations.Count) };
     }
 
-    /// <summary>Reads <see cref="PendingFields"/>; null if the pending delta is the state, which they do not include.</summary>
+    /// <summary>Reads <see cref="PendingFields"/>; null if they do not say it all, as when the pending delta is the state.</summary>
     public static GrainRecord? ReadPending(RedisValue[] fields) =>
         fields[0].IsNull ? Array.TrueForAll(fields, f => f.IsNull) ? GrainRecord.None : throw Damaged("v", RedisValue.Null)
-        : ShipsState(fields[1]) ? null
-        : WithPending(WithVersion(GrainRecord.None, fields[0]) with { Life = (string?)fields[3] ?? "" }, fields[1], fields[2], fields[4]);
+        : ShipsState(fields[1]) || PatchFields.WithSchema(WithVersion(GrainRecord.None, fields[0]), fields[5]) is not { } record ? null
+        : WithPending(record with { Life = (string?)fields[3] ?? "" }, fields[1], fields[2], fields[4]);
 
+    /// <summary>Reads <see cref="StateFields"/>, which are not enough if <see cref="PatchFields.MayBeIn"/> the result.</summary>
     public static GrainRecord ReadState(RedisValue[] fields) =>
         !fields[0].IsNull
         ? WithVersion(GrainRecord.None, fields[0]) with { State = Bytes(fields[1]) }
         : fields[1].IsNull ? GrainRecord.None : throw Damaged("v", RedisValue.Null);
+
+    /// <summary>As <see cref="ReadState"/>, from the whole hash. Damage to the other fields does not matter.</summary>
+    public static GrainRecord ReadPatchedState(HashEntry[] fields) =>
+        Read(Array.FindAll(fields, field => (string?)field.Name is "v" or ['s', ..]));
 
     /// <summary>Parses a grain's <c>v</c>; null if it is damaged.</summary>
     public static GrainRecord? ReadVersion(RedisValue version) =>
@@ -167,9 +188,17 @@ internal static class GrainHash
     /// <summary>The record in a field; null when there is none.</summary>
     public static ConflictRecord? Conflict(RedisValue field) => field.IsNull ? null : ConflictRecord.Decode(Bytes(field).Span);
 
+    private static bool TouchesPatches(GrainWrite write) => write.Patch is not null || write.ReplacedPatches > 0;
+
+    /// <summary>If the mark is damaged, the whole ring is copied again, and the archive may have anything that is older.</summary>
+    private static ArchiveMark MarkIn(RedisValue value, List<OperationSlot>? ring) =>
+        value.ToString().Split(' ') is [var first, var second] && TryNumber(first, out var count) && count >= 0
+        && TryNumber(second, out var newest) ? new ArchiveMark(count, newest) : new ArchiveMark(0, ring?.Max(slot => slot.At) ?? 0);
+
     private static int FurtherOf(GrainWrite write) =>
         (write.Pending is null || write.ShipsState ? 0 : 2) + (write.BeginsLife ? 4 : 0) + (write.EndsLife ? LifeFields.Length : 0)
         + (write.Operations.Count == 0 ? 0 : 2 + 2 * write.Operations.Count)
+        + (TouchesPatches(write) ? 2 : 0) + (write.Eviction is null ? 0 : 2)
         + (write.Conflicts is { Slots.Count: > 0 } conflicts ? 2 + 2 * conflicts.Slots.Count : 0);
 
     private static GrainRecord WithVersion(GrainRecord record, RedisValue value) =>

@@ -66,8 +66,12 @@ internal sealed class PartitionedStore(
 
     /// <summary>Reads a grain's version, schema and state, without the rest.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<GrainRecord> ReadStateAsync(string grain, CancellationToken cancellationToken = default) =>
-        GrainHash.ReadState(await redis.ReadAsync(grain, GrainHash.StateFields, cancellationToken).ConfigureAwait(false));
+    public async Task<GrainRecord> ReadStateAsync(string grain, CancellationToken cancellationToken = default)
+    {
+        var record = GrainHash.ReadState(await redis.ReadAsync(grain, GrainHash.StateFields, cancellationToken).ConfigureAwait(false));
+        return PatchFields.MayBeIn(record)
+            ? GrainHash.ReadPatchedState(await redis.ReadAllAsync(grain, cancellationToken).ConfigureAwait(false)) : record;
+    }
 
     /// <summary>Runs a script of a partition; null when the partition has another incarnation, which is then the current one.</summary>
     public async Task<string[]?> RunAsync(

@@ -56,6 +56,12 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <param name="origin">The site that writes to it.</param>
     public RedisKey HubCheckpoint(int hubPartition, SiteId origin) => $"{Tag(hubPartition)}/hub/{origin}";
 
+    /// <summary>A partition's archive: the operations that have left the rings of its grains.</summary>
+    internal RedisKey Archive(int partition) => $"{Tag(partition)}/operations";
+
+    /// <summary>The <see cref="ArchivePage"/>s of a partition's archive, oldest first.</summary>
+    internal RedisKey ArchivePages(int partition) => $"{Tag(partition)}/operation-pages";
+
     /// <summary>A partition's parked events.</summary>
     public RedisKey Parked(int partition) => $"{Tag(partition)}/parked";
 

@@ -47,7 +47,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         _writers = store.Lanes<WriteRequest, GrainCommit>(CommitAsync, store.Options.BatchSize, ScriptsAtOnce, BatchSizes);
         _looks = store.Lanes<ReadRequest, GrainRecord?>(LookAsync, LooksAtOnce);
         (Outbox, Inbox, Parking, Digests) = (new(store), new(store), new(store), new(store));
-        (Tombstones, Conflicts, Counts) = (new(store), new(store), new(store));
+        (Tombstones, Conflicts, Counts, Operations) = (new(store), new(store), new(store), new(store));
     }
 
     /// <summary>The key names.</summary>
@@ -86,6 +86,8 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     internal PartitionCounter Counts { get; }
 
+    internal OperationStore Operations { get; }
+
     /// <summary>Connects and settles the store's incarnation.</summary>
     /// <param name="options">Where and how.</param>
     /// <param name="mint">Generates a new incarnation's name, e.g. randomly: 1 to 64 printable ASCII characters without '/', never
@@ -117,6 +119,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         [
             Commit, Reserve, Register, Versions, Restored, .. OutboxStore.Scripts, .. InboxStore.Scripts, .. ParkingStore.Scripts,
             .. DigestStore.Scripts, .. TombstoneStore.Scripts, .. ConflictStore.Scripts, .. PartitionCounter.Scripts,
+            .. OperationStore.Scripts,
         ];
         options.Connection.TrialKey = new ReplicatedKeys(options.ServiceId).Trial;
         var store = await ScriptedStore.ConnectAsync(options.Connection, scripts, admission, logger, cancellationToken)
@@ -226,7 +229,15 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     public Task<GrainCommit> WriteAsync(int partition, GrainWrite write)
     {
         ArgumentNullException.ThrowIfNull(write);
-        return _writers[partition % _writers.Length].RunAsync(new WriteRequest(partition, write));
+        var lane = _writers[partition % _writers.Length];
+        return write.Eviction is { Operations.Count: > 0 } ? EvictAsync(write.Eviction) : lane.RunAsync(new WriteRequest(partition, write));
+
+        // In this order an operation is in the ring or in the archive, wherever the store dies.
+        async Task<GrainCommit> EvictAsync(Eviction eviction) => await Operations.ArchiveAsync(
+                partition, write.Incarnation, ArchivePage.DigestOf(write.Key), eviction.Mark.Count, eviction.Operations)
+            .ConfigureAwait(false)
+            ? await lane.RunAsync(new WriteRequest(partition, write)).ConfigureAwait(false)
+            : new GrainCommit(GrainCommitStatus.NewIncarnation, write.ExpectedVersion, 0);
     }
 
     /// <summary>Reserves numbers for grain lives of a partition under the current incarnation.</summary>
@@ -378,13 +389,4 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     }
 
     private static RegisteredSite ReadSite(string record) => JsonSerializer.Deserialize(record, SiteRegistryJson.Default.RegisteredSite)!;
-}
-
-/// <summary>A write of a grain.</summary>
-internal readonly record struct WriteRequest(int Partition, GrainWrite Write) : IStoreRequest
-{
-    public string Incarnation => Write.Incarnation;
-    public int Grains => 1;
-    public int Bytes => Write.Size;
-    public string? Name => Write.Key;
 }

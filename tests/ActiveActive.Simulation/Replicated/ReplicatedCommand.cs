@@ -17,13 +17,14 @@ internal static class ReplicatedCommand
         { Description = "With grains that are emptied and made again, and collection of tombstones." };
         var memory = new Option<bool>("--memory")
         { Description = "With reads, activations that live long, and silos that are halted, evicted and write on." };
+        var busy = new Option<bool>("--busy") { Description = "With operations that leave the ring, and states that are patched." };
         var known = new Option<bool>("--no-background")
         { Description = "The sites compare what they hold only when something is known to be missing." };
         var taking = new Option<bool>("--no-giving") { Description = "A site that compares takes what it lacks, and gives nothing." };
         var trace = ScheduleOptions.Trace();
         var command = new Command(
             "replicated", "Replicated state: one-commit writes, shipping, merging, repair.") { seed, schedules, seconds, silos, mutant,
-            workers, tombstones, memory, known, taking, trace };
+            workers, tombstones, memory, busy, known, taking, trace };
         command.SetAction(result =>
         {
             var options = new ReplicatedOptions(
@@ -31,7 +32,7 @@ internal static class ReplicatedCommand
             {
                 SilosPerSite = result.GetValue(silos),
                 Tombstones = result.GetValue(tombstones), Memory = result.GetValue(memory), Trace = result.GetValue(trace),
-                Background = !result.GetValue(known), Gives = !result.GetValue(taking)
+                Busy = result.GetValue(busy), Background = !result.GetValue(known), Gives = !result.GetValue(taking)
             };
             if (!options.Trace) return Run(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));
             var outcome = ReplicatedSimulation.Run(options);

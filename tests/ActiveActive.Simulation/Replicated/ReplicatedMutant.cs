@@ -82,4 +82,13 @@ public enum ReplicatedMutant
 
     /// <summary>A change that is a no-op on the cached state is acknowledged without asking the store.</summary>
     NothingDoneOnOldMemory,
+
+    /// <summary>An activation that reads again keeps its own count of patches, and so writes one on the wrong base.</summary>
+    PatchOnWrongBase,
+
+    /// <summary>The archive forgets an operation before it has expired.</summary>
+    OperationForgottenEarly,
+
+    /// <summary>An activation that reads again keeps what it had looked up, although another may have archived it since.</summary>
+    LookUpOutlivesRead,
 }

@@ -38,6 +38,12 @@ public sealed record ReplicatedOptions(int Seed, ReplicatedMutant Mutant = Repli
     /// </summary>
     public bool Memory { get; init; }
 
+    /// <summary>
+    /// Whether grains outgrow their bounds: a ring has two slots, operations are repeated late and at several silos, and states are
+    /// large enough for patches.
+    /// </summary>
+    public bool Busy { get; init; }
+
     /// <summary>Keeps the events as text.</summary>
     public bool Trace { get; init; }
 }

@@ -18,6 +18,12 @@ public sealed record ReplicatedResult(
     /// <summary>Grains that were emptied and removed from a store.</summary>
     public int Removed { get; init; }
 
+    /// <summary>Writes that were stored as patches.</summary>
+    public int Patches { get; init; }
+
+    /// <summary>Retries that only the archive knew.</summary>
+    public int FoundInArchive { get; init; }
+
     /// <summary>Answered reads, and how many of them were stale.</summary>
     public (int All, int Old) Reads { get; init; }
 }

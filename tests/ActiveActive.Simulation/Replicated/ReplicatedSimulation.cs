@@ -41,6 +41,8 @@ public sealed class ReplicatedSimulation
     internal int Merges { get; private set; }
     internal int Incarnations { get; set; }
     internal int Removed { get; set; }
+    internal int Patches { get; set; }
+    internal int FoundInArchive { get; set; }
     internal (int All, int Old) Reads { get; set; }
 
     /// <summary>Runs one schedule.</summary>
@@ -62,12 +64,16 @@ public sealed class ReplicatedSimulation
             options.Seed, violation, simulation.World.Events, acknowledged,
             simulation.History.Count(c => !c.IsAcknowledged && c.MayBeApplied),
             simulation.Merges, simulation.Gaps, simulation.Incarnations, simulation.World.Digest, simulation.World.Trace)
-        { Removed = simulation.Removed, Reads = simulation.Reads };
+        {
+            Removed = simulation.Removed, Reads = simulation.Reads, Patches = simulation.Patches, FoundInArchive = simulation.FoundInArchive
+        };
     }
 
     internal static SiteId PeerOf(SiteId site) => site == Sites[0] ? Sites[1] : Sites[0];
 
     internal SimulatedStore StoreOf(SiteId site) => _stores[Index(site)];
+
+    internal IEnumerable<SimulatedSilo> SilosOf(SiteId site) => _silos[Index(site)].Where(silo => silo.IsAlive);
 
     internal SimulatedHub HubOf(SiteId site) => _hubs[Index(site)];
 
@@ -159,6 +165,7 @@ public sealed class ReplicatedSimulation
         {
             for (var i = 0; i < Options.Clients; i++) new SimulatedClient(this, site, i).Start();
             for (var i = 0; Options.Memory && i < Options.Clients; i++) new SimulatedReader(this, site).Next();
+            if (Options.Busy) new SimulatedRepeater(this, site).Next();
         }
 
         if (Options.Memory)

@@ -11,10 +11,15 @@ internal sealed partial class SimulatedActivation
     private GrainWrite? _sent;
     private GrainLife? _refused;
 
+    /// <summary>For a mutant: the operations that the archive lacked, since this activation's last commit.</summary>
+    private readonly HashSet<UInt128> _absent = [];
+
     public SimulatedActivation(SimulatedSilo silo, string grain)
     {
         (_silo, Grain) = (silo, grain);
-        Replica = new GrainReplica<Basket>(grain, 1, new ReplicaLimits { SettleAttempts = 3 }, (ulong)silo.World.Random.NextInt64());
+        var isBusy = silo.Simulation.Options.Busy;
+        var limits = new ReplicaLimits { SettleAttempts = 3, ArchivesOperations = true, RingSlots = isBusy ? 2 : OperationMemory.Capacity };
+        Replica = new GrainReplica<Basket>(grain, 1, limits, (ulong)silo.World.Random.NextInt64()) { WritesPatches = isBusy };
     }
 
     public string Grain { get; }
@@ -63,11 +68,30 @@ internal sealed partial class SimulatedActivation
                 if (_silo.TakeUnused(under) is { } unused) Answer(() => Replica.OnLife(unused));
                 else store.Run(() => (Life: store.ReserveLife(under), 0), life => Answer(() => Replica.OnLife(life.Life)), Fail);
                 break;
+            case ReplicaStepKind.LookUp:
+                LookUp(store, step.Operations!);
+                break;
+            case ReplicaStepKind.Write when step.Write is { Eviction.Operations.Count: > 0 } write:
+                _sent = write;
+                store.Run(() => store.Archive(write), isKept =>
+                {
+                    if (isKept) _silo.Do(() => Write(store, write));
+                    else Answer(() => Replica.OnWritten(new GrainCommit(GrainCommitStatus.NewIncarnation, write.ExpectedVersion, 0)));
+                }, Fail);
+                break;
             default:
                 Write(store, step.Write!);
                 break;
         }
     }
+
+    private void LookUp(SimulatedStore store, IReadOnlyList<UInt128> operations) =>
+        store.Run(() => store.LookUp(Grain, operations.Where(operation => !_absent.Contains(operation))), found => Answer(() =>
+        {
+            if (_silo.Simulation.Options.Mutant == ReplicatedMutant.LookUpOutlivesRead)
+                _absent.UnionWith(operations.Except(found.Select(slot => slot.Operation)));
+            Replica.OnLookedUp(found, _silo.WallClock);
+        }), Fail);
 
     private void Read(SimulatedStore store, RetiredLives retired)
     {
@@ -76,6 +100,8 @@ internal sealed partial class SimulatedActivation
         {
             // A write of unknown outcome may be found to have been carried out.
             Writing = _sent;
+            if (_silo.Simulation.Options.Mutant == ReplicatedMutant.PatchOnWrongBase && _sent?.Patch is { } own)
+                record = record with { Patches = record.Patches with { Count = own.Number - 1 } };
             (Incarnation, _remembered) = (incarnation, record);
             Replica.OnRead(record, incarnation, retired);
             Writing = null;
@@ -99,6 +125,7 @@ internal sealed partial class SimulatedActivation
 
             if (commit.Status == GrainCommitStatus.Committed)
                 _remembered = new GrainRecord { Version = write.Version, WriteName = write.Name, Digest = write.Digest };
+            if (commit.Status == GrainCommitStatus.Committed) _absent.Clear();
             Replica.OnWritten(commit);
             Writing = null;
             if (commit.Status != GrainCommitStatus.Committed || write.Pending is null) return;

@@ -26,6 +26,8 @@ internal sealed class SimulatedClient(ReplicatedSimulation simulation, SiteId si
         var world = simulation.World;
         var grain = $"g{world.Random.Next(simulation.Options.Grains)}";
         var id = string.Create(CultureInfo.InvariantCulture, $"{site}{number}.{_operations++}");
+        // Long words make states that are patched.
+        if (simulation.Options.Busy) id = id.PadRight(100, '-');
         var kind = world.Random.Next(10);
         var operation = new RecordedChange(site, grain, id, kind switch
         {

@@ -7,7 +7,7 @@ namespace ActiveActive.Simulation.Replicated;
 /// <summary>
 /// One site's store: the replicated state scripts, with lost replies, and loss of the latest writes unless it is power-safe.
 /// </summary>
-internal sealed class SimulatedStore(World world, ReplicatedSimulation simulation, SiteId site)
+internal sealed partial class SimulatedStore(World world, ReplicatedSimulation simulation, SiteId site)
 {
     private readonly Queue<(StoreContent Before, GrainWrite? Write)> _unflushed = new();
     private int _incarnations;
@@ -90,14 +90,8 @@ internal sealed class SimulatedStore(World world, ReplicatedSimulation simulatio
             return new GrainCommit(GrainCommitStatus.LivesRetired, record.Version, 0);
         simulation.Invariants.Accepted(site, Incarnation, record, write, Content.Retired.Lives);
         if (write.Removes) return Remove(record, write);
-        var next = record with
-        {
-            Version = write.Version,
-            WriteName = write.Name,
-            Schema = write.Schema,
-            State = write.State,
-            Digest = write.Digest
-        };
+        var (content, next) = Keep(record, write);
+        next = next with { Version = write.Version, WriteName = write.Name, Schema = write.Schema, Digest = write.Digest };
         var isNewLife = false;
         if (write.Conflicts is { Slots.Count: > 0 } conflicts && simulation.Options.Mutant != ReplicatedMutant.ConflictsNotRecorded)
             next = next with
@@ -118,15 +112,13 @@ internal sealed class SimulatedStore(World world, ReplicatedSimulation simulatio
                 To = pending.To,
                 Since = pending.Since,
                 Shipped = isNewLife ? 0 : record.Shipped,
-                Operations = [.. record.Operations.Where(o => !write.Operations.Any(w => w.Slot == o.Slot)), .. write.Operations],
-                OperationCount = write.Operations.Count > 0 ? write.OperationCount : record.OperationCount,
             };
             if (simulation.Options.Mutant == ReplicatedMutant.OutboxAfterState)
                 next = next with { Delta = record.Delta, From = record.From, To = record.To };
         }
 
         if (write.EndsLife) next = next with { Life = "", Shipped = 0, From = 0, To = 0, Delta = default };
-        Change(Content with
+        Change(content with
         {
             Grains = Content.Grains.SetItem(write.Key, next),
             Digests = Changed(write),

@@ -14,6 +14,17 @@ internal sealed record StoreContent
     public System.Collections.Immutable.ImmutableDictionary<string, GrainRecord> Grains { get; init; } =
         System.Collections.Immutable.ImmutableDictionary<string, GrainRecord>.Empty;
     public System.Collections.Immutable.ImmutableHashSet<string> Dirty { get; init; } = [];
+
+    /// <summary>What the state in <see cref="Grains"/> is put together from.</summary>
+    public System.Collections.Immutable.ImmutableDictionary<string, StoredState> Stored { get; init; } =
+        System.Collections.Immutable.ImmutableDictionary<string, StoredState>.Empty;
+
+    public System.Collections.Immutable.ImmutableDictionary<(string Grain, UInt128 Operation), OperationSlot> Archive { get; init; } =
+        System.Collections.Immutable.ImmutableDictionary<(string, UInt128), OperationSlot>.Empty;
+
+    /// <summary>Every operation that was committed. No store has this: it is for the invariants, and is lost with the writes.</summary>
+    public System.Collections.Immutable.ImmutableHashSet<(string Grain, UInt128 Operation)> Committed { get; init; } = [];
+
     /// <summary>Digests of the buckets, and since which start of the server they were counted.</summary>
     public System.Collections.Immutable.ImmutableArray<long> Digests { get; init; } = [0, 0];
     public int CountedSince { get; init; }
@@ -46,3 +57,6 @@ internal sealed record StoreContent
     public System.Collections.Immutable.ImmutableDictionary<string, ShippedDelta> Parked { get; init; } =
         System.Collections.Immutable.ImmutableDictionary<string, ShippedDelta>.Empty;
 }
+
+/// <summary>The last state of a grain that was written whole, and the patches since.</summary>
+internal sealed record StoredState(ReadOnlyMemory<byte> Whole, ReadOnlyMemory<byte>[] Patches);

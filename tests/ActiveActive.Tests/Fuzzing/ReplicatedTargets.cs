@@ -42,6 +42,12 @@ internal static class ReplicatedTargets
             typeof(CrdtFormatException), typeof(StateUnreadableException)),
         new("grain-hash", Utf8($"v=2 w1 1 0;s=state;p=1 0 5 +;d=delta;l=a/a0/1;h=0;on=1;o0={new string('o', 32)};kn=1;k0=x"),
             ReadHash, typeof(StoreException)),
+        new("grain-hash-patched", [PatchedHash()], ReadHash, typeof(StoreException)),
+        Codec("archive-page", SamplesOf("archive-page"), b => ArchivePage.Decode(Encoding.Latin1.GetString(b)),
+            page => Encoding.Latin1.GetBytes(page!.Encode())),
+        new("archive-value", Utf8("1700000000000 88"), b => ArchivePage.Read(77, b)),
+        Codec("archive-backup", SamplesOf("archive-backup"), b => ArchiveBackup.Decode(b),
+            page => ArchiveBackup.Encode(page.Grain, page.Mark, page.Operations), typeof(BackupException)),
         Codec("operation-slot", SamplesOf("operation-slot"), b => OperationSlot.Decode(3, b), slot => slot!.Value.Encode()),
         FuzzTarget.Record("conflict-record", SamplesOf("conflict-record"), b => ConflictRecord.Decode(b), conflict => conflict.Encode()),
     ];
@@ -101,6 +107,12 @@ internal static class ReplicatedTargets
 
     private static Tuple<string, string, EncodedDelta>? ReadApply(ReadOnlyMemory<byte> bytes) =>
         ApplyRequest.TryRead(ref bytes, out var grain, out var state, out var delta) ? new(grain, state, delta) : null;
+
+    private static byte[] PatchedHash()
+    {
+        var state = Encoding.ASCII.GetBytes(new string('s', 64));
+        return [.. "v=2 w1 2147483647 1;on=1;oa=1 5;sn=1 1;s="u8, .. state, .. ";s1="u8, .. BytePatch.Between(state, [.. state, 1])!];
+    }
 
     private static GrainRecord ReadHash(byte[] fields) => GrainHash.Read(
         [.. Encoding.Latin1.GetString(fields).Split(';').Select(pair => pair.Split('=', 2))

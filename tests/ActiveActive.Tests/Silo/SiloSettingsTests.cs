@@ -74,7 +74,7 @@ public sealed class SiloSettingsTests
     [InlineData("Replication:Hubs:a:Partitions", "48", "Replication:Hubs:a:Partitions = '48': a divisor of 64")]
     [InlineData("Replication:Hubs:a:PasswordFile", "/secrets/hub", "Replication:Hubs:a:UserName is not set")]
     [InlineData("SiteLink:Peers:b:0", "https://b:1", "Replication:Hubs:b is not set: the hub of site 'b'")]
-    [InlineData("Replication:MaxStateBytes", "1000000", "Replication:MaxStateBytes = '1000000': 1024 to 900000.")]
+    [InlineData("Replication:MaxStateBytes", "9000000", "Replication:MaxStateBytes = '9000000': 1024 to 8388608.")]
     [InlineData("Replication:MaxClockAhead", "00:00:00.1", "Replication:MaxClockAhead = '00:00:00.1000000'")]
     [InlineData("Replication:Key", "hush", "Replication:Key: there is no such key; did you mean Replication:KeyFile?")]
     [InlineData("Store:ConectionString", "redis,password=hush",

@@ -67,6 +67,18 @@ public sealed class ReplicatedSimulationTests
         Assert.InRange(results.Sum(r => r.Reads.Old), 20, int.MaxValue);
     }
 
+    /// <summary>S5 and G1 with operations that have left the ring, duplicate activations, and states that are stored as patches.</summary>
+    [Fact]
+    public void Run_BusyGrains_ApplyNothingTwiceAndReadWhatTheyWrote()
+    {
+        ReplicatedResult[] results =
+            [.. Enumerable.Range(1, 6).Select(seed => ReplicatedSimulation.Run(new ReplicatedOptions(seed) { Busy = true }))];
+
+        Assert.All(results, r => Assert.True(r.Violation is null, $"seed {r.Seed}: {r.Violation}"));
+        Assert.InRange(results.Sum(r => r.Patches), 500, int.MaxValue);
+        Assert.InRange(results.Sum(r => r.FoundInArchive), 500, int.MaxValue);
+    }
+
     /// <summary>Seeds that once exposed a bug.</summary>
     [Theory]
     [InlineData(10, "what a site had shipped before its store lost something came back to it only by chance")]
@@ -108,6 +120,9 @@ public sealed class ReplicatedSimulationTests
         { ReplicatedMutant.MemoryCountedFromAnswer, 8, 40 },
         { ReplicatedMutant.LookNotCompared, 2, 20 },
         { ReplicatedMutant.NothingDoneOnOldMemory, 1, 20 },
+        { ReplicatedMutant.PatchOnWrongBase, 1, 20 },
+        { ReplicatedMutant.OperationForgottenEarly, 1, 20 },
+        { ReplicatedMutant.LookUpOutlivesRead, 1, 20 },
     };
 
     [Fact]
@@ -126,7 +141,8 @@ public sealed class ReplicatedSimulationTests
             if (ReplicatedSimulation.Run(new ReplicatedOptions(seed, mutant)
             {
                 Background = false, Gives = mutant != ReplicatedMutant.ShippedMarkIgnoresLife,
-                Memory = mutant >= ReplicatedMutant.MemoryNeverCompared,
+                Memory = mutant is >= ReplicatedMutant.MemoryNeverCompared and < ReplicatedMutant.PatchOnWrongBase,
+                Busy = mutant >= ReplicatedMutant.PatchOnWrongBase,
                 Tombstones = mutant is >= ReplicatedMutant.TombstoneCollectedEarly and < ReplicatedMutant.MemoryNeverCompared,
             }).Violation is not null) return;
         Assert.Fail($"{mutant} was not found in {most} schedules.");

@@ -45,6 +45,15 @@ public sealed record GrainRecord
     /// <summary>How many operations were ever remembered.</summary>
     public long OperationCount { get; init; }
 
+    /// <summary>What the archive has of the operations.</summary>
+    public ArchiveMark Archived { get; init; }
+
+    /// <summary>The patches that <see cref="State"/> was put together from; none if it is stored whole.</summary>
+    public StoredPatches Patches { get; init; }
+
+    /// <summary>Archived operations since this time were lost with a damaged state; 0 if none were.</summary>
+    internal long LostSince { get; init; }
+
     /// <summary>The conflicts on record, as <see cref="ConflictMemory"/> places them.</summary>
     public IReadOnlyList<ConflictSlot> Conflicts { get; init; } = [];
 
@@ -115,6 +124,15 @@ public sealed record GrainWrite
     /// <summary>How many operations were ever remembered, these included.</summary>
     public long OperationCount { get; init; }
 
+    /// <summary>What its operations push out of the ring; null if nothing.</summary>
+    public Eviction? Eviction { get; init; }
+
+    /// <summary>What the store adds to its patches in place of writing <see cref="State"/>; null to write that whole.</summary>
+    public StatePatch? Patch { get; init; }
+
+    /// <summary>How many stored patches a whole state replaces.</summary>
+    public int ReplacedPatches { get; init; }
+
     /// <summary>What it adds to the conflict ledger; null when it merged nothing that conflicts.</summary>
     public ConflictEntries? Conflicts { get; init; }
 
@@ -129,8 +147,8 @@ public sealed record GrainWrite
 
     /// <summary>Bytes sent to the store, ignoring overhead.</summary>
     public int Size =>
-        State.Length + (Pending is null || ShipsState ? 0 : Pending.Delta.Length) + Operations.Count * OperationSlot.Bytes
-        + (Conflicts?.Size ?? 0);
+        (Patch?.Bytes ?? State).Length + (Pending is null || ShipsState ? 0 : Pending.Delta.Length)
+        + Operations.Count * OperationSlot.Bytes + (Conflicts?.Size ?? 0);
 }
 
 /// <summary>The store's answer to a <see cref="GrainWrite"/>.</summary>

@@ -7,6 +7,15 @@ public sealed partial class GrainReplica<T>
 {
     private int _singles;
 
+    /// <summary>The stored bytes, if they matter to the next write.</summary>
+    private PatchBase? _stored;
+
+    /// <summary>Whether a small change of a large state may be stored as a <see cref="StatePatch"/>. Default false.</summary>
+    public bool WritesPatches { get; set; }
+
+    /// <summary>Limits what local writes may grow the state to, further than <see cref="ReplicaLimits.MaxStateBytes"/>.</summary>
+    internal int MaxGrownBytes { get; set; } = int.MaxValue;
+
     /// <summary>Builds the next write from the waiting changes, and completes those that need none.</summary>
     private ReplicaStep Begin(DateTimeOffset now)
     {
@@ -17,6 +26,13 @@ public sealed partial class GrainReplica<T>
             {
                 Unload();
                 return Next(now);
+            }
+
+            if (MustLookUp(queue.Peek(), now))
+            {
+                // A lookup that fails takes the waiting changes with it.
+                AnswerRepeated(queue, now);
+                return BeginLookUp(queue, now);
             }
 
             if (NeedsLife(queue))
@@ -54,6 +70,7 @@ public sealed partial class GrainReplica<T>
         }
 
         _queue = null;
+        _lookedUp = null;
         return _isComparisonWanted ? BeginComparison() : default;
     }
 
@@ -85,7 +102,7 @@ public sealed partial class GrainReplica<T>
         {
             // A change that ends a life or the grain gets a write of its own.
             var isLast = change is BurialChange<T> or ForgettingChange<T>;
-            if (isLast && batch.Changes.Count > 0) break;
+            if ((isLast && batch.Changes.Count > 0) || MustLookUp(change, now) || batch.Operations.Count == _limits.RingSlots) break;
             queue.Dequeue();
             if (TryAnswer(change, now)) continue;
             try
@@ -126,31 +143,13 @@ public sealed partial class GrainReplica<T>
         // Remember no-ops too: an earlier attempt may still be in flight and find something to change later. But no grain is created just
         // for that.
         if (change.Operation is { } applied && !mutation.State.Context.IsEmpty)
-            batch.Operations.Add(
-                (_operations ??= new OperationMemory([], 0)).Place(batch.Operations.Count, applied, change.Fingerprint, now));
+            batch.Operations.Add((_operations ??= new OperationMemory([], 0, default, _limits.RingSlots))
+                .Place(batch.Operations.Count, applied, change.Fingerprint, now));
         if (mutation.Delta.IsEmpty) return ChangeOutcome.Applied;
         foreach (var conflict in mutation.Findings?.Conflicts ?? []) FindingsOf(batch).Add(conflict);
         batch.State = mutation.State;
         batch.Delta = batch.Delta is null ? mutation.Delta : batch.Delta.Merge(mutation.Delta);
         return ChangeOutcome.Applied;
-    }
-
-    private bool TryFind(Batch batch, UInt128 operation, DateTimeOffset now, out ulong fingerprint)
-    {
-        foreach (var slot in batch.Operations)
-        {
-            if (slot.Operation != operation) continue;
-            fingerprint = slot.Fingerprint;
-            return true;
-        }
-
-        return TryFind(operation, now, out fingerprint);
-    }
-
-    private bool TryFind(UInt128 operation, DateTimeOffset now, out ulong fingerprint)
-    {
-        fingerprint = 0;
-        return _operations?.TryFind(operation, now, out fingerprint) ?? false;
     }
 
     /// <summary>
@@ -196,9 +195,13 @@ public sealed partial class GrainReplica<T>
         }
 
         var largest = Math.Max(state.Length, pending?.Delta.Length ?? 0);
+        var limit = batch.Delta is null ? _limits.MaxStateBytes : Math.Min(_limits.MaxStateBytes, MaxGrownBytes);
         // A state written under a higher limit may still shrink and forget retired lives.
-        if (unwritable is null && largest <= Math.Max(_limits.MaxStateBytes, _size))
+        if (unwritable is null && largest <= Math.Max(limit, _size))
         {
+            // A tombstone has no digest that would show a missing patch.
+            (var patch, batch.Patches) =
+                WritesPatches && _stored is not null && !batch.State.Value.IsEmpty ? _stored.Next(state) : default;
             // Everything pending is shipped under this life, even what predates it.
             if (pending is not null) _unsent = null;
             batch.Write = new GrainWrite
@@ -211,6 +214,8 @@ public sealed partial class GrainReplica<T>
                 LastDot = last,
                 DigestBefore = _digest, Digest = batch.State.Value.IsEmpty ? GrainDigest.Absent : GrainDigest.Of(_digestKey, state),
                 Pending = pending, Operations = batch.Operations, OperationCount = (_operations?.Count ?? 0) + batch.Operations.Count,
+                Eviction = _limits.ArchivesOperations ? _operations?.Evict(batch.Operations.Count, now) : null,
+                Patch = patch, ReplacedPatches = patch is null ? _stored?.Patches.Count ?? 0 : 0,
                 Conflicts = batch.Findings is { Count: > 0 } found
                 ? (_conflicts ?? new ConflictMemory(_key, [], 0)).Place(found.Conflicts, _schema, T.FieldCount == 1, _rules, now) : null,
             };
@@ -225,8 +230,23 @@ public sealed partial class GrainReplica<T>
         }
 
         batch.Changes[0] = new Made(
-            batch.Changes[0].Change, ChangeOutcome.NotApplied, unwritable ?? new StateTooLargeException(largest, _limits.MaxStateBytes));
+            batch.Changes[0].Change, ChangeOutcome.NotApplied, unwritable ?? new StateTooLargeException(largest, limit));
         return true;
+    }
+
+    private void FailQueue(Exception error)
+    {
+        if (_queue is not { } failed) return;
+        _queue = null;
+        foreach (var change in failed) change.Complete(ChangeOutcome.NotApplied, error);
+    }
+
+    private void Finish(ChangeOutcome outcome, Exception? error)
+    {
+        var batch = _batch!;
+        _batch = null;
+        // A refused change is not part of the write, whatever the write's outcome.
+        foreach (var made in batch.Changes) made.Change.Complete(made.Error is null ? outcome : ChangeOutcome.NotApplied, error);
     }
 
     private void Requeue()
@@ -275,6 +295,7 @@ public sealed partial class GrainReplica<T>
         public bool BringsLife { get; set; }
         public Ending Ends { get; set; }
         public GrainWrite? Write { get; set; }
+        public StoredPatches Patches { get; set; }
         public bool HasEffect => Delta is not null || HasMerge || Operations.Count > 0;
 
         public void Complete()

@@ -68,12 +68,12 @@ public sealed partial class GrainReplica<T>
     }
 
     /// <summary>
-    /// Whether a waiting change is known not to be applied. False for a retry of an operation that was applied or is part of the write in
-    /// doubt. Remote merges have nowhere else to go.
+    /// Whether a waiting change is known not to be applied. False for a retry of an operation that was applied, may be in the
+    /// archive, or is part of the write in doubt. Remote merges have nowhere else to go.
     /// </summary>
     private bool NeedNotWait(ReplicaChange<T> change) => change is LocalChange<T> local
         && !(local.Operation is { } operation
-            && (TryFind(operation, DateTimeOffset.UnixEpoch, out _)
+            && (TryFind(operation, DateTimeOffset.UnixEpoch, out _) || MayBeArchived(operation, DateTimeOffset.UnixEpoch)
                 || (_batch?.Changes.Exists(c => c.Change is LocalChange<T> sent && sent.Operation == operation) ?? false)));
 
     private void GiveUp(Exception error)

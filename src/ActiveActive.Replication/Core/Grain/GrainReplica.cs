@@ -84,6 +84,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         Ready,
         Comparing,
         Reserving,
+        LookingUp,
         Writing,
         SettleRead,
         SettleReading,
@@ -342,7 +343,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         _shipment = delta is null ? null : new Outgoing(
             record.Life, new PendingDelta(isOlder ? delta.Encode() : record.Delta, record.From, record.To, record.Since),
             isOlder ? null : _pending);
-        _operations = record.OperationCount == 0 ? null : new OperationMemory(record.Operations, record.OperationCount);
+        _stored = PatchBase.Of(record.State, record.Patches);
+        TakeOperations(record);
         _conflicts = record.ConflictCount == 0 ? null : new ConflictMemory(_key, record.Conflicts, record.ConflictCount);
         _clock = new HybridLogicalClock(_limits.MaxClockAhead, state.Value.LatestStamp);
         IsLoaded = true;
@@ -360,7 +362,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         Version = batch.Write!.Version;
         (_digest, _size, _madeBy) = (batch.Write.Digest, batch.Write.State.Length, NameOf(batch.Write.Name));
         Confirm();
-        _operations?.Keep(batch.Operations);
+        _stored = PatchBase.Of(batch.Write.State, batch.Patches);
+        KeepOperations(batch.Write);
         if (batch.Write.Conflicts is { Slots.Count: > 0 } conflicts) (_conflicts ??= new ConflictMemory(_key, [], 0)).Keep(conflicts);
         if (batch.Write.Pending is { } written)
         {
@@ -387,20 +390,5 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         _phase = Phase.Unloaded;
         IsLoaded = false;
         (_attempts, _unanswered) = (0, null);
-    }
-
-    private void FailQueue(Exception error)
-    {
-        if (_queue is not { } failed) return;
-        _queue = null;
-        foreach (var change in failed) change.Complete(ChangeOutcome.NotApplied, error);
-    }
-
-    private void Finish(ChangeOutcome outcome, Exception? error)
-    {
-        var batch = _batch!;
-        _batch = null;
-        // A refused change is not part of the write, whatever the write's outcome.
-        foreach (var made in batch.Changes) made.Change.Complete(made.Error is null ? outcome : ChangeOutcome.NotApplied, error);
     }
 }

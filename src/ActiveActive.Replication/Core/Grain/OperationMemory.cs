@@ -8,16 +8,19 @@ namespace ActiveActive.Protocol.Replication;
 /// The operations a grain recently applied at this site, which makes retries idempotent here. A ring of slots, each a field of the grain's
 /// hash, so remembering one always writes one field. Not replicated: the same operation sent to two sites applies twice.
 /// </summary>
-/// <remarks>Keeps the newest <see cref="Capacity"/>, for at most <see cref="Retention"/>. Not thread-safe.</remarks>
+/// <remarks>Keeps the newest <see cref="Capacity"/>, for at most <see cref="Retention"/>. Before the ring overwrites one that has not
+/// expired, it is copied to the store's archive, where it is looked up on demand. Not thread-safe.</remarks>
 public sealed class OperationMemory
 {
-    /// <summary>Most operations remembered by one grain.</summary>
+    /// <summary>Most operations in one grain's ring.</summary>
     public const int Capacity = 1_000;
 
     /// <summary>How long an operation is remembered.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromHours(24);
 
     private const int FirstRoom = 4;
+
+    private readonly int _slots;
 
     /// <summary>Most grains remember none and few remember many, so neither is larger than needed.</summary>
     private Dictionary<UInt128, OperationSlot>? _byId;
@@ -27,12 +30,25 @@ public sealed class OperationMemory
     /// <summary>Restores what was stored.</summary>
     /// <param name="slots">The filled slots.</param>
     /// <param name="count">How many were ever remembered.</param>
-    public OperationMemory(IReadOnlyList<OperationSlot> slots, long count)
+    public OperationMemory(IReadOnlyList<OperationSlot> slots, long count) : this(slots, count, default, Capacity)
+    {
+    }
+
+    internal OperationMemory(IReadOnlyList<OperationSlot> slots, long count, ArchiveMark archived, int ringSlots)
     {
         ArgumentNullException.ThrowIfNull(slots);
-        foreach (var slot in slots) Put(slot);
+        _slots = ringSlots;
+        // An id that was used again after it had expired is in two slots, and the later one counts.
+        foreach (var slot in slots.OrderBy(static slot => slot.At)) Put(slot);
         Count = count;
+        Archived = archived with { Count = Math.Min(archived.Count, count) };
     }
+
+    /// <summary>What the archive has of this grain.</summary>
+    internal ArchiveMark Archived { get; set; }
+
+    /// <summary>When archived operations were applied whose writes the store has lost; the end is exclusive.</summary>
+    internal (long From, long To) Lost { get; init; }
 
     /// <summary>How many operations were ever remembered.</summary>
     public long Count { get; private set; }
@@ -50,7 +66,7 @@ public sealed class OperationMemory
     {
         fingerprint = 0;
         if (_byId is null || !_byId.TryGetValue(operation, out var slot)
-            || now.ToUnixTimeMilliseconds() - slot.At > (long)Retention.TotalMilliseconds) return false;
+            || HasExpired(slot.At, now)) return false;
         fingerprint = slot.Fingerprint;
         return true;
     }
@@ -61,7 +77,7 @@ public sealed class OperationMemory
     /// <param name="fingerprint">Digest of its content.</param>
     /// <param name="now">Wall time now.</param>
     public OperationSlot Place(int ahead, UInt128 operation, ulong fingerprint, DateTimeOffset now) =>
-        new((int)((Count + ahead) % Capacity), operation, fingerprint, now.ToUnixTimeMilliseconds());
+        new((int)((Count + ahead) % _slots), operation, fingerprint, now.ToUnixTimeMilliseconds());
 
     /// <summary>Remembers what was stored.</summary>
     public void Keep(IReadOnlyList<OperationSlot> stored)
@@ -69,6 +85,34 @@ public sealed class OperationMemory
         ArgumentNullException.ThrowIfNull(stored);
         foreach (var slot in stored) Put(slot);
         Count += stored.Count;
+    }
+
+    internal static bool HasExpired(long at, DateTimeOffset now) => now.ToUnixTimeMilliseconds() - at > (long)Retention.TotalMilliseconds;
+
+    internal bool WasLost(OperationSlot archived) => archived.At >= Lost.From && archived.At < Lost.To;
+
+    /// <summary>Whether an operation that is not in the ring may be in the archive.</summary>
+    internal bool HasArchive(DateTimeOffset now) => Archived.Newest > 0 && !HasExpired(Archived.Newest, now);
+
+    /// <summary>What must be in the archive before so many more operations are placed; null if it is there already.</summary>
+    /// <remarks>A tenth of the ring is copied ahead, so that few writes have anything to copy.</remarks>
+    internal Eviction? Evict(int added, DateTimeOffset now)
+    {
+        // A silo of an earlier release overwrites slots without copying them.
+        var (first, overwritten) = (Math.Max(Archived.Count, Count - _slots), Count + added - _slots);
+        if (added == 0 || overwritten <= Math.Max(0, first)) return null;
+        var end = Math.Min(Count, overwritten + (_slots / 10));
+        var (evicted, newest) = (new List<OperationSlot>((int)(end - first)), Archived.Newest);
+        for (var next = first; next < end; next++)
+        {
+            var place = (int)(next % _slots);
+            if (place >= _ring.Length || !_byId!.TryGetValue(_ring[place], out var slot) || slot.Slot != place || HasExpired(slot.At, now))
+                continue;
+            evicted.Add(slot);
+            newest = Math.Max(newest, Math.Max(1, slot.At));
+        }
+
+        return new Eviction(evicted, new ArchiveMark(end, newest));
     }
 
     private void Put(OperationSlot slot)
@@ -80,6 +124,16 @@ public sealed class OperationMemory
         _byId[slot.Operation] = slot;
     }
 }
+
+/// <summary>How far a grain's operations have been copied from its ring to the store's archive.</summary>
+/// <param name="Count">How many of all that were ever remembered, leaving aside those that had expired.</param>
+/// <param name="Newest">When the latest of them was applied, in ms of Unix time; 0 if there is none.</param>
+public readonly record struct ArchiveMark(long Count, long Newest);
+
+/// <summary>Durable operations that the store must have in its archive before it commits the write that carries this.</summary>
+/// <param name="Operations">The operations.</param>
+/// <param name="Mark">The grain's mark after the write.</param>
+public sealed record Eviction(IReadOnlyList<OperationSlot> Operations, ArchiveMark Mark);
 
 /// <summary>One remembered operation and where it is kept.</summary>
 /// <param name="Slot">Place in the ring, 0 to <see cref="OperationMemory.Capacity"/> - 1.</param>

@@ -34,10 +34,12 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
     {
         var added = new Part(delta, to, since);
         if (_parts.Length == 0) return new PendingParts<T>(Shipped, [added]);
-        // At most two: the part that may be in flight, and the rest. Only the latest boundary counts; shipping twice is harmless.
-        if (_parts[^1].To <= boundary) return new PendingParts<T>(Shipped, [new Part(Everything(), _parts[^1].To, _parts[0].Since), added]);
-        var last = _parts[^1];
-        return new PendingParts<T>(Shipped, [.. _parts[..^1], new Part(last.Delta.Merge(delta), to, last.Since)]);
+        // At most three: the part that may be in flight, the rest, and this write. It stays apart, because what precedes it may leave
+        // for the hub while it is being committed. Only the latest boundary counts; shipping twice is harmless.
+        var sent = _parts.Count(part => part.To <= boundary);
+        return sent == 0 || sent == _parts.Length
+            ? new PendingParts<T>(Shipped, [Join(_parts), added])
+            : new PendingParts<T>(Shipped, [Join(_parts.AsSpan(..sent)), Join(_parts.AsSpan(sent..)), added]);
     }
 
     /// <summary>Leaves out what is in the hub.</summary>
@@ -64,11 +66,13 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
     public PendingParts<T> UnderNewLife() =>
         _parts.Length == 0 ? None : new PendingParts<T>(0, [new Part(Everything(), 0, _parts[0].Since)]);
 
-    private Causal<T> Everything()
+    private Causal<T> Everything() => Join(_parts).Delta;
+
+    private static Part Join(ReadOnlySpan<Part> parts)
     {
-        var all = _parts[0].Delta;
-        for (var i = 1; i < _parts.Length; i++) all = all.Merge(_parts[i].Delta);
-        return all;
+        var all = parts[0].Delta;
+        for (var i = 1; i < parts.Length; i++) all = all.Merge(parts[i].Delta);
+        return new Part(all, parts[^1].To, parts[0].Since);
     }
 
     private readonly record struct Part(Causal<T> Delta, long To, long Since);

@@ -72,6 +72,9 @@ public readonly record struct ReplicaStep(ReplicaStepKind Kind, GrainWrite? Writ
     /// <see cref="GrainReplica{T}.OnCompared"/>, which needs only part of the grain; a host that reads all of it answers with that.
     /// </summary>
     public bool IsComparison { get; init; }
+
+    /// <summary>The digests of the operations, for <see cref="ReplicaStepKind.LookUp"/>.</summary>
+    public IReadOnlyList<UInt128>? Operations { get; init; }
 }
 
 /// <summary>Kinds of <see cref="ReplicaStep"/>.</summary>
@@ -91,4 +94,10 @@ public enum ReplicaStepKind
 
     /// <summary>Write; answer with <see cref="GrainReplica{T}.OnWritten"/> or <see cref="GrainReplica{T}.OnStoreFailed"/>.</summary>
     Write = 3,
+
+    /// <summary>
+    /// Look operations up in the store's archive; answer with <see cref="GrainReplica{T}.OnLookedUp"/> or
+    /// <see cref="GrainReplica{T}.OnStoreFailed"/>. Only with <see cref="ReplicaLimits.ArchivesOperations"/>.
+    /// </summary>
+    LookUp = 4,
 }

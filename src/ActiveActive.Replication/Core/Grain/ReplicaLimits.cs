@@ -5,14 +5,26 @@ namespace ActiveActive.Protocol.Replication;
 /// <summary>Bounds of one grain's replicated state.</summary>
 public sealed record ReplicaLimits
 {
+    /// <summary>The highest limit that any silo may have. A state must fit in one message of the site link.</summary>
+    internal const int MostStateBytes = 8 << 20;
+
     /// <summary>The defaults.</summary>
     public static ReplicaLimits Default { get; } = new();
 
     /// <summary>
-    /// Largest encoded state, and largest delta, in bytes; a state already larger cannot grow. Default 512 KiB. With overhead, twice this
-    /// must fit in one store write, and once this in one hub event.
+    /// Largest encoded state, and largest delta, in bytes; a state already larger cannot grow. Default 4 MiB. With overhead, twice this
+    /// must fit in one store write.
     /// </summary>
-    public int MaxStateBytes { get; init; } = 512 << 10;
+    public int MaxStateBytes { get; init; } = 4 << 20;
+
+    /// <summary>
+    /// Whether the host's store has an archive for operations (<see cref="GrainWrite.Eviction"/>, <see cref="ReplicaStepKind.LookUp"/>).
+    /// Default false: what leaves the ring is forgotten.
+    /// </summary>
+    public bool ArchivesOperations { get; init; }
+
+    /// <summary>Slots in the ring of operations; constant for the life of the data. Default and maximum 1,000.</summary>
+    public int RingSlots { get; init; } = OperationMemory.Capacity;
 
     /// <summary>Maximum changes per write. Default 256.</summary>
     public int MaxChangesPerWrite { get; init; } = 256;
@@ -41,7 +53,7 @@ public sealed record ReplicaLimits
     /// Decoding limits. Never below what may have been written, so a grain stays readable if <see cref="MaxStateBytes"/> is lowered, or is
     /// lower here than in the site that wrote it.
     /// </summary>
-    public CrdtLimits Decoding => CrdtLimits.Default with { MaxBytes = Math.Max(CrdtLimits.Default.MaxBytes, MaxStateBytes) };
+    public CrdtLimits Decoding => CrdtLimits.Default with { MaxBytes = Math.Max(MostStateBytes, MaxStateBytes) };
 }
 
 /// <summary>
@@ -93,7 +105,8 @@ public sealed class SchemaTooNewException(string grain, int found, int known) : 
 public sealed class StateTooLargeException(int actual, int limit) : ActiveActiveException(
     ErrorSlugs.InvalidRequest, CallOutcome.NotApplied,
     $"the write is {actual} bytes and at most {limit} are allowed: split the state over several grains, or raise "
-    + "Replication:MaxStateBytes if the hub accepts that size.")
+    + "Replication:MaxStateBytes in every site. A value above 900,000 counts only once every silo of every site allows format 2 "
+    + "(Replication:StateClassFormat).")
 {
     /// <summary>Size of the write in bytes.</summary>
     [Id(0)]

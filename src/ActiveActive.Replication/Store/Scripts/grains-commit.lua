@@ -6,12 +6,14 @@
 -- after every restart. A tombstone is marked before it as well: some of those marked may hold something again. A write that makes a grain, removes it or brings it another site's
 -- life is left alone when lives were retired since it was made. The version of these rises above that of every grain removed, and a new grain's begins there: a key's versions
 -- never repeat. Nothing is written unless every partition is under the incarnation.
+-- A patch is one more field of the same HSET. A whole state ends the patches in that HSET, and their fields are removed after it.
 -- Runs behind write-counts.lua, which adds to the keys, the arguments and the answer.
 -- KEYS: per partition its hash, dirty set, index of grains and tombstones, then one hash per grain of it; last the indexes of conflicts of partitions that have new ones
 -- ARGV: incarnation, score for the dirty set, most dirty grains of a partition, number of partitions, where conflicts begin in ARGV, where in a grain's name its bucket is,
 --       then per partition the number of grains, then per grain:
 --       version it was read at and a space ('0 ': does not exist), 'v', 's' (empty: the grain is removed), 'p' ('' for a merge, which ships nothing and leaves alone what is pending),
---       change of the bucket's digest, 't' for a tombstone with the version of the retired lives it was made under where that counts, number of arguments that follow, then further
+--       change of the bucket's digest, 't' for a tombstone with the version of the retired lives it was made under where that counts, number of arguments that follow (with patches
+--       also the field that takes 's', and how many patches are removed), then further
 --       fields and their values; then per index of conflicts their number, and time and name of each; last the most conflicts of a partition
 -- Answers {'ok', then per grain the dot shipped so far, or minus the version found less one when it moved, or 'full', or 'retired'; last how many conflicts fell out, if any did}.
 local sections = tonumber(ARGV[4])
@@ -41,6 +43,11 @@ for s = 1, sections do
   key = key + 4
   for g = 1, tonumber(ARGV[6 + s]) do
     local grain, ships, grave, further = KEYS[key], ARGV[at + 3], ARGV[at + 5], tonumber(ARGV[at + 6])
+    local field, replaced = 's', nil
+    if not further then
+      further, field, replaced = string.match(ARGV[at + 6], '^(%d+) (%S+) (%d+)$')
+      further, replaced = tonumber(further), tonumber(replaced)
+    end
     key = key + 1
     local head = redis.call('HMGET', grain, 'v', 'p', 'h')
     local found = head[1] or '0 '
@@ -72,10 +79,20 @@ for s = 1, sections do
       if ARGV[at + 4] ~= '0' then redis.call('HINCRBY', partition, string.sub(grain, bucket, bucket + 1), ARGV[at + 4]) end
       if grave ~= '' and string.sub(grave, 1, 1) == 't' then redis.call('ZADD', graves, ARGV[2], grain) end
       if further > 0 then
-        local fields = {'v', ARGV[at + 1], 's', ARGV[at + 2]}
+        local fields = {'v', ARGV[at + 1], field, ARGV[at + 2]}
         if ships ~= '' then fields[5], fields[6] = 'p', ships end
         for f = at + 7, at + 6 + further do fields[#fields + 1] = ARGV[f] end
         redis.call('HSET', grain, unpack(fields))
+        if replaced and replaced > 0 then
+          local gone = {'sn'}
+          for p = 1, replaced do
+            gone[#gone + 1] = string.format('s%.0f', p)
+            if #gone == 200 or p == replaced then
+              redis.call('HDEL', grain, unpack(gone))
+              gone = {}
+            end
+          end
+        end
       elseif ships ~= '' then
         redis.call('HSET', grain, 'v', ARGV[at + 1], 's', ARGV[at + 2], 'p', ships)
       else

@@ -1,0 +1,13 @@
+using ActiveActive.Protocol.Replication;
+using ActiveActive.Store;
+
+namespace ActiveActive.Replication;
+
+/// <summary>A write of a grain.</summary>
+internal readonly record struct WriteRequest(int Partition, GrainWrite Write) : IStoreRequest
+{
+    public string Incarnation => Write.Incarnation;
+    public int Grains => 1;
+    public int Bytes => Write.Size;
+    public string? Name => Write.Key;
+}

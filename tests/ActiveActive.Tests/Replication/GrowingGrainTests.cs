@@ -1,0 +1,176 @@
+using ActiveActive.Protocol.Replication;
+using ActiveActive.Replication;
+using Microsoft.Extensions.DependencyInjection;
+using StackExchange.Redis;
+using static ActiveActive.Tests.Replication.ReplicatedSite;
+
+namespace ActiveActive.Tests.Replication;
+
+/// <summary>Grains with many operations (S5) or a large state (G2, G3), in two sites that are not compared meanwhile.</summary>
+public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFixture<GrowingGrainTests.World>
+{
+    private ReplicatedSites Sites => world.Sites;
+
+    [Fact]
+    public async Task Operations_BeyondTheRing_AreKnownForADayAndThenLeaveTheStore()
+    {
+        await using var sites = await ReplicatedSites.StartAsync();
+        var (words, key) = (Words(sites.A, "busy"), KeyOf("busy"));
+        for (var id = 0; id < 1_010; id++) Assert.True(await words.Add("word", OperationId.Parse($"o{id}"), Ack.Local));
+        await sites.A.RestAsync("test.words/busy");
+        Assert.False(await words.Add("word", OperationId.Parse("o0"), Ack.Local));
+        await sites.A.RestAsync("test.words/busy");
+        await using var store = await ConnectionMultiplexer.ConnectAsync(sites.A.Store.ConnectionString);
+        var archive = new ReplicatedKeys("shop").Archive(ReplicatedKeys.PartitionOf("test.words/busy"));
+
+        sites.A.Clock.Skew = TimeSpan.FromHours(25);
+
+        await ReplicatedSites.UntilAsync("the ids have left the store", async () => !await store.GetDatabase().KeyExistsAsync(archive)
+            && Array.TrueForAll(await store.GetDatabase().HashKeysAsync(key), field => !field.StartsWith("o")));
+        Assert.Equal(["word"], await words.Read());
+    }
+
+    [Fact]
+    public async Task Change_TooLargeForTheHub_ReachesTheOtherSiteByItselfAndLaterOnesUseTheHub()
+    {
+        var (here, there) = (Words(Sites.A, "large"), Words(Sites.B, "large"));
+
+        await here.Add(new string('x', 4_000_000), default, Ack.Local);
+        await here.Add("meanwhile", default, Ack.Local);
+
+        await ReplicatedSites.UntilAsync("it has left the outbox", async () => await Sites.A.DirtyAsync() == 0);
+        Sites.A.CutLink();
+        try
+        {
+            await here.Add("later", default, Ack.Local);
+            await ReplicatedSites.UntilAsync("all three are there", async () => (await there.Read()).Length == 3);
+        }
+        finally
+        {
+            Sites.A.HealLink();
+        }
+
+        await Assert.ThrowsAsync<StateTooLargeException>(() => here.Add(new string('y', 200_000), default, Ack.Local));
+    }
+
+    [Fact]
+    public async Task Change_TooLargeForTheHubWhileTheLinkIsCut_WaitsInTheOutbox()
+    {
+        var here = Words(Sites.A, "cut");
+        await here.Read();
+        Sites.A.CutLink();
+        try
+        {
+            await here.Add(new string('x', 1_000_000), default, Ack.Local);
+            await Words(Sites.A, "beside").Add("word", default, Ack.Local);
+            await ReplicatedSites.UntilAsync("only the large one waits", async () => await Sites.A.DirtyAsync() == 1);
+        }
+        finally
+        {
+            Sites.A.HealLink();
+        }
+
+        await ReplicatedSites.UntilAsync("it is there", async () => (await Words(Sites.B, "cut").Read()).Length == 1);
+    }
+
+    [Fact]
+    public async Task StateClass_OfMegabytes_ShipsAndStoresASmallChangeAsASmallOne()
+    {
+        var (here, there) = (Sites.A.Grains.GetGrain<IPagesGrain>("book"), Sites.B.Grains.GetGrain<IPagesGrain>("book"));
+        await here.Write(0, 3_000, 1_000);
+        await ReplicatedSites.UntilAsync("it has left the outbox", async () => await Sites.A.DirtyAsync() == 0);
+        var shipped = Shipped();
+
+        await here.Write(1_500, 1, 10);
+
+        await ReplicatedSites.UntilAsync("it is there", async () => await there.Letters() == 2_999_010);
+        Assert.InRange(Shipped() - shipped, 0, 1_000);
+        foreach (var site in new[] { Sites.A, Sites.B })
+        {
+            var key = new ReplicatedKeys("shop").Grain("test.pages/book", "pages").ToString();
+            Assert.Equal(new StoredPatches(1, 512), (await (await site.ReaderAsync()).ReadAsync(key)).Patches);
+        }
+
+        long Shipped() => Sites.A.Services.GetRequiredService<ReplicationRuntime>().Shipped.Read().Sum(type => type.Bytes);
+    }
+
+    [Theory]
+    [InlineData("s1", "no patch")]
+    [InlineData("s2", null)]
+    [InlineData("sn", null)]
+    [InlineData("s", "no base")]
+    [InlineData("v", "no version")]
+    public async Task PatchedState_DamagedAtOneSite_IsNeverShownInPartAndIsMended(string field, string? damage)
+    {
+        var name = $"damaged-{field}";
+        var words = Words(Sites.A, name);
+        foreach (var word in new[] { new string('x', 10_000), "one", "two" })
+            await ReplicatedSites.AnswerAsync(() => words.Add(word, default, Ack.Remote));
+        await ReplicatedSites.UntilAsync("all is shipped", async () => await Sites.A.DirtyAsync() == 0);
+        await Sites.A.RestAsync($"test.words/{name}");
+        await using var store = await ConnectionMultiplexer.ConnectAsync(Sites.A.Store.ConnectionString);
+        Assert.True(await store.GetDatabase().HashExistsAsync(KeyOf(name), field));
+
+        await store.GetDatabase().HashSetAsync(KeyOf(name), field, damage);
+
+        Assert.Equal(3, (await ReplicatedSites.AnswerAsync(words.Read)).Length);
+        await ReplicatedSites.UntilAsync(
+            "it is whole", async () => (await (await Sites.A.ReaderAsync()).ReadCheckedAsync(KeyOf(name))).IsSound);
+    }
+
+    [Fact]
+    public async Task FormatOne_InForce_KeepsEveryStateWholeAndAsSmallAsEarlierReleasesDo()
+    {
+        await using var sites = await ReplicatedSites.StartAsync(settings: new() { ["Replication:StateClassFormat"] = "1" });
+        var words = Words(sites.A, "old");
+        await words.Add(new string('x', 500_000), default, Ack.Local);
+        await words.Add("word", default, Ack.Local);
+
+        var error = await Assert.ThrowsAsync<StateTooLargeException>(() => words.Add(new string('y', 50_000), default, Ack.Local));
+
+        Assert.Equal(512 << 10, error.Limit);
+        Assert.Equal(default, (await (await sites.A.ReaderAsync()).ReadAsync(KeyOf("old"))).Patches);
+    }
+
+    private static string KeyOf(string name) => new ReplicatedKeys("shop").Grain($"test.words/{name}", "words").ToString();
+
+    public sealed class World : IAsyncLifetime
+    {
+        internal ReplicatedSites Sites { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync()
+        {
+            Sites = await ReplicatedSites.StartAsync(settings: new()
+            {
+                ["Replication:ComparePeriod"] = "01:00:00",
+                ["SiteLink:MaxPayloadBytes"] = $"{8 << 20}",
+                ["SiteLink:StreamQueueBytes"] = $"{8 << 20}",
+            });
+            await ReplicatedSites.UntilAsync("both sites write format 2", () => Task.FromResult(Array.TrueForAll(
+                [Sites.A, Sites.B], site => site.Services.GetRequiredService<ReplicationRuntime>().Formats.Format == ClassFormat.Two)));
+        }
+
+        public ValueTask DisposeAsync() => Sites.DisposeAsync();
+    }
+}
+
+[Alias("test.IPages")]
+public interface IPagesGrain : IGrainWithStringKey
+{
+    [Alias("Write")]
+    Task Write(int first, int count, int letters);
+
+    [Alias("Letters")]
+    Task<int> Letters();
+}
+
+[GrainType("test.pages")]
+internal sealed class PagesGrain([ReplicatedState("pages")] IReplicatedState<Dictionary<int, string>> pages) : Grain, IPagesGrain
+{
+    public Task Write(int first, int count, int letters) => pages.ChangeAsync(now =>
+    {
+        for (var page = first; page < first + count; page++) now[page] = $"{page}".PadRight(letters, 'x');
+    });
+
+    public Task<int> Letters() => Task.FromResult(pages.Value.Values.Sum(text => text.Length));
+}

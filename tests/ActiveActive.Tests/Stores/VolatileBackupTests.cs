@@ -1,0 +1,72 @@
+using ActiveActive.Crdts;
+using ActiveActive.Protocol.Replication;
+using ActiveActive.Replication;
+using ActiveActive.Store;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActiveActive.Tests.Stores;
+
+/// <summary>S5, G3: archived operations and patched states in a backup.</summary>
+public sealed class VolatileBackupTests() : ReplicatedStoreTests(new VolatileStore())
+{
+    private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Restore_OfABusyAndLargeGrain_KnowsItsOperationsAndHasItsState()
+    {
+        List<BackupRecord> records;
+        byte[] state;
+        await using (var store = await ConnectAsync())
+        {
+            var grain = new StoredGrain(store, "busy");
+            await grain.AddAsync(new string('x', 100_000));
+            await grain.CountAsync(0, 2_500);
+            // As if the grain had gone on while the archive was copied: the backup lacks these writes.
+            await store.Operations.ArchiveAsync(
+                grain.Partition, store.Incarnation.Value, ArchivePage.DigestOf(grain.Key), 2_600,
+                [new(0, OperationMemory.DigestOf(OperationId.Parse("o2500")), 7, grain.Now.ToUnixTimeMilliseconds())]);
+            Assert.NotNull(grain.LastWrite!.Patch);
+            (records, state) = (await SaveAsync(), grain.Replica.State.Encode());
+        }
+
+        await RestoreAsync(records);
+
+        // What an earlier release makes of them: one grain with its whole state and its own schema, and no retired lives.
+        var copy = Assert.Single(records, record => record.Name != "/lives");
+        Assert.Equal(state, copy.Find("s")!.Value.ToArray());
+        Assert.Equal("3", Text(copy.Find("v")!.Value).Split(' ')[2]);
+        Assert.All(records.Except([copy]), record => Assert.Same(LifeSet.Empty, LifeSet.Decode(record.Find("rl")!.Value)));
+        await using var restored = await ConnectAsync();
+        var again = new StoredGrain(restored, "busy");
+        Assert.Equal((0, 1, 2_501), (await again.CountAsync(0, 2_500), await again.CountAsync(2_500, 1), again.Count));
+    }
+
+    private async Task<List<BackupRecord>> SaveAsync()
+    {
+        using var file = new MemoryStream();
+        await using var redis = await ScriptedStore.ConnectAsync(
+            new ScriptedStoreOptions { ConnectionString = Server.ConnectionString, CallTimeout = TestStore.Patience }, [],
+            new IncarnationAdmission(Keys, () => "backup", "", NullLogger.Instance), NullLogger.Instance, Cancelled);
+        using var writer = await BackupWriter.CreateAsync(
+            file, new BackupHeader { Id = "b", ServiceId = "test", Site = "a", BeganAt = DateTimeOffset.UnixEpoch }, Cancelled);
+        Assert.Empty(await ReplicatedBackup.SaveAsync(redis, "test", writer, Cancelled));
+        await writer.CompleteAsync(DateTimeOffset.UnixEpoch, Cancelled);
+        file.Position = 0;
+        using var reader = await BackupReader.OpenAsync(file, Cancelled);
+        return await reader.ReadAsync(Cancelled).ToListAsync(Cancelled);
+    }
+
+    private async Task RestoreAsync(List<BackupRecord> records)
+    {
+        await Server.RenewAsync();
+        var options = new ReplicatedStoreOptions
+        {
+            ServiceId = "test",
+            Connection = { ConnectionString = Server.ConnectionString, CallTimeout = TestStore.Patience }
+        };
+        await using var restore = await ReplicatedRestore.BeginAsync(
+            options, "b", () => "restored", TimeProvider.System, NullLogger.Instance, Cancelled);
+        foreach (var record in records) await restore.WriteAsync(record, Cancelled);
+        await restore.FinishAsync(Cancelled);
+    }
+}
