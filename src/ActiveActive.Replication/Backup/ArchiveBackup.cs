@@ -44,7 +44,8 @@ internal static class ArchiveBackup
                 var content = Encode(page.Grain, page.Mark, Array.FindAll(operations, slot => slot.At <= page.Newest));
                 BackupField[] fields = [new("rl", LifeSet.Empty.Encode()), new(Field, content)];
                 await backup.WriteAsync(
-                    new BackupRecord(BackupPart.Replicated, partition, ReplicatedBackup.Lives, fields), cancellationToken).ConfigureAwait(false);
+                    new BackupRecord(BackupPart.Replicated, partition, ReplicatedBackup.Lives, fields), cancellationToken)
+                    .ConfigureAwait(false);
             }
         }
         while (texts.Count == PagesAtOnce);
