@@ -32,6 +32,8 @@ var inFlight = new Option<int?>("--in-flight") { Description = "b1: only this nu
 var overAmqp = new Option<bool>("--amqp") { Description = "b8: replicate over AMQP, and not over Kafka's protocol", Recursive = true };
 var rate = new Option<int?>("--rate") { Description = "b8: writes a second; half of what both take by default", Recursive = true };
 var minutes = new Option<int?>("--minutes") { Description = "idle, growth: how long; 5 and 30 by default", Recursive = true };
+var ids = new Option<int>("--ids") { Description = "replicated-ids: how many", DefaultValueFactory = _ => 1_000_000, Recursive = true };
+ids.Validators.Add(r => { if (r.GetValueOrDefault<int>() < 10_000) r.AddError("--ids is at least 10000"); });
 var siloSettings = new Option<string[]>("--silo-setting")
 {
     Description = "b16: a setting of the world's silos, KEY=VALUE, e.g. Replication:ShipInterval=00:00:00.1; may be given again",
@@ -58,6 +60,10 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
         + "idle grain over a plain one", ScaleBenchmark.RunAsync),
     ("b11", "one field changed of 100 KB: bytes shipped over those of 1 KB, processor time over a plain write",
         FieldChangeBenchmark.RunAsync),
+    ("replicated-ids", "processor time and memory of one replicated grain's first tenth of operation ids over its last",
+        (options, progress) => ManyIdsBenchmark.RunAsync(options.Ids, progress)),
+    ("replicated-bytes", "bytes sent and logged for a small change of a replicated state of 1 KB over one of 1 MB",
+        (_, progress) => SmallChangeBenchmark.RunAsync(progress)),
     ("strong", "B3 to B6: strong writes and reads over plain ones, with 20 and 80 ms between the sites", StrongBenchmark.RunAsync),
     ("b3", "the first part of strong alone", StrongLatencyBenchmark.RunAsync),
     ("b45", "the second part of strong alone", StrongBenchmark.RunRatesAsync),
@@ -87,7 +93,7 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
 var root = new RootCommand(
     "Benchmarks: ratios against a baseline measured in the same run.")
 {
-    pairs, slice, quick, callers, inFlight, overAmqp, rate, siloSettings, seed, folder, minutes
+    pairs, slice, quick, callers, inFlight, overAmqp, rate, siloSettings, seed, folder, minutes, ids
 };
 foreach (var benchmark in benchmarks)
 {
@@ -169,7 +175,7 @@ async Task<int> RunAsync(ParseResult parsed, string name, Func<BenchmarkOptions,
         isQuick ? 6 : parsed.GetValue(pairs), TimeSpan.FromSeconds(isQuick ? 0.5 : parsed.GetValue(slice)), parsed.GetValue(callers),
         parsed.GetValue(seed), parsed.GetValue(folder)!,
         parsed.GetValue(inFlight), parsed.GetValue(siloSettings) ?? [], parsed.GetValue(overAmqp), parsed.GetValue(rate),
-        parsed.GetValue(minutes) ?? (isQuick ? 1 : null));
+        parsed.GetValue(minutes) ?? (isQuick ? 1 : null), parsed.GetValue(ids));
     var comparisons = await run(options, line => Console.Error.WriteLine($"{name}: {line}"));
     if (comparisons.Count == 0) return 0; // it has said what it found
     await Report.WriteAsync(options.Folder, name, comparisons);
