@@ -15,6 +15,8 @@ public sealed class ReplicatedStateTests
     {
         await using var sites = await ReplicatedSites.StartAsync();
         var (here, there) = (Words(sites.A, "one"), Words(sites.B, "one"));
+        // Only an active grain is told of a merge.
+        Assert.Empty(await there.Read());
 
         Assert.True(await here.Add("apple", default, Ack.Local));
 
