@@ -2,6 +2,8 @@ using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
 using static ActiveActive.Tests.SiteLink.LinkHost;
 
+#pragma warning disable CS0618 // Streams are obsolete, and have to work for programs that use them.
+
 namespace ActiveActive.Tests.SiteLink;
 
 public sealed class LargePayloadTests
@@ -25,7 +27,6 @@ public sealed class LargePayloadTests
     }
 
     [Fact]
-    [Obsolete("Tests streams, which are deprecated.")]
     public async Task Stream_OpenerTakesLess_TheHandlerIsRefusedAndTheStreamGoesOn()
     {
         await using var pair = await LinkPair.StartAsync(
@@ -38,7 +39,6 @@ public sealed class LargePayloadTests
         Assert.Equal([SiteLinkError.PayloadTooLarge], received);
     }
 
-    [Obsolete("Tests streams, which are deprecated.")]
     private sealed class LargeStream : ISiteLinkStreamHandler
     {
         public async Task HandleAsync(ISiteLinkDuplex stream, SiteLinkRequest opening, CancellationToken cancellationToken)
