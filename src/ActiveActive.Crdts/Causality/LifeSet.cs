@@ -10,12 +10,13 @@ public sealed class LifeSet
     public const byte Format = 1;
 
     private readonly GrainLife[] _eras; // of each site and incarnation the life of number 0, in order
-    private readonly ulong[][] _bounds;
+    private readonly ulong[][][] _bounds; // of each era its ChunkedBounds
 
-    private LifeSet(GrainLife[] eras, ulong[][] bounds)
+    private LifeSet(GrainLife[] eras, ulong[][][] bounds)
     {
         (_eras, _bounds) = (eras, bounds);
-        foreach (var bound in bounds) Intervals += bound.Length / 2;
+        foreach (var chunks in bounds)
+            foreach (var chunk in chunks) Intervals += chunk.Length / 2;
     }
 
     /// <summary>The set without any life.</summary>
@@ -32,13 +33,13 @@ public sealed class LifeSet
     {
         ArgumentNullException.ThrowIfNull(lives);
         var eras = new List<GrainLife>();
-        var bounds = new List<ulong[]>();
+        var bounds = new List<ulong[][]>();
         foreach (var era in lives.GroupBy(life => life.At(0)).OrderBy(e => e.Key))
         {
             var open = new List<ulong>();
             foreach (var life in era.Order()) Bounds.Append(open, life.Number, life.Number);
             eras.Add(era.Key);
-            bounds.Add([.. open]);
+            bounds.Add(ChunkedBounds.Of([.. open]));
         }
 
         return eras.Count == 0 ? Empty : new LifeSet([.. eras], [.. bounds]);
@@ -46,14 +47,14 @@ public sealed class LifeSet
 
     /// <summary>True when the life is in it.</summary>
     public bool Contains(GrainLife life) =>
-        _eras.Length > 0 && IndexOf(life.At(0)) is >= 0 and var at && Bounds.Contains(_bounds[at], life.Number);
+        _eras.Length > 0 && IndexOf(life.At(0)) is >= 0 and var at && ChunkedBounds.Contains(_bounds[at], life.Number);
 
     /// <summary>True when every life of the other one is in it.</summary>
     public bool Covers(LifeSet other)
     {
         ArgumentNullException.ThrowIfNull(other);
         for (var i = 0; i < other._eras.Length; i++)
-            if (IndexOf(other._eras[i]) is not (>= 0 and var at) || !Bounds.Covers(_bounds[at], other._bounds[i])) return false;
+            if (IndexOf(other._eras[i]) is not (>= 0 and var at) || !ChunkedBounds.Covers(_bounds[at], other._bounds[i])) return false;
         return true;
     }
 
@@ -66,7 +67,7 @@ public sealed class LifeSet
         GrainLife[] eras = [.. _eras.Union(other._eras).Order()];
         return new LifeSet(eras, Array.ConvertAll(eras, era => (IndexOf(era), other.IndexOf(era)) switch
         {
-            ( >= 0 and var mine, >= 0 and var theirs) => Bounds.Union(_bounds[mine], other._bounds[theirs]),
+            ( >= 0 and var mine, >= 0 and var theirs) => ChunkedBounds.Union(_bounds[mine], ChunkedBounds.Flatten(other._bounds[theirs])),
             ( >= 0 and var mine, _) => _bounds[mine],
             var (_, theirs) => other._bounds[theirs],
         }));
@@ -90,7 +91,7 @@ public sealed class LifeSet
         {
             writer.WriteString(_eras[i].Site.Value);
             writer.WriteString(_eras[i].Incarnation);
-            Bounds.Write(writer, _bounds[i]);
+            Bounds.Write(writer, ChunkedBounds.Flatten(_bounds[i]));
         }
 
         return writer.Finish();
@@ -106,16 +107,38 @@ public sealed class LifeSet
         var format = reader.ReadByte();
         if (format != Format) throw new CrdtFormatException($"format {format} is not known; this version reads {Format}.");
         var eras = new GrainLife[reader.ReadCount(GrainLife.LeastBytes)];
-        var bounds = new ulong[eras.Length][];
+        var bounds = new ulong[eras.Length][][];
         for (var i = 0; i < eras.Length; i++)
         {
             eras[i] = GrainLife.ReadEra(reader);
             if (i > 0 && eras[i - 1].CompareTo(eras[i]) >= 0) throw new CrdtFormatException("sites and incarnations are not in order.");
-            bounds[i] = Bounds.Read(reader, least: 0);
+            bounds[i] = ChunkedBounds.Of(Bounds.Read(reader, least: 0));
         }
 
         reader.End();
         return eras.Length == 0 ? Empty : new LifeSet(eras, bounds);
+    }
+
+    /// <summary>The highest life; null if there is none.</summary>
+    internal GrainLife? Last => IsEmpty ? null : _eras[^1].At(_bounds[^1][^1][^1]);
+
+    /// <summary>The first intervals that end above a life. A set that grows between pages loses none of what it had at first.</summary>
+    /// <param name="after">The <see cref="Last"/> of the previous page; null for the first.</param>
+    /// <param name="most">Most intervals.</param>
+    internal LifeSet Page(GrainLife? after, int most)
+    {
+        var (eras, bounds) = (new List<GrainLife>(), new List<ulong[][]>());
+        var at = after is { } life ? IndexOf(life.At(0)) : ~0;
+        for (var i = at < 0 ? ~at : at; i < _eras.Length && most > 0; i++)
+        {
+            var found = ChunkedBounds.From(_bounds[i], i == at ? Math.Min(after!.Value.Number, Dot.MaxCounter) + 1 : 0, most);
+            if (found.Length == 0) continue;
+            eras.Add(_eras[i]);
+            bounds.Add(ChunkedBounds.Of(found));
+            most -= found.Length / 2;
+        }
+
+        return eras.Count == 0 ? Empty : new LifeSet([.. eras], [.. bounds]);
     }
 
     private int IndexOf(GrainLife era) => _eras.AsSpan().BinarySearch(era);

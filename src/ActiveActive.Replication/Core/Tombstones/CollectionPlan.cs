@@ -59,9 +59,7 @@ public sealed class CollectionPlan
     public IReadOnlyList<string> Forgetting => [.. Tombstones.Where(IsOver), .. _reminders.Keys];
 
     /// <summary>The lives that are over.</summary>
-    public LifeSet Retired =>
-        Tombstones.Where(IsOver).Select(grain => _tombstones[grain]!).Concat(_reminders.Values)
-        .Aggregate(LifeSet.Empty, (all, lives) => all.Union(lives));
+    public LifeSet Retired => LifePages.Join([.. Tombstones.Where(IsOver).Select(grain => _tombstones[grain]!), .. _reminders.Values]);
 
     /// <summary>Another site has answered.</summary>
     /// <param name="site">The site.</param>
