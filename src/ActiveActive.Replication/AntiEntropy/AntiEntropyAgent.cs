@@ -15,7 +15,7 @@ namespace ActiveActive.Replication;
 /// </summary>
 /// <remarks>Digests reflect what was written, so later damage in the store is found only by reading the state. A command reads all states,
 /// at both sites; otherwise one bucket per partition is read each <see cref="AntiEntropyOptions.Period"/>, which covers every state every
-/// few hours.</remarks>
+/// few hours, or as fast as <see cref="BackgroundReads"/> allows.</remarks>
 internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan TellTimeout = TimeSpan.FromSeconds(5);
@@ -23,13 +23,19 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     /// <summary>Shorter than any timeout between here and the operator.</summary>
     private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(5);
 
-    private readonly RepairPace _pace = new(runtime.Options.AntiEntropy, runtime.Time);
+    private readonly RepairPace _pace = new(
+        runtime.Options.AntiEntropy.PartitionsAtOnce, runtime.Options.AntiEntropy.GrainsPerSecond,
+        runtime.Options.AntiEntropy.BytesPerSecond, runtime.Time);
+
     private readonly ConcurrentDictionary<(int Partition, SiteId Peer), Care> _cares = new();
 
     /// <summary>Where commands that timed out resume.</summary>
     private readonly ConcurrentDictionary<(int Partition, SiteId Peer), int> _reached = new();
 
     private volatile TaskCompletionSource _wake = NewWake();
+
+    /// <summary>The budget of repairs.</summary>
+    public RepairPace Pace => _pace;
 
     /// <summary>Repairs damaged states in the store.</summary>
     public DamagedStates Damaged { get; } = new(runtime, logger);
@@ -47,7 +53,8 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
             var wake = _wake;
             var owned = runtime.Relay.Owned.Select(r => r.Partition).ToHashSet();
             foreach (var (place, care) in _cares)
-                if (!owned.Contains(place.Partition) && care.Running.IsCompleted) _cares.TryRemove(place, out _);
+                if (!owned.Contains(place.Partition) && care.Running.IsCompleted && care.Scrubbing.IsCompleted)
+                    _cares.TryRemove(place, out _);
             foreach (var partition in owned)
             {
                 foreach (var peer in runtime.Peers)
@@ -63,6 +70,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         }
 
         await Task.WhenAll(_cares.Values.Select(c => c.Running)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_cares.Values.Select(c => c.Scrubbing)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>A silo that just started tries before it is connected; this saves waiting for the next round.</summary>
@@ -181,10 +189,27 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 
     private async Task LookAsync(int partition, SiteId peer, Care care, CancellationToken cancellationToken)
     {
-        var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Lasting, [care.NextInspected()]);
+        var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Lasting);
         await RunAsync(repair, partition, peer, "lasting", cancellationToken);
         care.Looked(runtime.Time, runtime.Options.AntiEntropy.Period);
         if (repair.Comparison.Differences > 0) LogLasting(logger, partition, peer, repair.Comparison.Differences);
+        // Not awaited: it may wait long for its budget, and missing data must not wait with it.
+        if (care.Scrubbing.IsCompleted) care.Scrubbing = ScrubAsync(partition, peer, care.NextInspected(), cancellationToken);
+    }
+
+    private async Task ScrubAsync(int partition, SiteId peer, int bucket, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var scrub = new PartitionRepair(runtime, runtime.Background.Pace, partition, peer, ComparisonScope.Lasting, [bucket]);
+            await scrub.RunAsync(cancellationToken);
+            runtime.Metrics.Differed(peer, "lasting", scrub.Comparison.Differences);
+            if (scrub.Comparison.Differences > 0) LogLasting(logger, partition, peer, scrub.Comparison.Differences);
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            LogNotCompared(logger, partition, peer, error.Message);
+        }
     }
 
     private async Task RunAsync(PartitionRepair repair, int partition, SiteId peer, string cause, CancellationToken cancellationToken)
@@ -194,6 +219,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var comparison = repair.Comparison;
         runtime.Metrics.Compared(peer, comparison.Differences == 0 ? "equal" : "repaired");
         runtime.Metrics.Differed(peer, cause, comparison.Differences);
+        if (repair.TooLarge is { } reason) LogTooLarge(logger, partition, peer, reason);
         if (comparison.Differences > 0)
         {
             LogRepaired(logger, partition, peer, comparison.Differences, comparison.Pushed, comparison.Pulled, comparison.Refused,
@@ -231,6 +257,9 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         + "repaired")]
     private static partial void LogLasting(ILogger logger, int partition, SiteId peer, int differences);
 
+    [LoggerMessage(5, LogLevel.Warning, "partition {Partition}: a state is too large to be exchanged with {Peer}: {Reason}")]
+    private static partial void LogTooLarge(ILogger logger, int partition, SiteId peer, string reason);
+
     /// <summary>What is known of one partition and one other site.</summary>
     private sealed class Care(long began, TimeSpan firstLook)
     {
@@ -243,6 +272,8 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         private int _inspected = RandomNumberGenerator.GetInt32(ReplicatedKeys.Buckets);
 
         public Task Running { get; set; } = Task.CompletedTask;
+
+        public Task Scrubbing { get; set; } = Task.CompletedTask;
 
         /// <summary>Whether something is known to be missing.</summary>
         public bool IsPending { get; private set; }

@@ -31,7 +31,8 @@ internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger l
     private async Task CountAsync(int partition)
     {
         var started = runtime.Time.GetTimestamp();
-        await runtime.Store.Digests.CountDigestsAsync(partition, runtime.Stopping);
+        await runtime.Store.Digests.CountDigestsAsync(
+            partition, grains => runtime.Background.RecountedAsync(grains, runtime.Stopping), runtime.Stopping);
         LogCounted(logger, partition, (long)runtime.Time.GetElapsedTime(started).TotalMilliseconds);
     }
 

@@ -4,13 +4,19 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Tells another site how the grains in some buckets differ from its own. Covers as many buckets as fit, at least one.</summary>
+/// <summary>
+/// Tells another site how the grains in some buckets differ from its own. Covers as many whole buckets as fit, at least one. Only earlier
+/// releases ask, and are asked, in this way: see <see cref="GrainPagesHandler"/>.
+/// </summary>
 internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 {
     public const string Name = "replication.grains";
 
-    /// <summary>Grains listed for one answer; a bucket is answered as a whole.</summary>
-    public const int MostGrains = 4096;
+    /// <summary>Grains listed for one answer.</summary>
+    private const int MostGrains = 4096;
+
+    /// <summary>Bytes of states that are read for one answer.</summary>
+    private const int MostRead = 8 << 20;
 
     public static byte[] WriteRequest(int partition, ulong salt, IReadOnlyCollection<AskedBucket> buckets) => RepairMessage.Write(writer =>
     {
@@ -50,22 +56,34 @@ internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandl
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (partition, salt, asked) = ReadRequest(request.Payload);
-        var answers = new List<AnsweredBucket>();
-        var listed = 0;
+        response.Write(WriteAnswer(await AnswerAsync(runtime, partition, salt, asked, isPaged: false, cancellationToken)));
+    }
+
+    /// <summary>What one message may cover: its marks take eight bytes each, and its states must be read well within a call.</summary>
+    public static ListingSize PageOf(ReplicationRuntime runtime) => new(Math.Min(MostGrains, runtime.PageBytes / sizeof(ulong)), MostRead);
+
+    /// <summary>Answers for the first buckets. If paged, the last answer may end within its bucket.</summary>
+    public static async Task<List<AnsweredBucket>> AnswerAsync(
+        ReplicationRuntime runtime, int partition, ulong salt, AskedBucket[] asked, bool isPaged, CancellationToken cancellationToken)
+    {
+        var (answers, left, room) = (new List<AnsweredBucket>(), PageOf(runtime), isPaged ? runtime.PageBytes : long.MaxValue);
         var readsStates = StateMark.ReadsStates(salt);
         var digests = readsStates ? await runtime.Digests.ReadAsync(partition, cancellationToken) : [];
         foreach (var bucket in asked)
         {
-            if (listed >= MostGrains) break;
-            var own = await runtime.Store.Digests.ListBucketAsync(partition, bucket.Bucket, readsStates, cancellationToken);
-            listed += own.Count;
-            var answer = ComparisonReply.Answer(bucket, own, salt);
+            var (own, until, read) = await runtime.Store.Digests.ListAsync(
+                partition, bucket, readsStates, isPaged ? left : ListingSize.Unlimited, cancellationToken);
+            var answer = BucketPages.Answer(bucket, own, until, salt, RepairMessage.BytesOf, ref room);
             answers.Add(answer);
-            // It was requested either because digests differ or regardless of them.
-            if (answer.IsEqual && (!readsStates || GrainDigest.Sum(own) != digests[bucket.Bucket]))
+            // It was requested either because digests differ or regardless of them. A bucket of several pages is left to this site's own
+            // comparison, which sees all of them.
+            if (answer.IsEqual && (bucket.After ?? bucket.Until ?? answer.Reached) is null
+                && (!readsStates || GrainDigest.Sum(own) != digests[bucket.Bucket]))
                 await runtime.Store.Digests.CountDigestAsync(partition, bucket.Bucket, cancellationToken);
+            left = left.Minus(read);
+            if (left.IsSpent || room <= 0 || answer.Reached is not null) break;
         }
 
-        response.Write(WriteAnswer(answers));
+        return answers;
     }
 }

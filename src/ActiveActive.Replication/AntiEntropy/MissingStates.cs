@@ -15,7 +15,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     private const string ComesWithRequest = "aa.state";
     private const int MostAttempts = 3;
 
-    /// <summary>Callers wait this long on each attempt.</summary>
+    /// <summary>Callers wait this long on the first attempt, and twice as long on each further one: the state may be large.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The first wait for a connection: newly started silos are still connecting, and a lost store comes back with them.</summary>
@@ -115,7 +115,8 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
             try
             {
                 var answer = new ArrayBufferWriter<byte>();
-                await link.CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [state]), answer, Patience, runtime.Stopping);
+                var patience = Patience * (1 << (attempt - 1));
+                await link.CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [state]), answer, patience, runtime.Stopping);
                 _failing.TryRemove(peer, out _);
                 return PullHandler.ReadAnswer(answer.WrittenMemory) is [var theirs] ? theirs : default;
             }

@@ -13,19 +13,26 @@ namespace ActiveActive.Replication;
 internal sealed class PartitionRepair(
     ReplicationRuntime runtime, RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected = null)
 {
-    /// <summary>Reading one state costs as much as this many comparisons.</summary>
-    private const int ComparedPerRead = 4;
-
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
 
     private readonly PartitionComparison _comparison = new(
-        scope, ComparisonLimits.Default, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), inspected);
+        scope, ComparisonLimits.Default, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), inspected)
+    {
+        IsScrub = scope == ComparisonScope.Lasting && inspected is not null,
+    };
+
     private readonly ConcurrentDictionary<string, bool> _damaged = new(StringComparer.Ordinal);
 
     /// <summary>The local store incarnation under which everything is compared and merged.</summary>
     private readonly string _incarnation = runtime.Store.Incarnation.Value;
 
     private long _grainsThere;
+
+    /// <summary>False once the other site turns out to run an earlier release.</summary>
+    private bool _isPaged = true;
+
+    /// <summary>Why the link refused a state for its size; null if it refused none.</summary>
+    public string? TooLarge { get; private set; }
 
     public PartitionComparison Comparison => _comparison;
 
@@ -73,12 +80,10 @@ internal sealed class PartitionRepair(
                 _comparison.OnBuckets(differing);
                 break;
             case ComparisonStepKind.List:
-                await ListAsync(step.Buckets, cancellationToken);
+                await ListAsync(step, cancellationToken);
                 break;
             case ComparisonStepKind.CompareGrains:
-                var answer = await CallAsync(
-                    GrainsHandler.Name, GrainsHandler.WriteRequest(partition, _comparison.Salt, [.. step.Asked]), cancellationToken);
-                _comparison.OnGrains(GrainsHandler.ReadAnswer(answer, runtime.Keys, partition));
+                await CompareGrainsAsync(step.Asked, cancellationToken);
                 break;
             case ComparisonStepKind.Push:
                 await PushAsync(step.Grains, cancellationToken);
@@ -87,7 +92,9 @@ internal sealed class PartitionRepair(
                 await PullAsync(step.Grains, cancellationToken);
                 break;
             case ComparisonStepKind.Recount:
-                foreach (var bucket in step.Buckets) await runtime.Store.Digests.CountDigestAsync(partition, bucket, cancellationToken);
+                foreach (var bucket in step.Buckets)
+                    await pace.SpendAsync(
+                        await runtime.Store.Digests.CountDigestAsync(partition, bucket, cancellationToken), 0, 0, cancellationToken);
                 _comparison.OnRecounted();
                 break;
             default:
@@ -96,20 +103,52 @@ internal sealed class PartitionRepair(
         }
     }
 
-    private async Task ListAsync(IReadOnlyList<int> buckets, CancellationToken cancellationToken)
+    private static bool IsTooLarge(SiteLinkException error) =>
+        error.Error is SiteLinkError.PayloadTooLarge or SiteLinkError.ResponseTooLarge;
+
+    private async Task ListAsync(ComparisonStep step, CancellationToken cancellationToken)
     {
-        var listed = new List<IReadOnlyList<ListedGrain>>();
-        var grains = 0;
+        var (listed, read, most) = (new List<IReadOnlyList<ListedGrain>>(), default(ListingSize), GrainsHandler.PageOf(runtime));
+        if (_comparison.IsScrub) most = most with { Grains = Math.Min(most.Grains, BackgroundReads.ScrubbedAtOnce) };
         var readsStates = StateMark.ReadsStates(_comparison.Salt);
-        foreach (var bucket in buckets)
+        string? until = null;
+        foreach (var bucket in step.Buckets)
         {
-            if (grains >= GrainsHandler.MostGrains) break;
-            listed.Add(await runtime.Store.Digests.ListBucketAsync(partition, bucket, readsStates, cancellationToken));
-            grains += listed[^1].Count;
+            var range = new AskedBucket(bucket, []) { After = listed.Count == 0 ? step.After : null };
+            (var grains, until, var size) = await runtime.Store.Digests.ListAsync(
+                partition, range, readsStates, _isPaged ? most.Minus(read) : ListingSize.Unlimited, cancellationToken);
+            listed.Add(grains);
+            read = read.Plus(size);
+            if (most.Minus(read).IsSpent) break;
         }
 
-        _comparison.OnListed(listed);
-        await pace.SpendAsync(readsStates ? ComparedPerRead * grains : grains, 0, 0, cancellationToken);
+        _comparison.OnListed(listed, until);
+        await (_comparison.IsScrub ? runtime.Background.ScrubbedAsync(read.Grains, read.Bytes, cancellationToken)
+            : readsStates ? pace.SpendReadsAsync(read.Grains, cancellationToken)
+            : pace.SpendAsync(read.Grains, 0, 0, cancellationToken));
+    }
+
+    private async Task CompareGrainsAsync(IReadOnlyList<AskedBucket> asked, CancellationToken cancellationToken)
+    {
+        if (!_isPaged)
+        {
+            var request = GrainsHandler.WriteRequest(partition, _comparison.Salt, asked);
+            _comparison.OnGrains(
+                GrainsHandler.ReadAnswer(await CallAsync(GrainsHandler.Name, request, cancellationToken), runtime.Keys, partition));
+            return;
+        }
+
+        try
+        {
+            var request = GrainPagesHandler.WriteRequest(partition, _comparison.Salt, asked);
+            _comparison.OnGrains(
+                GrainPagesHandler.ReadAnswer(await CallAsync(GrainPagesHandler.Name, request, cancellationToken), runtime.Keys, partition));
+        }
+        catch (SiteLinkException error) when (error.Error == SiteLinkError.UnknownHandler)
+        {
+            _isPaged = false;
+            _comparison.OnRangesRefused();
+        }
     }
 
     /// <summary>Reads a grain. A damaged one is not sent; it is repaired when its turn to be fetched comes.</summary>
@@ -120,10 +159,29 @@ internal sealed class PartitionRepair(
         return isSound ? record : GrainRecord.None;
     }
 
+    /// <summary>A state that the link refuses, as that of an earlier release does above 1 MiB, must not hold up the others.</summary>
     private async Task PushAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
     {
+        try
+        {
+            await PushPageAsync(await runtime.Store.Digests.FittingAsync(grains, runtime.PageBytes, cancellationToken), cancellationToken);
+        }
+        catch (SiteLinkException error) when (IsTooLarge(error) && grains.Count > 1)
+        {
+            await PushAsync([grains[0]], cancellationToken);
+        }
+        catch (SiteLinkException error) when (IsTooLarge(error))
+        {
+            TooLarge = error.Message;
+            _comparison.OnPushed([PushOutcome.Refused]);
+        }
+    }
+
+    private async Task PushPageAsync(string[] grains, CancellationToken cancellationToken)
+    {
         var records = await Task.WhenAll(grains.Select(grain => ReadAsync(grain, cancellationToken)));
-        var taken = PullHandler.Fitting(records);
+        var taken = RepairMessage.Fitting(
+            grains.Zip(records), state => RepairMessage.BytesOf(state.First) + state.Second.State.Length, runtime.PageBytes);
         (string Grain, GrainRecord Record)[] held = [.. grains.Zip(records).Take(taken).Where(g => g.Second.Version > 0)];
         var answers = held.Length == 0
             ? [] : PushHandler.ReadAnswer(
@@ -152,7 +210,25 @@ internal sealed class PartitionRepair(
     /// <summary>Fetches and merges the states of the first few grains, at least one.</summary>
     public async Task<PullOutcome[]> FetchAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
     {
-        var bytes = await CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [.. grains]), cancellationToken);
+        try
+        {
+            var taken = RepairMessage.Fitting(grains, grain => RepairMessage.BytesOf(grain), runtime.PageBytes);
+            return await FetchPageAsync([.. grains.Take(taken)], cancellationToken);
+        }
+        catch (SiteLinkException error) when (IsTooLarge(error) && grains.Count > 1)
+        {
+            return await FetchAsync([grains[0]], cancellationToken);
+        }
+        catch (SiteLinkException error) when (IsTooLarge(error))
+        {
+            TooLarge = error.Message;
+            return [PullOutcome.NotYet];
+        }
+    }
+
+    private async Task<PullOutcome[]> FetchPageAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
+    {
+        var bytes = await CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, grains), cancellationToken);
         var states = PullHandler.ReadAnswer(bytes);
         if (states.Length == 0 || states.Length > grains.Count)
             throw new FormatException($"site {peer} sent {states.Length} states for {grains.Count} grains.");
@@ -202,56 +278,4 @@ internal sealed class PartitionRepair(
         await pace.SpendAsync(0, 0, request.Length + answer.WrittenCount, cancellationToken);
         return answer.WrittenMemory;
     }
-}
-
-/// <summary>What one silo's comparisons share: concurrency slots, and the budget of grains and bytes. Thread-safe.</summary>
-internal sealed class RepairPace(AntiEntropyOptions options, TimeProvider time) : IDisposable
-{
-    private const int ComparedPerExchanged = 16;
-
-    /// <summary>Shorter waits are carried over to the next one.</summary>
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(10);
-
-    private readonly SemaphoreSlim _places = new(options.PartitionsAtOnce, options.PartitionsAtOnce);
-    private readonly RepairBudget _budget = new(options.GrainsPerSecond, options.BytesPerSecond);
-    private readonly Lock _gate = new();
-    private readonly long _start = time.GetTimestamp();
-
-    public Task EnterAsync(CancellationToken cancellationToken) => _places.WaitAsync(cancellationToken);
-
-    public void Leave() => _places.Release();
-
-    /// <summary>Waits long enough to pay for the work done.</summary>
-    public Task SpendAsync(int compared, int exchanged, long bytes, CancellationToken cancellationToken)
-    {
-        TimeSpan wait;
-        lock (_gate) wait = _budget.Spend(exchanged + compared / ComparedPerExchanged, bytes, time.GetElapsedTime(_start));
-        return wait >= ShortestWait ? Task.Delay(wait, time, cancellationToken) : Task.CompletedTask;
-    }
-
-    public void Dispose() => _places.Dispose();
-}
-
-/// <summary>How the sites are compared and differences are repaired.</summary>
-public sealed class AntiEntropyOptions
-{
-    /// <summary>How often each partition is routinely compared with each other site. Default 1 min; 1 s to 1 day.</summary>
-    /// <remarks>Costs 16 bytes per partition while nothing is written. Data known to be missing never waits for this period.</remarks>
-    public TimeSpan Period { get; set; } = TimeSpan.FromMinutes(1);
-
-    /// <summary>
-    /// A difference that persists this long is not a write in flight. Default 5 s; 100 ms to 10 min. Should exceed the lag under load.
-    /// </summary>
-    public TimeSpan SettleTime { get; set; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>Partitions one silo compares at once. Default 4; 1 to 64.</summary>
-    public int PartitionsAtOnce { get; set; } = 4;
-
-    /// <summary>Maximum grains one silo exchanges per second. Default 5,000; 1 to 1,000,000.</summary>
-    /// <remarks>A higher rate fills an empty site sooner but leaves less for callers. A grain that is only compared counts as
-    /// 1/16.</remarks>
-    public int GrainsPerSecond { get; set; } = 5_000;
-
-    /// <summary>Maximum bytes one silo exchanges per second. Default 16 MiB; 64 KiB to 1 GiB.</summary>
-    public long BytesPerSecond { get; set; } = 16 << 20;
 }

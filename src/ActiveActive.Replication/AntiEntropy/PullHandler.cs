@@ -36,21 +36,15 @@ internal sealed class PullHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     public static EncodedDelta[] ReadAnswer(ReadOnlyMemory<byte> answer) =>
         RepairMessage.Read(answer, reader => reader.ReadMany(2, static r => new EncodedDelta(r.Read7BitEncodedInt(), r.ReadBlock())));
 
-    /// <summary>How many of the leading states fit in one message.</summary>
-    public static int Fitting(IReadOnlyList<GrainRecord> records)
-    {
-        var (bytes, count) = (0L, 0);
-        while (count < records.Count && (count == 0 || bytes + records[count].State.Length <= PageBytes))
-            bytes += records[count++].State.Length;
-        return count;
-    }
-
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (partition, names) = ReadRequest(request.Payload);
         if (names.Length > PageGrains) throw new InvalidRequestException("grains", $"{names.Length} grains are more than {PageGrains}.");
-        var records = await Task.WhenAll(names.Select(name => ReadAsync(runtime.Keys.FromShortName(partition, name), cancellationToken)));
-        response.Write(WriteAnswer(records[..Fitting(records)]));
+        var keys = await runtime.Store.Digests.FittingAsync(
+            [.. names.Select(name => runtime.Keys.FromShortName(partition, name))], runtime.PageBytes, cancellationToken);
+        var records = await Task.WhenAll(keys.Select(key => ReadAsync(key, cancellationToken)));
+        response.Write(WriteAnswer(
+            records[..RepairMessage.Fitting(records, record => record.State.Length + RepairMessage.EntryBytes, runtime.PageBytes)]));
     }
 
     /// <summary>A damaged state is treated as missing, so that the damage does not spread.</summary>

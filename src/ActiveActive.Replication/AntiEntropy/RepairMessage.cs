@@ -5,6 +5,9 @@ namespace ActiveActive.Replication;
 /// <summary>Wire format of comparison messages: little-endian numbers, variable-length counts and lengths.</summary>
 internal static class RepairMessage
 {
+    /// <summary>Numbers and lengths of one entry of a list, at most.</summary>
+    public const int EntryBytes = 20;
+
     public static byte[] Write(Action<BinaryWriter> write)
     {
         using var stream = new MemoryStream();
@@ -51,7 +54,25 @@ internal static class RepairMessage
         foreach (var item in items) write(item);
     }
 
-    public static byte[] ReadBlock(this BinaryReader reader) => reader.ReadMany(1, static r => r.ReadByte());
+    /// <summary>What a grain takes in a message beside its state, at most.</summary>
+    public static int BytesOf(string grain) => Encoding.UTF8.GetByteCount(grain) + EntryBytes;
+
+    /// <summary>How many of the leading items fit into some bytes: at least one, if there is any.</summary>
+    public static int Fitting<T>(IEnumerable<T> items, Func<T, long> bytesOf, long mostBytes)
+    {
+        var count = 0;
+        foreach (var item in items)
+        {
+            if ((mostBytes -= bytesOf(item)) < 0 && count > 0) break;
+            count++;
+        }
+
+        return count;
+    }
+
+    public static byte[] ReadBlock(this BinaryReader reader) =>
+        reader.Read7BitEncodedInt() is >= 0 and var length && length <= reader.BaseStream.Length - reader.BaseStream.Position
+            ? reader.ReadBytes(length) : throw new FormatException("a block is cut off.");
 
     public static void WriteBlock(this BinaryWriter writer, ReadOnlySpan<byte> bytes)
     {

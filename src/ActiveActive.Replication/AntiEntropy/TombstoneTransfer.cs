@@ -50,9 +50,9 @@ internal sealed class TombstoneTransfer(ReplicationRuntime runtime, RepairPace p
 
     private async Task ReceiveAsync(ListedTombstone[] page, CancellationToken cancellationToken)
     {
-        var own = await Task.WhenAll(page.Select(t => runtime.Store.ReadStateAsync(t.Grain, cancellationToken)));
+        var own = await TombstonesHandler.ReadMarksAsync(runtime.Store, [.. page.Select(t => t.Grain)], cancellationToken);
         await pace.SpendAsync(page.Length, 0, 0, cancellationToken);
-        string[] lacking = [.. page.Where((theirs, i) => theirs.Mark != TombstonesHandler.MarkOf(own[i])).Select(t => t.Grain)];
+        string[] lacking = [.. page.Where((theirs, i) => theirs.Mark != own[i]).Select(t => t.Grain)];
         // Refusals are ignored: a tombstone that cannot be merged removes nothing that can.
         for (var done = 0; done < lacking.Length;) done += (await repair.FetchAsync(lacking[done..], cancellationToken)).Length;
     }

@@ -61,6 +61,7 @@ public static class ReplicatedStateHostingExtensions
         services.AddSiteLinkHandler<ApplyHandler>(ApplyHandler.Name);
         services.AddSiteLinkHandler<CompareHandler>(CompareHandler.Name);
         services.AddSiteLinkHandler<GrainsHandler>(GrainsHandler.Name);
+        services.AddSiteLinkHandler<GrainPagesHandler>(GrainPagesHandler.Name);
         services.AddSiteLinkHandler<PullHandler>(PullHandler.Name);
         services.AddSiteLinkHandler<PushHandler>(PushHandler.Name);
         services.AddSiteLinkHandler<AskAgainHandler>(AskAgainHandler.Name);
@@ -70,6 +71,7 @@ public static class ReplicatedStateHostingExtensions
         services.AddSiteLinkHandler<BuryHandler>(BuryHandler.Name);
         services.AddSiteLinkHandler<RetireHandler>(RetireHandler.Name);
         services.AddSiteLinkHandler<RetiredHandler>(RetiredHandler.Name);
+        services.AddSiteLinkHandler<RetiredPageHandler>(RetiredPageHandler.Name);
         services.AddSiteLinkHandler<TombstonesHandler>(TombstonesHandler.Name);
         builder.AddGrainService<RelayService>();
         builder.AddGrainExtension<IReplicaExtension, ReplicaExtension>();

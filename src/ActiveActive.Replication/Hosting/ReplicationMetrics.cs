@@ -34,6 +34,8 @@ internal sealed class ReplicationMetrics : IDisposable
     private readonly RareEvents _differences;
     private readonly Counter<long> _replayed;
     private readonly Counter<long> _collected;
+    private readonly Counter<long> _backgroundStates;
+    private readonly Counter<long> _backgroundBytes;
     private readonly long[] _failed = new long[2];
     private readonly long[] _remembered = new long[Enum.GetValues<MemoryComparison>().Length];
 
@@ -73,6 +75,10 @@ internal sealed class ReplicationMetrics : IDisposable
             "Grains found to differ and repaired, by cause: missing (it was known), lasting (it was not), command.");
         _replayed = _meter.CreateCounter<long>(
             "activeactive.replication.replayed.events", "{event}", "Parked events that were replayed, by outcome.");
+        _backgroundStates = _meter.CreateCounter<long>(
+            "activeactive.replication.background.states", "{state}", "States read in the background, by work: scrub, recount.");
+        _backgroundBytes = _meter.CreateCounter<long>(
+            "activeactive.replication.background.read", "By", "Bytes of states that the scrub has read.");
         _collected = _meter.CreateCounter<long>(
             "activeactive.replication.tombstones.collected", "{grain}", "Grains that were emptied, and forgotten in all sites.");
         Observe(
@@ -114,6 +120,12 @@ internal sealed class ReplicationMetrics : IDisposable
     public void Remembered(MemoryComparison outcome) => Interlocked.Increment(ref _remembered[(int)outcome]);
 
     public void Collected(int grains) => _collected.Add(grains);
+
+    public void ReadInBackground(string work, int states, long bytes)
+    {
+        _backgroundStates.Add(states, new KeyValuePair<string, object?>("work", work));
+        _backgroundBytes.Add(bytes);
+    }
 
     public void Replayed(string outcome) => _replayed.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 

@@ -69,6 +69,9 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             (new RetiredLivesCache(this), new LocalTombstones(this), new SiteRegistry(this, loggers.CreateLogger<SiteRegistry>()));
         Parked = new ParkedReplay(this, loggers.CreateLogger<ParkedReplay>());
         Relay = new RelayAgent(this, services, loggers.CreateLogger<RelayAgent>());
+        PageBytes = Math.Min(PullHandler.PageBytes, services.GetRequiredService<IOptions<SiteLinkOptions>>().Value.MaxPayloadBytes / 2);
+        Collecting = new CollectionPace(_options.AntiEntropy, time);
+        Background = new BackgroundReads(_options.AntiEntropy, metrics, time);
         Digests = new DigestKeeper(this, loggers.CreateLogger<DigestKeeper>());
         Missing = new MissingStates(this, loggers.CreateLogger<MissingStates>());
         AntiEntropy = new AntiEntropyAgent(this, loggers.CreateLogger<AntiEntropyAgent>());
@@ -113,6 +116,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public ReplicationLags Lags { get; } = new();
     public ShippedTotals Shipped { get; } = new();
     public ParkedReplay Parked { get; }
+    public CollectionPace Collecting { get; }
+    public BackgroundReads Background { get; }
     public DigestKeeper Digests { get; }
     public MissingStates Missing { get; }
     public AntiEntropyAgent AntiEntropy { get; }
@@ -121,6 +126,9 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public ReplicationOptions Options => _options;
     public IEnumerable<SiteId> Peers => _options.Peers.Keys;
     public PartitionMap Map => _map;
+
+    /// <summary>Bytes of one page for another site. Leaves room in a message for the entry that fills the page, and for encoding.</summary>
+    public int PageBytes { get; }
 
     /// <summary>
     /// Whether all silos place a partition's grains on this one. Each decides independently after membership changes, so they may briefly
@@ -174,6 +182,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         await StopAsync();
         Relay.Dispose();
         AntiEntropy.Dispose();
+        Collecting.Dispose();
+        Background.Dispose();
         Lives.Dispose();
         Reports.Dispose();
         Keeper.Dispose();
@@ -260,7 +270,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         if (_stopping.IsCancellationRequested) return;
         await _stopping.CancelAsync();
         await Relay.StopAsync();
-        await Task.WhenAll(_following, _watching, _comparing, _keeping, _agreeing, _auditing)
+        await Task.WhenAll(_following, _watching, _comparing, _keeping, _agreeing, _auditing, Collecting.Ended)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

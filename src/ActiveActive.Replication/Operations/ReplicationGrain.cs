@@ -35,7 +35,7 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
         // States may be large: hold few at once, and end a page when its budget is spent.
         while (taken < keys.Count && bytes < PageBytes)
         {
-            var portion = keys.Skip(taken).Take(ReadAtOnce).ToArray();
+            var portion = (await Runtime.Store.Digests.PortionAsync([.. keys.Skip(taken).Take(ReadAtOnce)], Runtime.Stopping)).First();
             var records = await Task.WhenAll(portion.Select(key => Runtime.Store.Digests.ReadCheckedAsync(key)));
             foreach (var (key, (record, isSound)) in portion.Zip(records))
             {

@@ -18,17 +18,22 @@ internal sealed class DigestStore(PartitionedStore store)
     /// <summary>Grains per script: a few tenths of a millisecond, during which other calls wait.</summary>
     private const int CountedAtOnce = 256;
 
-    private const int StatesAtOnce = 16;
+    /// <summary>States that are read at once, unless a single one has more bytes. Callers' replies wait behind them.</summary>
+    private const int StatesAtOnce = 64;
+
+    /// <inheritdoc cref="StatesAtOnce"/>
+    private const int BytesAtOnce = 1 << 20;
 
     /// <summary>Counting uses this fraction (1/n) of the store's time.</summary>
     private const int Leisure = 5;
 
     private static readonly StoreScript Recount = Script("digests-count");
+    private static readonly StoreScript Measure = Script("states-measure");
     private static readonly StoreScript Renew = Script("grain-renew");
     private static readonly RedisValue[] DigestFields =
         ["r", .. Enumerable.Range(0, ReplicatedKeys.Buckets).Select(bucket => (RedisValue)ReplicatedKeys.BucketName(bucket))];
 
-    public static StoreScript[] Scripts => [Recount];
+    public static StoreScript[] Scripts => [Recount, Measure];
 
     /// <summary>Identifies the server process; changes with every restart.</summary>
     public string Run => store.Redis.Server?.RunId ?? "";
@@ -48,23 +53,32 @@ internal sealed class DigestStore(PartitionedStore store)
     /// Recounts the digests of a partition while it is being written, with pauses that leave the store to others.
     /// </summary>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
-    public async Task CountDigestsAsync(int partition, CancellationToken cancellationToken = default)
+    public Task CountDigestsAsync(int partition, CancellationToken cancellationToken = default) =>
+        CountDigestsAsync(partition, _ => Task.CompletedTask, cancellationToken);
+
+    /// <inheritdoc cref="CountDigestsAsync(int, CancellationToken)"/>
+    /// <param name="partition">The partition.</param>
+    /// <param name="pay">Waits to pay for a number of grains that were counted.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task CountDigestsAsync(int partition, Func<int, Task> pay, CancellationToken cancellationToken)
     {
         // Counts from before a restart prove nothing after it: the last step then records a server that is gone.
         var run = Run;
         for (var bucket = 0; bucket < ReplicatedKeys.Buckets;)
         {
             var started = store.Time.GetTimestamp();
-            bucket = await CountDigestsAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken).ConfigureAwait(false);
-            if (bucket < ReplicatedKeys.Buckets)
-                await Task.Delay(store.Time.GetElapsedTime(started) * (Leisure - 1), store.Time, cancellationToken).ConfigureAwait(false);
+            (bucket, var grains) =
+                await CountDigestsAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken).ConfigureAwait(false);
+            var pause = bucket < ReplicatedKeys.Buckets ? store.Time.GetElapsedTime(started) * (Leisure - 1) : TimeSpan.Zero;
+            await Task.WhenAll(pay(grains), Task.Delay(pause, store.Time, cancellationToken)).ConfigureAwait(false);
         }
     }
 
     /// <summary>Recounts the digest of one bucket, which does not match its grains.</summary>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
-    public Task CountDigestAsync(int partition, int bucket, CancellationToken cancellationToken = default) =>
-        CountDigestsAsync(partition, bucket, bucket + 1, "", cancellationToken);
+    /// <returns>The number of its grains.</returns>
+    public async Task<int> CountDigestAsync(int partition, int bucket, CancellationToken cancellationToken = default) =>
+        (await CountDigestsAsync(partition, bucket, bucket + 1, "", cancellationToken).ConfigureAwait(false)).Grains;
 
     /// <summary>All grains of a bucket that have a digest.</summary>
     /// <param name="partition">The partition.</param>
@@ -74,28 +88,58 @@ internal sealed class DigestStore(PartitionedStore store)
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<IReadOnlyList<ListedGrain>> ListBucketAsync(
-        int partition, int bucket, bool readsStates = false, CancellationToken cancellationToken = default)
+        int partition, int bucket, bool readsStates = false, CancellationToken cancellationToken = default) =>
+        (await ListAsync(partition, new AskedBucket(bucket, []), readsStates, ListingSize.Unlimited, cancellationToken)
+            .ConfigureAwait(false)).Grains;
+
+    /// <summary>The first grains of a range of a bucket; see <see cref="ListBucketAsync"/>.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="range">The bucket and the range; its marks do not matter.</param>
+    /// <param name="readsStates">Whether to check each state against its recorded digest.</param>
+    /// <param name="most">Ends the page; more than nothing.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<(IReadOnlyList<ListedGrain> Grains, string? Until, ListingSize Read)> ListAsync(
+        int partition, AskedBucket range, bool readsStates, ListingSize most, CancellationToken cancellationToken)
     {
-        var listed = new List<ListedGrain>();
-        var (after, before) = (store.Keys.BucketStart(partition, bucket), store.Keys.BucketStart(partition, bucket + 1));
+        var (listed, read) = (new List<ListedGrain>(), default(ListingSize));
+        var after = range.After ?? store.Keys.BucketStart(partition, range.Bucket);
+        var before = range.Until is { } until ? until + '\0' : store.Keys.BucketStart(partition, range.Bucket + 1);
         while (true)
         {
-            var keys = await store.Redis.ReadRangeAsync(
-                store.Partitions[partition].Grains, after, CountedAtOnce, before, cancellationToken).ConfigureAwait(false);
-            // States may be large: few are held at once.
-            foreach (var portion in keys.Chunk(readsStates ? StatesAtOnce : CountedAtOnce))
+            var wanted = Math.Min(CountedAtOnce, most.Grains - read.Grains);
+            var keys = await store.Redis.ReadRangeAsync(store.Partitions[partition].Grains, after, wanted, before, cancellationToken)
+                .ConfigureAwait(false);
+            foreach (var portion in readsStates ? await PortionAsync(keys, cancellationToken).ConfigureAwait(false) : keys.Chunk(wanted))
             {
-                var digests = await Task.WhenAll(
-                    portion.Select(key => readsStates ? CheckDigestAsync(key, cancellationToken) : ReadDigestAsync(key, cancellationToken)))
-                    .ConfigureAwait(false);
-                foreach (var (key, digest) in portion.Zip(digests))
+                var found = await Task.WhenAll(portion.Select(async key => readsStates
+                    ? await CheckDigestAsync(key, cancellationToken).ConfigureAwait(false)
+                    : (Digest: await ReadDigestAsync(key, cancellationToken).ConfigureAwait(false), Bytes: 0))).ConfigureAwait(false);
+                foreach (var (key, (digest, _)) in portion.Zip(found))
                     if (digest != GrainDigest.Absent) listed.Add(new ListedGrain(key, digest));
+                read = read.Plus(new ListingSize(portion.Length, found.Sum(grain => (long)grain.Bytes)));
+                after = portion[^1];
+                if (most.Minus(read).IsSpent) return (listed, after, read);
             }
 
-            if (keys.Count < CountedAtOnce) return listed;
-            after = keys[^1];
+            if (keys.Count < wanted) return (listed, null, read);
         }
     }
+
+    /// <summary>Divides grains of one partition into portions whose states may be read at once, in order.</summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<IEnumerable<string[]>> PortionAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
+    {
+        var (sizes, portions) = (await MeasureAsync(grains, cancellationToken).ConfigureAwait(false), new List<string[]>());
+        for (var at = 0; at < grains.Count; at += portions[^1].Length)
+            portions.Add([.. grains.Skip(at).Take(RepairMessage.Fitting(sizes.Skip(at).Take(StatesAtOnce), size => size, BytesAtOnce))]);
+        return portions;
+    }
+
+    /// <summary>The first grains of one partition whose states have about so many bytes; at least one, if there is any.</summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    public async Task<string[]> FittingAsync(IReadOnlyList<string> grains, int bytes, CancellationToken cancellationToken) =>
+        [.. grains.Take(RepairMessage.Fitting(await MeasureAsync(grains, cancellationToken).ConfigureAwait(false), size => size, bytes))];
 
     /// <summary>The recorded digest of a grain's state.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
@@ -142,15 +186,21 @@ internal sealed class DigestStore(PartitionedStore store)
         await CountDigestAsync(partition, ReplicatedKeys.BucketOf(grain), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<long> CheckDigestAsync(string grain, CancellationToken cancellationToken)
+    private async Task<long[]> MeasureAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken) =>
+        grains.Count <= 1 ? new long[grains.Count] : Array.ConvertAll(
+            await store.Redis.ReadAsync(Measure, [.. grains.Select(grain => (RedisKey)grain)], [], cancellationToken).ConfigureAwait(false),
+            GrainHash.Number);
+
+    private async Task<(long Digest, int Bytes)> CheckDigestAsync(string grain, CancellationToken cancellationToken)
     {
         var (record, isSound) = await ReadCheckedAsync(grain, cancellationToken).ConfigureAwait(false);
-        return isSound ? record.Digest : GrainHash.Unreadable;
+        return (isSound ? record.Digest : GrainHash.Unreadable, record.State.Length);
     }
 
     /// <summary>Counts as many buckets as one script should, and at least one.</summary>
-    /// <returns>The next bucket to count.</returns>
-    private async Task<int> CountDigestsAsync(int partition, int first, int end, string run, CancellationToken cancellationToken)
+    /// <returns>The next bucket to count, and how many grains were counted.</returns>
+    private async Task<(int Next, int Grains)> CountDigestsAsync(
+        int partition, int first, int end, string run, CancellationToken cancellationToken)
     {
         var most = CountedAtOnce;
         while (true)
@@ -183,7 +233,7 @@ internal sealed class DigestStore(PartitionedStore store)
                 continue;
             }
 
-            if (answer is not null && answer[0] == Ok) return behind;
+            if (answer is not null && answer[0] == Ok) return (behind, keys.Length - 2);
             // Grains were added meanwhile. That is less likely with fewer buckets.
             most = 1;
         }

@@ -8,7 +8,8 @@ namespace ActiveActive.Replication;
 
 /// <summary>The tombstones and the retired lives of each partition.</summary>
 /// <remarks>Retired lives are fields of the partition's hash: <c>rv</c> version, <c>rl</c> the lives, <c>ri</c> number of their intervals,
-/// <c>ru</c> the version from which grains may still remember lives without knowing that they are retired.</remarks>
+/// <c>ru</c> the version from which grains may still remember lives without knowing that they are retired. In format 2 the lives are
+/// in a <see cref="RetiredLivesLog"/>.</remarks>
 internal sealed class TombstoneStore(PartitionedStore store)
 {
     /// <summary>
@@ -20,17 +21,14 @@ internal sealed class TombstoneStore(PartitionedStore store)
     private static readonly StoreScript Unmark = Script("graves-unmark");
     private static readonly StoreScript Told = Script("lives-told");
 
-    public static StoreScript[] Scripts => [Retire, Unmark, Told];
+    public static StoreScript[] Scripts => [Retire, Unmark, Told, .. RetiredLivesLog.Scripts];
+
+    public RetiredLivesLog Log { get; } = new(store);
 
     /// <summary>The retired lives of a partition.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<RetiredLives> ReadRetiredAsync(int partition, CancellationToken cancellationToken = default)
-    {
-        var fields = await store.Redis.ReadAsync(store.Partitions[partition].Head, ["rv", "rl"], cancellationToken).ConfigureAwait(false);
-        return new RetiredLives(
-            GrainHash.Number(fields[0]),
-            fields[1].IsNullOrEmpty ? LifeSet.Empty : LifeSet.Decode((ReadOnlyMemory<byte>)fields[1], AllLives));
-    }
+    public async Task<RetiredLives> ReadRetiredAsync(int partition, CancellationToken cancellationToken = default) =>
+        (await Log.ReadAsync(partition, null, cancellationToken).ConfigureAwait(false)).Retired;
 
     /// <summary>
     /// The version of a partition's retired lives that some grains have not been told of yet; empty when all have.
@@ -39,7 +37,7 @@ internal sealed class TombstoneStore(PartitionedStore store)
     public async Task<string> ReadUntoldAsync(int partition, CancellationToken cancellationToken = default) =>
         (string?)(await store.Redis.ReadAsync(store.Partitions[partition].Head, ["ru"], cancellationToken).ConfigureAwait(false))[0] ?? "";
 
-    /// <summary>Retires a partition's lives, unless others were retired since the read.</summary>
+    /// <summary>Retires a partition's lives in one value, which every release reads, unless others were retired since the read.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="incarnation">The store incarnation it must happen under.</param>
     /// <param name="before">The retired lives as they were read.</param>

@@ -29,16 +29,13 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     /// <exception cref="Exception">The other site or the local store did not answer; retry.</exception>
     public async Task LearnAsync(int partition, SiteId peer, CancellationToken cancellationToken)
     {
-        var (incarnation, answer) = (runtime.Store.Incarnation.Value, new ArrayBufferWriter<byte>());
-        var own = (await runtime.Store.Tombstones.ReadRetiredAsync(partition, cancellationToken)).Lives;
-        if (!own.IsEmpty)
-            await runtime.Link.GetPeer(peer).CallAsync(
-                RetireHandler.Name, new TombstoneMessage(partition, [], own.Encode()).Encode(), new ArrayBufferWriter<byte>(), LearnTimeout,
-                cancellationToken);
-        await runtime.Link.GetPeer(peer).CallAsync(
-            RetiredHandler.Name, PartitionRequest.Write(partition), answer, LearnTimeout, cancellationToken);
+        var (incarnation, link) = (runtime.Store.Incarnation.Value, runtime.Link.GetPeer(peer));
+        var intervals = LifePages.IntervalsIn(runtime.PageBytes);
+        foreach (var page in LifePages.Of((await runtime.Retired.ReadAsync(partition)).Lives, intervals))
+            await link.CallAsync(
+                RetireHandler.Name, new TombstoneMessage(partition, [], page.Encode()).Encode(), LearnTimeout, cancellationToken);
         await RetireAsync(
-            partition, incarnation, LifeSet.Decode(answer.WrittenMemory, TombstoneStore.AllLives), grains: null, cancellationToken);
+            partition, incarnation, await FetchAsync(link, partition, intervals, cancellationToken), grains: null, cancellationToken);
     }
 
     /// <summary>Buries grains of a partition.</summary>
@@ -64,21 +61,29 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     public async Task<bool> RetireAsync(
         int partition, string incarnation, LifeSet lives, IReadOnlyList<string>? grains, CancellationToken cancellationToken = default)
     {
-        RetiredLives? retired = null;
-        while (retired is null)
+        while (true)
         {
-            var before = await runtime.Retired.GetAsync(partition);
+            var known = await runtime.Retired.GetStoredAsync(partition);
             if (runtime.Store.Incarnation.Value != incarnation) return false;
-            retired = before.Lives.Covers(lives)
-                ? before
-                : await runtime.Store.Tombstones.RetireAsync(
-                    partition, incarnation, before, before.Lives.Union(lives), areUntold: grains is null, cancellationToken);
-            if (retired is null) runtime.Retired.Forget(partition);
-        }
+            if (known.Retired.Lives.Covers(lives))
+            {
+                if (grains is not null) await ForgetAsync(partition, incarnation, known.Retired, grains);
+                return true;
+            }
 
-        runtime.Retired.Keep(partition, incarnation, retired);
-        if (grains is not null) await ForgetAsync(partition, incarnation, retired, grains);
-        return true;
+            try
+            {
+                if (runtime.Formats.Format == ClassFormat.Two)
+                    await runtime.Store.Tombstones.Log.AddAsync(partition, incarnation, known, lives, grains is null, cancellationToken);
+                else
+                    await runtime.Store.Tombstones.RetireAsync(
+                        partition, incarnation, known.Retired, known.Retired.Lives.Union(lives), grains is null, cancellationToken);
+            }
+            finally
+            {
+                runtime.Retired.Forget(partition);
+            }
+        }
     }
 
     /// <summary>
@@ -89,18 +94,42 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     {
         var untold = await runtime.Store.Tombstones.ReadUntoldAsync(partition, cancellationToken);
         if (untold.Length == 0) return;
-        var retired = await runtime.Store.Tombstones.ReadRetiredAsync(partition, cancellationToken);
+        var retired = await runtime.Retired.ReadAsync(partition);
         if (runtime.Store.Incarnation.Value != incarnation) return;
-        runtime.Retired.Keep(partition, incarnation, retired);
         for (IReadOnlyList<string> page = await runtime.Store.ListGrainsAsync(partition, "", PageSize, cancellationToken); page.Count > 0;
              page = await runtime.Store.ListGrainsAsync(partition, page[^1], PageSize, cancellationToken))
         {
-            var remembered = await Task.WhenAll(
-                page.Select(async key => Remembers(await runtime.Store.ReadStateAsync(key, cancellationToken), retired.Lives)));
-            await ForgetAsync(partition, incarnation, retired, [.. page.Where((_, i) => remembered[i])]);
+            foreach (var portion in await runtime.Store.Digests.PortionAsync(page, cancellationToken))
+            {
+                var remembered = await Task.WhenAll(
+                    portion.Select(async key => Remembers(await runtime.Store.ReadStateAsync(key, cancellationToken), retired.Lives)));
+                await ForgetAsync(partition, incarnation, retired, [.. portion.Where((_, i) => remembered[i])]);
+            }
+
+            await runtime.AntiEntropy.Pace.SpendReadsAsync(page.Count, cancellationToken);
         }
 
         await runtime.Store.Tombstones.NoteToldAsync(partition, incarnation, untold, cancellationToken);
+    }
+
+    private static async Task<LifeSet> FetchAsync(ISiteLinkPeer link, int partition, int intervals, CancellationToken cancellationToken)
+    {
+        var pages = new List<LifeSet>();
+        try
+        {
+            do pages.Add(await AskAsync(RetiredPageHandler.Name, RetiredPageHandler.WriteRequest(partition, After(), intervals)));
+            while (pages[^1].Intervals >= intervals);
+            return LifePages.Join([.. pages]);
+        }
+        catch (SiteLinkException error) when (error.Error == SiteLinkError.UnknownHandler)
+        {
+            return await AskAsync(RetiredHandler.Name, PartitionRequest.Write(partition));
+        }
+
+        GrainLife? After() => pages.LastOrDefault()?.Last;
+
+        async Task<LifeSet> AskAsync(string handler, byte[] request) =>
+            LifeSet.Decode(await link.CallAsync(handler, request, LearnTimeout, cancellationToken), TombstoneStore.AllLives);
     }
 
     private async Task<Burial> BuryAsync(int partition, string key, string incarnation, long retired)
@@ -154,20 +183,5 @@ internal sealed class RetireHandler(ReplicationRuntime runtime) : ISiteLinkHandl
         {
             throw new InvalidRequestException("lives", error.Message);
         }
-    }
-}
-
-/// <summary>
-/// Tells another site which lives of a partition are over, before it receives the partition's state, so that late events cannot resurrect
-/// removed data meanwhile.
-/// </summary>
-internal sealed class RetiredHandler(ReplicationRuntime runtime) : ISiteLinkHandler
-{
-    public const string Name = "replication.retired";
-
-    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
-    {
-        var partition = PartitionRequest.Read(request.Payload);
-        response.Write((await runtime.Store.Tombstones.ReadRetiredAsync(partition, cancellationToken)).Lives.Encode());
     }
 }

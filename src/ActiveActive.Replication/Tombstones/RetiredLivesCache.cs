@@ -1,37 +1,71 @@
-using System.Collections.Concurrent;
 using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Replication;
 
 /// <summary>
 /// Caches each partition's retired lives, so that activations need not read them. May be stale: the store rejects anything that depends on
-/// lives retired since, and they are then reread. Thread-safe.
+/// lives retired since, and what was added is then read, once for all who wait. Thread-safe.
 /// </summary>
 internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
 {
-    private readonly ConcurrentDictionary<int, (string Incarnation, RetiredLives Lives)> _known = new();
+    private readonly Entry[] _entries = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(_ => new Entry())];
 
     /// <summary>The retired lives of a partition.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="least">Minimum version.</param>
     /// <exception cref="Store.StoreException">The store did not answer.</exception>
-    public async ValueTask<RetiredLives> GetAsync(int partition, long least = 0)
+    public async ValueTask<RetiredLives> GetAsync(int partition, long least = 0) => (await GetStoredAsync(partition, least)).Retired;
+
+    /// <inheritdoc cref="GetAsync"/>
+    public async ValueTask<StoredLives> GetStoredAsync(int partition, long least = 0)
     {
-        // Taken before the read, so that the result is at least that new.
-        var incarnation = runtime.Store.Incarnation.Value;
-        if (_known.TryGetValue(partition, out var known) && known.Incarnation == incarnation && known.Lives.Version >= least)
-            return known.Lives;
-        var lives = await runtime.Store.Tombstones.ReadRetiredAsync(partition);
-        Keep(partition, incarnation, lives);
-        return lives;
+        var entry = _entries[partition];
+        var (incarnation, doubts) = (runtime.Store.Incarnation.Value, Volatile.Read(ref entry.Doubts));
+        if (entry.Known is { } known && Suffices(known)) return known.Lives;
+        // The first read may have begun before this call; the second cannot have.
+        var read = await JoinReadAsync(partition, entry);
+        return Suffices(read) ? read.Lives : (await JoinReadAsync(partition, entry)).Lives;
+
+        bool Suffices(Reading reading) =>
+            reading.Incarnation == incarnation && reading.Doubts >= doubts && reading.Lives.Retired.Version >= least;
     }
 
-    /// <summary>Caches what was read or written, unless the cache is newer.</summary>
-    public void Keep(int partition, string incarnation, RetiredLives lives) =>
-        _known.AddOrUpdate(
-            partition, (incarnation, lives), (
-                _, known) => known.Incarnation == incarnation && known.Lives.Version > lives.Version ? known : (incarnation, lives));
+    /// <summary>The retired lives of a partition as they are stored now.</summary>
+    /// <exception cref="Store.StoreException">The store did not answer.</exception>
+    public ValueTask<RetiredLives> ReadAsync(int partition)
+    {
+        Forget(partition);
+        return GetAsync(partition);
+    }
 
     /// <summary>The cache is stale: they must be reread.</summary>
-    public void Forget(int partition) => _known.TryRemove(partition, out _);
+    public void Forget(int partition) => Interlocked.Increment(ref _entries[partition].Doubts);
+
+    private Task<Reading> JoinReadAsync(int partition, Entry entry)
+    {
+        // Not on the caller's scheduler: a grain that blocks must not hold up the others.
+        lock (entry.Gate)
+            return entry.Reading is { IsCompleted: false } reading ? reading : entry.Reading = Task.Run(() => ReadAsync(partition, entry));
+    }
+
+    private async Task<Reading> ReadAsync(int partition, Entry entry)
+    {
+        // Taken before the read, so that the result is at least that new.
+        var (incarnation, doubts) = (runtime.Store.Incarnation.Value, Volatile.Read(ref entry.Doubts));
+        var lives = await runtime.Store.Tombstones.Log.ReadAsync(partition, entry.Known?.Lives, CancellationToken.None);
+        return entry.Known = new Reading(incarnation, doubts, lives);
+    }
+
+    private sealed record Reading(string Incarnation, long Doubts, StoredLives Lives);
+
+    private sealed class Entry
+    {
+        public readonly Lock Gate = new();
+
+        /// <summary>How often the cache was found stale.</summary>
+        public long Doubts;
+
+        public volatile Reading? Known;
+        public Task<Reading>? Reading;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text.Json;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
@@ -7,31 +8,50 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Collects the tombstones of one partition in the background, as <see cref="CollectionPlan"/> decides: one batch a turn, oldest first. It
-/// reads an index of tombstones, never all grains.
+/// Collects the tombstones of one partition in the background, as <see cref="CollectionPlan"/> decides: oldest first, batch after
+/// batch while any are due. It reads an index of tombstones, never all grains.
 /// </summary>
 internal sealed partial class TombstoneCollector(int partition, ReplicationRuntime runtime, ILogger logger)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
+    /// <summary>What a tombstone takes in a request or an answer, beside its name.</summary>
+    private const int TombstoneBytes = 256;
+
     private TimeSpan _pause = TimeSpan.Zero;
     private long _failed;
 
-    /// <summary>One turn. Does not throw when a site or store is down: it retries with backoff.</summary>
-    public async Task SweepAsync(CancellationToken cancellationToken)
+    /// <summary>Starts collecting and returns at once. When a site or store is down, it retries with backoff.</summary>
+    public Task SweepAsync(CancellationToken cancellationToken)
+    {
+        runtime.Collecting.Start(partition, () => RunAsync(cancellationToken));
+        return Task.CompletedTask;
+    }
+
+    private async Task RunAsync(CancellationToken cancellationToken)
     {
         if (_pause > TimeSpan.Zero && runtime.Time.GetElapsedTime(_failed) < _pause) return;
         try
         {
-            var incarnation = runtime.Store.Incarnation.Value;
+            var (incarnation, isMoreDue) = (runtime.Store.Incarnation.Value, true);
             await runtime.Tombstones.TellAsync(partition, incarnation, cancellationToken);
-            var oldest = await runtime.Store.Tombstones.ListAsync(partition, runtime.Options.TombstoneBatchSize, cancellationToken);
-            if (oldest.Count > 0) await CollectAsync(incarnation, oldest, cancellationToken);
+            while (isMoreDue && runtime.Store.Incarnation.Value == incarnation && runtime.Relay.Owned.Any(r => r.Partition == partition))
+            {
+                await runtime.Collecting.RunAsync(
+                    async () =>
+                    {
+                        (var examined, isMoreDue) = await CollectBatchAsync(incarnation, cancellationToken);
+                        return examined;
+                    },
+                    cancellationToken);
+                // Lives that are learned meanwhile must not wait for a backlog.
+                if (isMoreDue) await runtime.Tombstones.TellAsync(partition, incarnation, cancellationToken);
+            }
+
             _pause = TimeSpan.Zero;
         }
-        catch (Exception error)
-            when (error is ActiveActiveException or SiteLinkException or FormatException or TimeoutException or OrleansException)
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
             _failed = runtime.Time.GetTimestamp();
             _pause = _pause == TimeSpan.Zero ? runtime.Options.SweepPeriod : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
@@ -39,14 +59,22 @@ internal sealed partial class TombstoneCollector(int partition, ReplicationRunti
         }
     }
 
-    private async Task CollectAsync(
-        string incarnation, IReadOnlyList<(string Grain, long Since)> oldest, CancellationToken cancellationToken)
+    private async Task<(int Examined, bool IsMoreDue)> CollectBatchAsync(string incarnation, CancellationToken cancellationToken)
     {
+        var most = runtime.Options.TombstoneBatchSize;
+        var oldest = await runtime.Store.Tombstones.ListAsync(partition, most, cancellationToken);
         var others = await runtime.Sites.OthersAsync(cancellationToken);
         var born = (runtime.Time.GetUtcNow() - CollectionPlan.AgeFor(
             runtime.Options.TombstoneAge, partition, runtime.Site, others)).ToUnixTimeMilliseconds();
         string[] due = [.. oldest.Where(t => t.Since <= born).Select(t => t.Grain)];
-        if (due.Length == 0 || !await runtime.Tombstones.IsWholeAsync(partition, others, cancellationToken)) return;
+        if (due.Length == 0 || !await runtime.Tombstones.IsWholeAsync(partition, others, cancellationToken)) return (0, false);
+        var taken = RepairMessage.Fitting(due, grain => JsonEncodedText.Encode(grain).Value.Length + TombstoneBytes, runtime.PageBytes);
+        await CollectAsync(incarnation, due[..taken], others, cancellationToken);
+        return (taken, taken < due.Length || due.Length == most);
+    }
+
+    private async Task CollectAsync(string incarnation, string[] due, IReadOnlyList<SiteId> others, CancellationToken cancellationToken)
+    {
         var plan = new CollectionPlan(runtime.Site, due, await runtime.Tombstones.BuryAsync(partition, incarnation, due), others);
         if (plan.Tombstones.Count > 0)
         {

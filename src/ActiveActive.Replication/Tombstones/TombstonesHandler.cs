@@ -42,13 +42,22 @@ internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkH
     /// <summary>Identifies a state; 0 for none.</summary>
     public static ulong MarkOf(GrainRecord record) => record.Version == 0 ? 0 : XxHash64.HashToUInt64(record.State.Span);
 
+    /// <summary>The marks of some tombstones. Some may hold data again, and be large.</summary>
+    public static async Task<List<ulong>> ReadMarksAsync(ReplicatedStore store, string[] grains, CancellationToken cancellationToken)
+    {
+        var marks = new List<ulong>();
+        foreach (var portion in await store.Digests.PortionAsync(grains, cancellationToken))
+            marks.AddRange(await Task.WhenAll(portion.Select(async grain => MarkOf(await store.ReadStateAsync(grain, cancellationToken)))));
+        return marks;
+    }
+
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (partition, until, skip) = ReadRequest(request.Payload);
         var page = await runtime.Store.Tombstones.ListAsync(partition, until, skip, PageSize, cancellationToken);
-        var states = await Task.WhenAll(page.Select(t => runtime.Store.ReadStateAsync(t.Grain, cancellationToken)));
-        response.Write(WriteAnswer(
-            [.. page.Zip(states, (tombstone, state) => new ListedTombstone(tombstone.Grain, tombstone.Since, MarkOf(state)))]));
+        var taken = RepairMessage.Fitting(page, tombstone => RepairMessage.BytesOf(tombstone.Grain), runtime.PageBytes);
+        var marks = await ReadMarksAsync(runtime.Store, [.. page.Take(taken).Select(t => t.Grain)], cancellationToken);
+        response.Write(WriteAnswer([.. page.Zip(marks, (tombstone, mark) => new ListedTombstone(tombstone.Grain, tombstone.Since, mark))]));
     }
 }
 

@@ -44,7 +44,8 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
         var comparison = new PartitionComparison(scope, limits, (ulong)silo.World.Random.NextInt64());
         silo.World.Note("compare", (long)scope, () => $"{silo} {scope} {silo.Store.Incarnation}");
         var turn = new Turn(this, comparison, silo.Store.Incarnation, scope, done);
-        if (scope == ComparisonScope.Everything && Simulation.Options.Tombstones) Learn(turn);
+        if (scope == ComparisonScope.Everything && Simulation.Options.Tombstones)
+            Tell(turn, new Queue<LifeSet>(LifePages.Of(silo.Store.Content.Retired.Lives, intervals: 2)));
         else Go(turn);
     }
 
@@ -52,9 +53,16 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
     /// Exchange retired lives first, so that none of their data returns during the repair. The peer learns ours too, because the reminder
     /// to tell it is cleared now.
     /// </summary>
+    private void Tell(Turn turn, Queue<LifeSet> pages) => turn.Reach(() =>
+    {
+        // The peer acts on each page at once, and the rest may never come.
+        if (pages.TryDequeue(out var page)) There.Retire(There.Incarnation, page, learned: true);
+        if (pages.Count > 0) Tell(turn, pages);
+        else Learn(turn);
+    });
+
     private void Learn(Turn turn) => turn.Reach(() =>
     {
-        There.Retire(There.Incarnation, silo.Store.Content.Retired.Lives, learned: true);
         var lives = There.Content.Retired.Lives;
         silo.Store.Run(() => (Lives: silo.Store.Retire(turn.Incarnation, lives, learned: true), 0), answer =>
         {
@@ -115,13 +123,11 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
                 }, comparison.OnBuckets);
                 break;
             case ComparisonStepKind.List:
-                silo.Store.Run(() => silo.Store.List(step.Buckets[0]), grains => turn.Next(() => comparison.OnListed([grains])),
-                    _ => turn.BreakOff());
+                silo.Store.Run(() => List(silo.Store, new AskedBucket(step.Buckets[0], []) { After = step.After }),
+                    page => turn.Next(() => comparison.OnListed([page.Grains], page.Until)), _ => turn.BreakOff());
                 break;
             case ComparisonStepKind.CompareGrains:
-                turn.Call<IReadOnlyList<AnsweredBucket>>(
-                    () => [.. step.Asked.Select(asked => ComparisonReply.Answer(asked, There.List(asked.Bucket), comparison.Salt))],
-                    comparison.OnGrains);
+                turn.Call<IReadOnlyList<AnsweredBucket>>(() => [Answer(step.Asked[0], comparison.Salt)], comparison.OnGrains);
                 break;
             case ComparisonStepKind.Push:
                 Push(turn, step.Grains);
@@ -136,6 +142,22 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
                 silo.Later(1000, () => turn.Next(comparison.OnWaited));
                 break;
         }
+    }
+
+    /// <summary>Schedules with tombstones have more grains, and list them in ranges; the others list whole buckets.</summary>
+    private (ListedGrain[] Grains, string? Until) List(SimulatedStore store, AskedBucket range)
+    {
+        var most = Simulation.Options.Tombstones ? 2 : int.MaxValue;
+        ListedGrain[] page = [.. store.List(range.Bucket).Where(grain => BucketPages.Compare(grain.Key, range.After ?? "") > 0
+            && (range.Until is null || BucketPages.Compare(grain.Key, range.Until) <= 0)).Take(most)];
+        return (page, page.Length == most ? page[^1].Key : null);
+    }
+
+    private AnsweredBucket Answer(AskedBucket asked, ulong salt)
+    {
+        var (own, until) = List(There, asked);
+        var room = Simulation.Options.Tombstones ? 1 : long.MaxValue;
+        return BucketPages.Answer(asked, own, until, salt, _ => 1, ref room);
     }
 
     private void End(Turn turn)

@@ -76,6 +76,27 @@ public sealed class RepairFormatTests
         bytes => string.Join(", ", PushHandler.ReadAnswer(bytes)), "(Applied, 77), (TooLarge, 0)");
 
     [Fact]
+    public void GrainPagesAsked() => Capture.Holds(
+        "repair-grain-pages-request", 1,
+        GrainPagesHandler.WriteRequest(
+            Partition, 7, [new AskedBucket(ReplicatedKeys.BucketOf(Cart), [1, 2]) { After = Cart, Until = Cart + "z" }]),
+        bytes => GrainPagesHandler.ReadRequest(bytes, Keys) is (_, 7, [var only]) ? $"{only.Marks.Count} {only.After} {only.Until}" : "",
+        $"2 {Cart} {Cart}z");
+
+    [Fact]
+    public void GrainPagesAnswered() => Capture.Holds(
+        "repair-grain-pages-answer", 1,
+        GrainPagesHandler.WriteAnswer([new AnsweredBucket(ReplicatedKeys.BucketOf(Cart), [1], [new(Cart, 9)]) { Reached = Cart }]),
+        bytes => GrainPagesHandler.ReadAnswer(bytes, Keys, Partition) is [{ Unknown: [1] } only]
+            ? $"{only.Others[0].Key} {only.Reached}" : "",
+        $"{Cart} {Cart}");
+
+    [Fact]
+    public void RetiredLivesAsked() => Capture.Holds(
+        "retired-page-request", 1, RetiredPageHandler.WriteRequest(Partition, Lives.Last, 3072),
+        bytes => $"{RetiredPageHandler.ReadRequest(bytes)}", $"({Partition}, b/b0/300, 3072)");
+
+    [Fact]
     public void TombstonesListed() =>
         Capture.Holds("tombstones-request", 1, TombstonesHandler.WriteRequest(Partition, 1_000_000, 256),
             bytes => $"{TombstonesHandler.ReadRequest(bytes)}", $"({Partition}, 1000000, 256)");

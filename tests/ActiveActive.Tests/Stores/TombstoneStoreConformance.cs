@@ -3,6 +3,7 @@ using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Store;
+using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Stores;
 
@@ -94,6 +95,81 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
     }
 
     [Fact]
+    public async Task Log_FewLivesAddedToMany_WritesOnlyThem()
+    {
+        await using var store = await ConnectAsync();
+        var many = Lives([.. Enumerable.Range(1, 50_000).Select(n => 4 * n)]);
+        var known = await AddAsync(store, await AddAsync(store, null, many), Lives(1));
+        var before = await LogAsync();
+
+        known = await AddAsync(store, known, Lives(6, 100_002));
+
+        Assert.InRange((await LogAsync()).Except(before).Single().Value.Length(), 1, 32);
+        Assert.Equal(many.Union(Lives(1, 6, 100_002)).Encode(), known.Retired.Lives.Encode());
+        Assert.Equal(known.Retired.Lives.Encode(), (await store.ReadRetiredAsync(5)).Lives.Encode());
+        Assert.Equal(50_003, (await store.CountAsync([5]))[0].RetiredIntervals);
+    }
+
+    [Fact]
+    public async Task Log_WrittenBySeveralAtOnce_LosesNoneAndDoesNotGrowWithItsHistory()
+    {
+        await using var store = await ConnectAsync();
+        var early = await AddAsync(store, null, Lives(0));
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(async writer =>
+        {
+            StoredLives? known = null;
+            for (var number = 1 + writer; number <= 200; number += 4) known = await AddAsync(store, known, Lives(number));
+        }));
+
+        var all = Lives([.. Enumerable.Range(0, 201)]).Encode();
+        Assert.Equal(all, (await store.Tombstones.Log.ReadAsync(5, early, default)).Retired.Lives.Encode());
+        Assert.Equal((201L, 1), await store.ReadRetiredAsync(5) is var retired ? (retired.Version, retired.Lives.Intervals) : default);
+        Assert.InRange((await LogAsync()).Length, 1, 100);
+    }
+
+    [Fact]
+    public async Task Log_BegunOverLivesInOneValue_KeepsThemAndWhatASlowerSiloAdds()
+    {
+        await using var store = await ConnectAsync();
+        var first = await store.RetireAsync(5, store.Incarnation.Value, RetiredLives.None, Lives(1), areUntold: false);
+        var known = await store.Tombstones.Log.ReadAsync(5, null, default);
+        await store.RetireAsync(5, store.Incarnation.Value, first!, Lives(1, 3), areUntold: false);
+
+        known = await AddAsync(store, await AddAsync(store, known, Lives(5)), Lives(7));
+
+        Assert.Equal(Lives(1, 3, 5, 7).Encode(), (await store.ReadRetiredAsync(5)).Lives.Encode());
+        Assert.True(known.OneValue.IsEmpty);
+        // What an earlier release would do with it.
+        await using var redis = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
+        ReadOnlyMemory<byte> old = await redis.GetDatabase().HashGetAsync(Keys.Partition(5), "rl");
+        Assert.Contains("format 2", Assert.Throws<CrdtFormatException>(() => LifeSet.Decode(old)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Bucket_OfLargeStates_IsReadInPortionsAndListedInRanges()
+    {
+        await using var store = await ConnectAsync();
+        var partition = Grain("cart/9").Partition;
+        string[] grains = [.. "abc".Select(state => Keys.Grain("cart/9", $"{state}").ToString())];
+        foreach (var grain in grains)
+            await store.WriteAsync(
+                partition, Write(store, grain, 0, new string('x', grain == grains[0] ? 4 << 20 : 9), 1) with { Digest = 7 });
+        var bucket = new AskedBucket(ReplicatedKeys.BucketOf(grains[0]), []);
+        var counted = 0;
+
+        var first = await store.Digests.ListAsync(partition, bucket, readsStates: true, new ListingSize(9, 1 << 20), default);
+        var second = await store.Digests.ListAsync(
+            partition, bucket with { After = first.Until, Until = grains[1] }, readsStates: false, ListingSize.Unlimited, default);
+        await store.Digests.CountDigestsAsync(partition, paid => Task.FromResult(counted += paid), default);
+
+        Assert.Equal([1, 2], (await store.Digests.PortionAsync(grains, default)).Select(portion => portion.Length));
+        Assert.Equal((grains[0], new ListingSize(1, 4 << 20)), (first.Until, first.Read));
+        Assert.Equal((grains[1], null), (second.Grains.Single().Key, second.Until));
+        Assert.Equal(3, counted);
+    }
+
+    [Fact]
     public async Task Settle_GrainWrittenToSince_StaysMarked()
     {
         await using var store = await ConnectAsync();
@@ -123,6 +199,19 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
 
         Assert.Equal(removed, await store.RegisterSiteAsync(new RegisteredSite(site, true, at, "a-1", "configured"), isNew: true));
         Assert.Equal([removed], await store.ReadSitesAsync());
+    }
+
+    private static async Task<StoredLives> AddAsync(ReplicatedStore store, StoredLives? known, LifeSet lives)
+    {
+        known ??= await store.Tombstones.Log.ReadAsync(5, null, default);
+        await store.Tombstones.Log.AddAsync(5, store.Incarnation.Value, known, lives, areUntold: false, default);
+        return await store.Tombstones.Log.ReadAsync(5, known, default);
+    }
+
+    private async Task<HashEntry[]> LogAsync()
+    {
+        await using var redis = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
+        return [.. (await redis.GetDatabase().HashGetAllAsync(Keys.Partition(5))).Where(field => field.Name.StartsWith("r:"))];
     }
 
     private static LifeSet Lives(params int[] numbers) => LifeSet.Of(numbers.Select(n => new GrainLife(SiteId.Parse("a"), "i1", (ulong)n)));

@@ -15,6 +15,9 @@ public readonly record struct ComparisonStep(ComparisonStepKind Kind)
 
     /// <summary>Keys of grains, for <see cref="ComparisonStepKind.Push"/> and <see cref="ComparisonStepKind.Pull"/>.</summary>
     public IReadOnlyList<string> Grains { get; init; } = [];
+
+    /// <summary>For <see cref="ComparisonStepKind.List"/>: the key up to which the first bucket is done; null for none.</summary>
+    public string? After { get; init; }
 }
 
 /// <summary>Kinds of <see cref="ComparisonStep"/>.</summary>
@@ -60,7 +63,14 @@ public enum ComparisonStepKind
 /// <summary>One site's contents of a bucket, as sent to another for comparison.</summary>
 /// <param name="Bucket">The bucket.</param>
 /// <param name="Marks">One mark (<see cref="StateMark"/>) for each grain it lists.</param>
-public sealed record AskedBucket(int Bucket, IReadOnlyList<ulong> Marks);
+public sealed record AskedBucket(int Bucket, IReadOnlyList<ulong> Marks)
+{
+    /// <summary>The marks are of the keys above this one; null from the bucket's start.</summary>
+    public string? After { get; init; }
+
+    /// <summary>The marks are of the keys up to this one; null to the bucket's end.</summary>
+    public string? Until { get; init; }
+}
 
 /// <summary>How another site's grains of a bucket differ from those it was asked about.</summary>
 /// <param name="Bucket">The bucket.</param>
@@ -70,6 +80,9 @@ public sealed record AnsweredBucket(int Bucket, IReadOnlyList<int> Unknown, IRea
 {
     /// <summary>True when both hold the same.</summary>
     public bool IsEqual => Unknown.Count == 0 && Others.Count == 0;
+
+    /// <summary>The answer says nothing about keys above this one; null if it covers all that was asked.</summary>
+    public string? Reached { get; init; }
 }
 
 /// <summary>A grain and the mark of its state.</summary>

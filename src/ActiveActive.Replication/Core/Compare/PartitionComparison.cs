@@ -33,6 +33,9 @@ public sealed class PartitionComparison
     private HashSet<int> _differing = [];
     private int _listing;
 
+    /// <summary>Of the next bucket: the key up to which it is done, its digest so far, and whether it differed.</summary>
+    private (string? After, long Digest, bool Differs) _begun;
+
     /// <summary>Begins.</summary>
     /// <param name="scope">What counts as a difference.</param>
     /// <param name="limits">Bounds.</param>
@@ -94,6 +97,9 @@ public sealed class PartitionComparison
         : _push.Count + _pull.Count + _asked.Count > 0 ? _listing
         : _buckets.TryPeek(out var next) ? next : _digests.Count;
 
+    /// <summary>Whether only the inspected buckets are examined, whatever the digests of the others say.</summary>
+    internal bool IsScrub { get; init; }
+
     /// <summary>The next step. Every step but the last needs its answer; after a failure, start over.</summary>
     public ComparisonStep Next() => _phase switch
     {
@@ -108,7 +114,11 @@ public sealed class PartitionComparison
     };
 
     /// <summary>The local bucket digests, counted since the store's server started.</summary>
-    public void OnDigests(IReadOnlyList<long> digests) => (_digests, _phase) = (digests, Phase.Whole);
+    public void OnDigests(IReadOnlyList<long> digests)
+    {
+        (_digests, _phase) = (digests, Phase.Whole);
+        if (IsScrub) Look([]);
+    }
 
     /// <summary>Which groups of buckets differ.</summary>
     public void OnBuckets(IReadOnlyList<bool> differing)
@@ -125,25 +135,47 @@ public sealed class PartitionComparison
     }
 
     /// <summary>All local grains of the first requested buckets, at least one bucket.</summary>
-    public void OnListed(IReadOnlyList<IReadOnlyList<ListedGrain>> buckets)
+    public void OnListed(IReadOnlyList<IReadOnlyList<ListedGrain>> buckets) => OnListed(buckets, until: null);
+
+    /// <summary>The same from <see cref="ComparisonStep.After"/> in the first bucket, and up to a key in the last.</summary>
+    public void OnListed(IReadOnlyList<IReadOnlyList<ListedGrain>> buckets, string? until)
     {
         ArgumentNullException.ThrowIfNull(buckets);
         _listing = _buckets.Peek();
-        _asked = [.. buckets.Zip(
-            _buckets, (grains, bucket) => (new AskedBucket(bucket, [.. grains.Select(g => StateMark.Of(g, Salt))]), grains))];
+        _asked = [.. buckets.Zip(_buckets, (grains, bucket) => (grains, bucket)).Select((listed, i) => (
+            new AskedBucket(listed.bucket, [.. listed.grains.Select(g => StateMark.Of(g, Salt))])
+            {
+                After = i == 0 ? _begun.After : null, Until = i == buckets.Count - 1 ? until : null,
+            },
+            listed.grains))];
         _phase = Phase.Asking;
+    }
+
+    /// <summary>The other site compares only whole buckets: the one that was begun is listed again.</summary>
+    internal void OnRangesRefused()
+    {
+        _begun = default;
+        _asked = [];
+        _phase = Phase.Grains;
     }
 
     /// <summary>How the other site's grains differ in the first requested buckets, at least one.</summary>
     public void OnGrains(IReadOnlyList<AnsweredBucket> answers)
     {
         ArgumentNullException.ThrowIfNull(answers);
-        foreach (var (answer, (asked, grains)) in answers.Zip(_asked))
+        foreach (var (given, (asked, grains)) in answers.Zip(_asked))
         {
-            _ = _buckets.Dequeue();
-            if (answer.IsEqual && !_isSecondLook
-                && (_differing.Contains(answer.Bucket) || GrainDigest.Sum(grains) != _digests[answer.Bucket])) _equal.Add(answer.Bucket);
+            var covered = given.Reached is { } end ? grains.Count(g => BucketPages.Compare(g.Key, end) <= 0) : grains.Count;
+            var answer = given with { Unknown = [.. given.Unknown.Where(place => place < covered)] };
             foreach (var (key, difference) in DifferencesOf(answer, asked, grains)) Note(key, difference);
+            _begun.After = answer.Reached ?? asked.Until;
+            _begun.Digest += GrainDigest.Sum(grains.Take(covered));
+            _begun.Differs |= !answer.IsEqual;
+            if (_begun.After is not null) break;
+            _ = _buckets.Dequeue();
+            if (!_begun.Differs && !_isSecondLook && (_differing.Contains(answer.Bucket) || _begun.Digest != _digests[answer.Bucket]))
+                _equal.Add(answer.Bucket);
+            _begun = default;
         }
 
         _asked = [];
@@ -198,7 +230,11 @@ public sealed class PartitionComparison
         if (_isExchanging && _pull.Count > 0)
             return new ComparisonStep(ComparisonStepKind.Pull) { Grains = [.. _pull.Take(_limits.GrainsAtOnce)] };
         _isExchanging = false;
-        if (_buckets.Count > 0) return new ComparisonStep(ComparisonStepKind.List) { Buckets = [.. _buckets.Take(_limits.BucketsAtOnce)] };
+        if (_buckets.Count > 0)
+            return new ComparisonStep(ComparisonStepKind.List)
+            {
+                Buckets = [.. _buckets.Take(_limits.BucketsAtOnce)], After = _begun.After,
+            };
         if (_equal.Count > 0) return new ComparisonStep(ComparisonStepKind.Recount) { Buckets = [.. _equal] };
         if (_first.Count > 0 && !_isSecondLook)
         {
