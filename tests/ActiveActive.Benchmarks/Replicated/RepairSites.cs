@@ -16,7 +16,10 @@ internal sealed class RepairSites : IAsyncDisposable
 
     public IGrainFactory B => _apps[1].Services.GetRequiredService<IGrainFactory>();
 
-    public static async Task<RepairSites> StartAsync(ReplicatedServices services, Action<AntiEntropyOptions> configure)
+    public static Task<RepairSites> StartAsync(ReplicatedServices services, Action<AntiEntropyOptions> configure) =>
+        StartWithAsync(services, options => configure(options.AntiEntropy));
+
+    public static async Task<RepairSites> StartWithAsync(ReplicatedServices services, Action<ReplicationOptions> configure)
     {
         var sites = new RepairSites();
         var (a, b) = StrongSites.Places(sites._folder, services.StoreA.Connection, services.StoreB.Connection);
@@ -38,7 +41,7 @@ internal sealed class RepairSites : IAsyncDisposable
     }
 
     private static async Task<WebApplication> StartAsync(
-        StrongPlace place, string hub, string otherHub, Action<AntiEntropyOptions> configure)
+        StrongPlace place, string hub, string otherHub, Action<ReplicationOptions> configure)
     {
         var (site, other) = (place.Site, place.Site == "a" ? "b" : "a");
         var builder = WebApplication.CreateSlimBuilder();
@@ -55,7 +58,7 @@ internal sealed class RepairSites : IAsyncDisposable
         builder.UseOrleans(silo =>
         {
             silo.UseLocalhostClustering(place.SiloPort, place.GatewayPort, serviceId: Connect.ServiceId, clusterId: site);
-            ReplicatedSilo.Replicate(silo, site, place.Redis, hub, otherHub, options => configure(options.AntiEntropy));
+            ReplicatedSilo.Replicate(silo, site, place.Redis, hub, otherHub, configure);
         });
         var app = builder.Build();
         app.MapSiteLink();
