@@ -52,8 +52,13 @@ public sealed class LargeDataTests
     public async Task Tombstones_FarMoreThanOneBatchASweep_AreAllCollected()
     {
         await using var sites = await TwoSites.StartAsync(
-            silo => silo.Services.PostConfigure<ReplicationOptions>(
-                options => (options.TombstoneBatchSize, options.TombstoneAge) = (1, TimeSpan.FromMilliseconds(100))),
+            silo => silo.Services.PostConfigure<ReplicationOptions>(options =>
+            {
+                // One batch a sweep, in both sites, would take longer than any test waits.
+                options.TombstoneBatchSize = 1;
+                options.SweepPeriod = TimeSpan.FromSeconds(4);
+                options.TombstoneAge = TimeSpan.FromMilliseconds(100);
+            }),
             cancellationToken: Token);
 
         await Task.WhenAll(Crowd.Select(async key =>
