@@ -54,6 +54,7 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
         ConflictBenchmark.RunAsync),
     ("b15", "bytes to repair 100 of a million grains over the whole state; time to fill an empty "
         + "site, and what callers notice", RepairBenchmark.RunAsync),
+    ("tombstones", "tombstones collected a second against grains emptied a second", TombstoneBenchmark.RunAsync),
     ("b9", "backlog drained over written after the hub was away, and what writes cost meanwhile; `--slice 3` "
         + "makes the outage a minute", BacklogBenchmark.RunAsync),
     ("b10", "processor time of a write among up to a million grains over one among a thousand; memory of an "

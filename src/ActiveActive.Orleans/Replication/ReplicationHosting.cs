@@ -28,6 +28,9 @@ internal static class ReplicationHosting
             options.Conflicts = options.Conflicts with { PerGrain = section.ConflictsPerGrain, RecordsCombined = section.RecordCombined };
             options.AntiEntropy.Period = section.ComparePeriod;
             options.AntiEntropy.SettleTime = section.CompareSettleTime;
+            options.AntiEntropy.ScrubStatesPerSecond = section.ScrubStatesPerSecond;
+            options.AntiEntropy.ScrubBytesPerSecond = section.ScrubBytesPerSecond;
+            options.AntiEntropy.TombstonesPerSecond = section.TombstonesPerSecond;
             options.AntiEntropy.GrainsPerSecond = section.RepairGrainsPerSecond;
             options.AntiEntropy.BytesPerSecond = section.RepairBytesPerSecond;
             options.Keys = keys;

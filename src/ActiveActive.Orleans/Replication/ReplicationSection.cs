@@ -96,6 +96,18 @@ public sealed class ReplicationSection
     [Description("maximum bytes per second for the same")]
     public long RepairBytesPerSecond { get; set; } = 16 << 20;
 
+    /// <summary>Maximum states a silo reads per second to find damage or to recount digests; 1 to 1,000,000.</summary>
+    [Description("maximum states per second that a silo reads to find damage, or to recount digests after its store has restarted")]
+    public int ScrubStatesPerSecond { get; set; } = 2_000;
+
+    /// <summary>Maximum bytes it reads per second; 64 KiB to 1 GiB.</summary>
+    [Description("maximum bytes per second for the same")]
+    public long ScrubBytesPerSecond { get; set; } = 8 << 20;
+
+    /// <summary>Maximum tombstones a silo collects per second; 1 to 1,000,000.</summary>
+    [Description("maximum tombstones per second that a silo collects")]
+    public int TombstonesPerSecond { get; set; } = 10_000;
+
     /// <summary>How to reach each site's hub, including the local one, by site id.</summary>
     public IDictionary<string, HubSection> Hubs { get; } = new Dictionary<string, HubSection>(StringComparer.Ordinal);
 }
@@ -118,6 +130,9 @@ internal static class ReplicationSectionValidator
         Within("MaxGrainsKeptRecent", section.MaxGrainsKeptRecent, ReplicationBounds.GrainsKeptRecent);
         Within("RepairGrainsPerSecond", section.RepairGrainsPerSecond, ReplicationBounds.GrainsPerSecond);
         Within("RepairBytesPerSecond", section.RepairBytesPerSecond, ReplicationBounds.BytesPerSecond);
+        Within("ScrubStatesPerSecond", section.ScrubStatesPerSecond, ReplicationBounds.GrainsPerSecond);
+        Within("ScrubBytesPerSecond", section.ScrubBytesPerSecond, ReplicationBounds.BytesPerSecond);
+        Within("TombstonesPerSecond", section.TombstonesPerSecond, ReplicationBounds.GrainsPerSecond);
         Within("StateClassFormat", section.StateClassFormat, ReplicationBounds.ClassFormats);
         Lasts("MaxClockAhead", section.MaxClockAhead, ReplicationBounds.ClockAhead);
         Lasts("ShipInterval", section.ShipInterval, ReplicationBounds.ShipInterval);

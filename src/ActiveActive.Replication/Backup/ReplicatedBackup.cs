@@ -40,16 +40,22 @@ public static class ReplicatedBackup
         {
             var marks = await SaveGrainsAsync(store, keys, partition, backup, damaged, cancellationToken).ConfigureAwait(false);
             // After the grains, so that it includes the lives of any grain that was collected before its turn.
-            var lives = (await store.ReadAsync(keys.Partition(partition), ["rl"], cancellationToken).ConfigureAwait(false))[0];
-            if (!lives.IsNullOrEmpty)
+            var lives = (await RetiredLivesLog.ReadAsync(store, keys.Partition(partition), null, cancellationToken).ConfigureAwait(false))
+                .Retired.Lives;
+            if (!lives.IsEmpty)
                 await backup.WriteAsync(
-                    new BackupRecord(BackupPart.Replicated, partition, Lives, [new BackupField("rl", lives)]), cancellationToken)
+                    new BackupRecord(BackupPart.Replicated, partition, Lives, [new BackupField("rl", lives.Encode())]), cancellationToken)
                     .ConfigureAwait(false);
             await ArchiveBackup.SaveAsync(store, keys, partition, marks, backup, cancellationToken).ConfigureAwait(false);
-            foreach (var parked in await store.ReadAllAsync(keys.Parked(partition), cancellationToken).ConfigureAwait(false))
+            // One at a time: each may be as large as a state.
+            foreach (var id in await store.ReadFieldNamesAsync(keys.Parked(partition), cancellationToken).ConfigureAwait(false))
+            {
+                var parked = (await store.ReadAsync(keys.Parked(partition), [id], cancellationToken).ConfigureAwait(false))[0];
+                if (parked.IsNull) continue;
                 await backup.WriteAsync(
-                    new BackupRecord(BackupPart.Replicated, partition, Parked, FieldsOf([parked])), cancellationToken)
+                    new BackupRecord(BackupPart.Replicated, partition, Parked, FieldsOf([new HashEntry(id, parked)])), cancellationToken)
                     .ConfigureAwait(false);
+            }
         }
 
         return damaged;

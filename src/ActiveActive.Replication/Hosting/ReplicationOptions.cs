@@ -74,8 +74,9 @@ public sealed class ReplicationOptions
     /// those the other site had not received by then stay lost.</remarks>
     public TimeSpan TombstoneAge { get; set; } = TimeSpan.FromDays(1);
 
-    /// <summary>Maximum emptied grains forgotten per partition and <see cref="SweepPeriod"/>. Default 16; 1 to 256.</summary>
-    public int TombstoneBatchSize { get; set; } = 16;
+    /// <summary>Maximum emptied grains of a partition that are forgotten at once. Default 128; 1 to 256.</summary>
+    /// <remarks>Batches follow each other while any are due, up to <see cref="AntiEntropyOptions.TombstonesPerSecond"/>.</remarks>
+    public int TombstoneBatchSize { get; set; } = 128;
 
     /// <summary>
     /// How stale a grain's in-memory state may be when a call begins (G8). Older state is first compared with the store, which costs a
@@ -212,6 +213,9 @@ internal sealed class ReplicationOptionsValidator(ISiteIdentity site) : IValidat
         Range("AntiEntropy.PartitionsAtOnce", compare.PartitionsAtOnce, 1, ReplicatedKeys.Partitions);
         Within("AntiEntropy.GrainsPerSecond", compare.GrainsPerSecond, ReplicationBounds.GrainsPerSecond);
         Within("AntiEntropy.BytesPerSecond", compare.BytesPerSecond, ReplicationBounds.BytesPerSecond);
+        Within("AntiEntropy.ScrubStatesPerSecond", compare.ScrubStatesPerSecond, ReplicationBounds.GrainsPerSecond);
+        Within("AntiEntropy.ScrubBytesPerSecond", compare.ScrubBytesPerSecond, ReplicationBounds.BytesPerSecond);
+        Within("AntiEntropy.TombstonesPerSecond", compare.TombstonesPerSecond, ReplicationBounds.GrainsPerSecond);
         return problems.Count == 0
             ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems.Select(p => $"Replicated state: {p}"));
 

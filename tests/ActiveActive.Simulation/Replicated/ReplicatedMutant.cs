@@ -71,6 +71,12 @@ public enum ReplicatedMutant
     /// <summary>After a write is refused because of retired lives, its life goes to another grain, although it was already used.</summary>
     LifeInUseGivenAway,
 
+    /// <summary>A site that is refilled learns only the first page of the other's retired lives.</summary>
+    OnlyFirstPageOfLivesLearned,
+
+    /// <summary>An answer that ends within a range of a bucket counts for the whole range.</summary>
+    ShortAnswerEndsRange,
+
     /// <summary>Cached state is returned without ever being checked against the store.</summary>
     MemoryNeverCompared,
 

@@ -64,6 +64,8 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
     private void Learn(Turn turn) => turn.Reach(() =>
     {
         var lives = There.Content.Retired.Lives;
+        if (Simulation.Options.Mutant == ReplicatedMutant.OnlyFirstPageOfLivesLearned)
+            lives = LifePages.Of(lives, intervals: 2).FirstOrDefault(LifeSet.Empty);
         silo.Store.Run(() => (Lives: silo.Store.Retire(turn.Incarnation, lives, learned: true), 0), answer =>
         {
             if (answer.Lives is not { } retired)
@@ -157,7 +159,8 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
     {
         var (own, until) = List(There, asked);
         var room = Simulation.Options.Tombstones ? 1 : long.MaxValue;
-        return BucketPages.Answer(asked, own, until, salt, _ => 1, ref room);
+        var answer = BucketPages.Answer(asked, own, until, salt, _ => 1, ref room);
+        return Simulation.Options.Mutant == ReplicatedMutant.ShortAnswerEndsRange ? answer with { Reached = null } : answer;
     }
 
     private void End(Turn turn)

@@ -116,6 +116,8 @@ public sealed class ReplicatedSimulationTests
         { ReplicatedMutant.BuriedLifeGoesOn, 1, 60 },
         { ReplicatedMutant.RetirementsNotChecked, 1, 60 },
         { ReplicatedMutant.LifeInUseGivenAway, 1, 20 },
+        { ReplicatedMutant.OnlyFirstPageOfLivesLearned, 6, 60 },
+        { ReplicatedMutant.ShortAnswerEndsRange, 6, 60 },
         { ReplicatedMutant.MemoryNeverCompared, 1, 20 },
         { ReplicatedMutant.MemoryCountedFromAnswer, 8, 40 },
         { ReplicatedMutant.LookNotCompared, 2, 20 },
@@ -140,7 +142,8 @@ public sealed class ReplicatedSimulationTests
         for (var seed = first; seed < first + most; seed++)
             if (ReplicatedSimulation.Run(new ReplicatedOptions(seed, mutant)
             {
-                Background = false, Gives = mutant != ReplicatedMutant.ShippedMarkIgnoresLife,
+                Background = false,
+                Gives = mutant is not (ReplicatedMutant.ShippedMarkIgnoresLife or ReplicatedMutant.ShortAnswerEndsRange),
                 Memory = mutant is >= ReplicatedMutant.MemoryNeverCompared and < ReplicatedMutant.PatchOnWrongBase,
                 Busy = mutant >= ReplicatedMutant.PatchOnWrongBase,
                 Tombstones = mutant is >= ReplicatedMutant.TombstoneCollectedEarly and < ReplicatedMutant.MemoryNeverCompared,
