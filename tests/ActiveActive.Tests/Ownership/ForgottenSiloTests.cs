@@ -66,6 +66,39 @@ public sealed class ForgottenSiloTests
         Assert.Equal("new", OwnershipRecords.DecodeSession(arbiter.Read(OwnershipKeys.Session(A, "pod-0")).Value.Span).Nonce);
     }
 
+    [Fact]
+    public void Session_ThatIsTheNewestOfItsSite_Stays()
+    {
+        var arbiter = NewArbiter();
+        foreach (var pod in new[] { "pod-2", "pod-0", "pod-1" }) PutSession(arbiter, B, pod, new("old", 7, true));
+        var bench = new OwnershipBench(Self, arbiter, Timings);
+
+        bench.Run(2 * Timings.ForgetSilosAfter);
+
+        Assert.Equal([OwnershipKeys.Session(A, "a-1"), OwnershipKeys.Session(B, "pod-1")], Sessions(arbiter));
+    }
+
+    [Fact]
+    public void Notes_BeyondTheLastEightOfAGroup_AreRemoved()
+    {
+        var arbiter = NewArbiter();
+        var bench = Serving(arbiter);
+        // As text, 1000 comes before 200.
+        string[] notes = [.. Enumerable.Range(1, 11).Select(n => OwnershipKeys.Audit(Group, new(100 * n)))];
+        var ofAnother = OwnershipKeys.Audit(new(1), new(1));
+        foreach (var key in notes.Append(ofAnother))
+            Apply(arbiter, ArbiterTransaction.Empty.Put(
+                key, ArbiterRevision.Absent, OwnershipRecords.Encode(new ForcedTakeOverNote("otto", "a drill", bench.Record))));
+
+        bench.Run(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(
+            notes[3..].Append(ofAnother).Order(StringComparer.Ordinal), arbiter.List("ownership/audit/").Entries.Select(e => e.Key));
+        Assert.Equal(1100, bench.Ownership.NoteOf(Group)!.Value.Epoch.Value);
+        Assert.True(bench.Serves);
+        Assert.Empty(bench.Closed);
+    }
+
     private static void PutOldSession(ArbiterRegister arbiter, string silo, bool hasEnded) =>
         PutSession(arbiter, A, silo, new("old", 7, hasEnded));
 

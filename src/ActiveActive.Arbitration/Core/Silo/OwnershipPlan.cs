@@ -41,10 +41,10 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
                 session.Key, session.Revision, OwnershipRecords.Encode(session.Record with { IsTombstone = true }));
     }
 
-    /// <summary>Removes a session that no group names.</summary>
-    public void RemoveSession(SeenSession session)
+    /// <summary>Removes a note, or a session that no group names.</summary>
+    public void Remove(string key, ArbiterRevision seen)
     {
-        if (_keys.Add(session.Key)) Transaction = Transaction.Delete(session.Key, session.Revision);
+        if (_keys.Add(key)) Transaction = Transaction.Delete(key, seen);
     }
 
     /// <summary>Makes the transaction conditional on a session still being as seen: ended, or another incarnation's.</summary>

@@ -8,6 +8,9 @@ namespace ActiveActive.Protocol.Ownership;
 /// </summary>
 internal sealed class OwnershipView
 {
+    /// <summary>Notes of forced take-overs that a group keeps. Every listing carries all of them.</summary>
+    public const int NotesKept = 8;
+
     private readonly Dictionary<(SiteId Site, string Silo), SeenSession> _sessions = [];
     private readonly Dictionary<GroupId, (GroupRecord Record, ArbiterRevision Revision, MonotonicTime SeenAt)> _groups = [];
     private readonly Dictionary<GroupId, (Epoch Epoch, ForcedTakeOverNote Note)> _notes = [];
@@ -18,6 +21,9 @@ internal sealed class OwnershipView
     public MonotonicTime ListedAt { get; private set; } = MonotonicTime.Never;
 
     public IEnumerable<SeenSession> Sessions => _sessions.Values;
+
+    /// <summary>A note that has <see cref="NotesKept"/> newer ones of its group in the last listing; null if none has.</summary>
+    public (string Key, ArbiterRevision Revision)? SurplusNote { get; private set; }
 
     /// <summary>Whether groups are taken over from other sites. An unreadable rule is ignored.</summary>
     public TakeOverRule TakeOvers { get; private set; } = TakeOverRule.Initial;
@@ -51,6 +57,7 @@ internal sealed class OwnershipView
         var gone = _sessions.Values.Where(s => s.Revision.CompareTo(revision) <= 0)
             .ExceptBy(entries.Select(e => e.Key), s => s.Key, StringComparer.Ordinal);
         foreach (var session in gone.ToArray()) _sessions.Remove((session.Site, session.Silo));
+        SurplusNote = _notes.Count == 0 ? null : FindSurplusNote(entries);
     }
 
     /// <summary>Applies one entry of a linearizable answer. A changed session's idle time restarts at the answer that shows it.</summary>
@@ -58,6 +65,7 @@ internal sealed class OwnershipView
     {
         if (!entry.Exists)
         {
+            if (entry.Key == SurplusNote?.Key) SurplusNote = null;
             // Removed since. If this answer predates a newer run of that silo, the next listing shows that run.
             if (OwnershipKeys.TryParseSession(entry.Key, out var itsSite, out var itsSilo)) _sessions.Remove((itsSite, itsSilo));
             return;
@@ -97,6 +105,15 @@ internal sealed class OwnershipView
     {
         if (_groups.TryGetValue(group, out var known) && known.Revision.CompareTo(revision) >= 0) return;
         _groups[group] = (record, revision, sentAt);
+    }
+
+    private static (string Key, ArbiterRevision Revision)? FindSurplusNote(IEnumerable<ArbiterEntry> entries)
+    {
+        var notes = new List<(GroupId Group, Epoch Epoch, ArbiterEntry Entry)>();
+        foreach (var entry in entries)
+            if (OwnershipKeys.TryParseAudit(entry.Key, out var group, out var epoch)) notes.Add((group, epoch, entry));
+        return notes.GroupBy(note => note.Group).FirstOrDefault(same => same.Count() > NotesKept)?.MinBy(note => note.Epoch).Entry
+            is { } oldest ? (oldest.Key, oldest.Revision) : null;
     }
 }
 

@@ -9,7 +9,7 @@ namespace ActiveActive.Protocol.Ownership;
 public sealed partial class SiloOwnership
 {
     private readonly Dictionary<GroupId, SiloIncarnation> _handOvers = [];
-    private readonly Dictionary<(GroupId, Epoch), MonotonicTime> _claimableSince = [];
+    private readonly Dictionary<GroupId, (Epoch Epoch, MonotonicTime At)> _claimableSince = [];
     private MonotonicTime _rebalancedAt = MonotonicTime.Never;
     private MonotonicTime _gaveAwayAt = MonotonicTime.Never;
     private MonotonicTime _leavingSince = MonotonicTime.Never;
@@ -231,17 +231,23 @@ public sealed partial class SiloOwnership
     }
 
     /// <summary>
-    /// Removes the session of a long-gone silo, one per renewal. If that silo wakes up, its revision check fails and it ends. Only one silo
-    /// does this: the others would just lose a renewal to the conflict.
+    /// Removes the session of a long-gone silo, or an old note, one per renewal. If that silo wakes up, its revision check fails and it
+    /// ends. Only one silo does this: the others would just lose a renewal to the conflict.
     /// </summary>
+    /// <remarks>A site's newest session stays: it is all that is known of the silos of a site that is down.</remarks>
     private void PlanRemoval(OwnershipPlan plan, MonotonicTime now)
     {
         if (_timings.ForgetSilosAfter == TimeSpan.Zero || !plan.HasRoom) return;
-        var gone = _view.Sessions.Where(s => s.Key != _sessionKey && now - s.SeenAt >= _timings.ForgetSilosAfter && !IsNamed(s))
+        var gone = _view.Sessions
+            .Where(s => s.Key != _sessionKey && now - s.SeenAt >= _timings.ForgetSilosAfter && !IsNewestOfSite(s) && !IsNamed(s))
             .MinBy(s => s.Key, StringComparer.Ordinal);
-        if (gone is null || _view.Sessions.Any(s => s.IsLive(now, _timings) && string.CompareOrdinal(s.Key, _sessionKey) < 0)) return;
-        plan.RemoveSession(gone);
+        if ((gone is null ? _view.SurplusNote : (gone.Key, gone.Revision)) is not var (key, revision)
+            || _view.Sessions.Any(s => s.IsLive(now, _timings) && string.CompareOrdinal(s.Key, _sessionKey) < 0)) return;
+        plan.Remove(key, revision);
     }
+
+    private bool IsNewestOfSite(SeenSession session) =>
+        !_view.Sessions.Any(other => other.Site == session.Site && other.Revision.CompareTo(session.Revision) > 0);
 
     /// <summary>Whether a group names any run of the silo: its session is the proof that the group may be taken over.</summary>
     private bool IsNamed(SeenSession session) =>
@@ -268,13 +274,14 @@ public sealed partial class SiloOwnership
         var claim = Judge(record, now);
         if (claim is null)
         {
-            _claimableSince.Remove((group, record.Epoch));
+            _claimableSince.Remove(group);
             return null;
         }
 
         if (record.Holder == _self) return claim; // its own, under an epoch that is spent
-        _claimableSince.TryAdd((group, record.Epoch), now);
-        return now - _claimableSince[(group, record.Epoch)] >= Patience(group, record, now) ? claim : null;
+        if (!_claimableSince.TryGetValue(group, out var since) || since.Epoch != record.Epoch)
+            _claimableSince[group] = since = (record.Epoch, now);
+        return now - since.At >= Patience(group, record, now) ? claim : null;
     }
 
     private Claim? Judge(GroupRecord record, MonotonicTime now)
