@@ -17,6 +17,7 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
 
     private volatile string? _current;
     private volatile string? _damaged;
+    private volatile bool _hasForgotten;
 
     /// <summary>Sets the store incarnation in a group's log.</summary>
     internal static StoreScript Adopt { get; } = GroupScripts.Of("log-adopt");
@@ -65,6 +66,7 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
             var judged = StoreIdentity.Judge(recorded, mark, run with { Probes = probes }, mint());
             if (judged == recorded && judged.IsSettled)
             {
+                if (!_hasForgotten) await ForgetSilosAsync(store, judged.Probe, cancellationToken).ConfigureAwait(false);
                 _current = judged.Incarnation;
                 return null;
             }
@@ -85,6 +87,29 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
 
         return "its life could not be recorded at the arbiter, because other stores keep recording theirs: check that every silo of the "
             + "site uses the same store.";
+    }
+
+    /// <summary>
+    /// Drops the probe counts of silos that have no session any more. Once per process, because each adds one count; and only after the
+    /// store was judged, because it raises the count that absent silos are taken to have.
+    /// </summary>
+    /// <remarks>The count that the arbiter records stays: an earlier release would take its absence for a loss.</remarks>
+    private async Task ForgetSilosAsync(IStoreEvaluator store, AcknowledgedProbe? recorded, CancellationToken cancellationToken)
+    {
+        _hasForgotten = true;
+        var prefix = OwnershipKeys.Session(site, "");
+        var sessions = await arbiter.ListAsync(prefix, cancellationToken).ConfigureAwait(false);
+        // With no session at all, this is a new installation or a tool, or the arbiter has lost its data.
+        if (!sessions.IsAvailable || sessions.Entries.Count == 0) return;
+        RedisValue[] arguments = ["forget", recorded?.Silo ?? "", .. sessions.Entries.Select(s => (RedisValue)s.Key[prefix.Length..])];
+        try
+        {
+            await store.EvaluateAsync(Mark, [keys.Store], arguments).ConfigureAwait(false);
+        }
+        catch (RedisServerException)
+        {
+            // A store that rejects writes is still admitted. The next silo to start tries again.
+        }
     }
 }
 
