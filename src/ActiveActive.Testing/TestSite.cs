@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
 using Orleans.Hosting;
 using Orleans.Runtime;
 
@@ -19,11 +20,13 @@ public sealed class TestSite
     private readonly TwoSitesOptions _options;
     private readonly Action<ISiloBuilder>? _configure;
     private readonly WebApplication?[] _silos;
+    private readonly string[] _names;
 
     internal TestSite(InMemorySite memory, TwoSitesOptions options, Action<ISiloBuilder>? configure)
     {
         (_memory, _options, _configure) = (memory, options, configure);
         _silos = new WebApplication?[options.Silos];
+        _names = [.. Enumerable.Range(1, options.Silos).Select(number => $"{memory.Id}-{number}")];
     }
 
     /// <summary>Its id: <c>a</c> or <c>b</c>.</summary>
@@ -66,6 +69,17 @@ public sealed class TestSite
 
     /// <summary>Its parts outside the silos.</summary>
     internal InMemorySite Memory => _memory;
+
+    /// <summary>How to reach its store.</summary>
+    internal string StoreConnectionString => _memory.Store.ConnectionString;
+
+    /// <summary>Stops one silo gracefully and starts another under a new name, as a deployment does with its pods.</summary>
+    internal async Task ReplaceSiloAsync(int silo, string name, CancellationToken cancellationToken = default)
+    {
+        await EndSiloAsync(silo, isInOrder: true, cancellationToken).ConfigureAwait(false);
+        _names[silo] = name;
+        await StartSiloAsync(silo, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>The services of one silo.</summary>
     internal IServiceProvider ServicesOf(int silo) => _silos[silo]!.Services;
@@ -110,7 +124,7 @@ public sealed class TestSite
     private IConfigurationBuilder Configure(IConfigurationBuilder configuration, int silo) =>
         configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {
-            ["Silo:Name"] = $"{Id}-{silo + 1}", ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
+            ["Silo:Name"] = _names[silo], ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
             // A silo that is merely slow on a busy machine must not count as dead.
             ["Membership:ProbeTimeout"] = "00:00:20", ["Store:CommandTimeout"] = "00:00:20", ["Silo:ResponseTimeout"] = "00:01:00",
         }).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
@@ -124,6 +138,12 @@ public sealed class TestSite
         builder.Logging.ClearProviders();
         if (_options.Log is { } log) builder.Logging.AddProvider(log);
         builder.AddSilo(SiloSettings.Read(builder.Configuration, _memory), Clock);
+        // Orleans takes a silo's start from the real clock, but judges its age by this one: a new silo would seem long dead.
+        builder.Services.Configure<ClusterMembershipOptions>(membership =>
+        {
+            membership.SiloGenerationRetirementAge = null;
+            membership.EvictWhenMaxJoinAttemptTimeExceeded = false;
+        });
         WebApplication? app = null;
         builder.Services.Replace(ServiceDescriptor.Singleton<IFatalErrorHandler>(provider => new FatalErrors(
             // A stopping silo also sees itself as dead, and may have been replaced by now.

@@ -23,7 +23,7 @@ public sealed class TwoSites : IAsyncDisposable
 
     private TwoSites(TwoSitesOptions options, Action<ISiloBuilder>? configure)
     {
-        _world = new InMemoryWorld([SiteId.Parse("a"), SiteId.Parse("b")], TimeProvider.System, options.Seed);
+        _world = new InMemoryWorld([SiteId.Parse("a"), SiteId.Parse("b")], TimeProvider.System, options.Seed, hubBytes: options.HubBytes);
         (A, B) = (Site("a"), Site("b"));
 
         TestSite Site(string name) => new(_world.Sites[SiteId.Parse(name)], options, configure);
@@ -149,4 +149,7 @@ public sealed class TwoSitesOptions
 
     /// <summary>Receives the silos' logs; null for none.</summary>
     public ILoggerProvider? Log { get; set; }
+
+    /// <summary>What each partition of a hub retains; null for its default.</summary>
+    internal long? HubBytes { get; set; }
 }

@@ -20,11 +20,13 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     /// <param name="time">The clock of the network.</param>
     /// <param name="seed">Seeds the losses of a lossy network.</param>
     /// <param name="hubPartitions">Partitions of each hub.</param>
+    /// <param name="hubBytes">What each of them retains; null for the default.</param>
     public InMemoryWorld(
-        IEnumerable<SiteId> sites, TimeProvider time, int seed = 1, int hubPartitions = ReplicationOptions.DefaultHubPartitions)
+        IEnumerable<SiteId> sites, TimeProvider time, int seed = 1, int hubPartitions = ReplicationOptions.DefaultHubPartitions,
+        long? hubBytes = null)
     {
         (Hubs, Links) = (new VolatileNetwork(time, seed), new VolatileLinks(new VolatileNetwork(time, seed)));
-        Sites = sites.ToDictionary(site => site, site => new InMemorySite(this, site, hubPartitions));
+        Sites = sites.ToDictionary(site => site, site => new InMemorySite(this, site, hubPartitions, hubBytes));
     }
 
     public IReadOnlyDictionary<SiteId, InMemorySite> Sites { get; }
@@ -72,7 +74,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
 }
 
 /// <summary>One site's infrastructure.</summary>
-internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPartitions)
+internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPartitions, long? hubBytes = null)
 {
     public SiteId Id => site;
 
@@ -80,7 +82,7 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
 
     public VolatileRedis Store { get; } = new();
 
-    public VolatileHub Hub { get; } = new(hubPartitions);
+    public VolatileHub Hub { get; } = hubBytes is { } kept ? new(hubPartitions, kept) : new(hubPartitions);
 
     public VolatileMembership Members { get; } = new();
 
