@@ -189,3 +189,20 @@ tests:
               runbook: docs/alerts.md#hubeventsrefusedforlong
               summary: 'Site b keeps rejecting events from a hub (orders)'
               description: Their partition is blocked. The silo's log says why; for replicated state, so does 'client replication parked'.
+
+  - name: one write near a limit warns, and the warning ends by itself
+    interval: 1m
+    input_series:
+      - { series: 'activeactive_limits_near_total{site="a",setting="Strong:MaxStateBytes"}', values: '0x4 1x30' }
+      - { series: 'activeactive_limits_near_total{site="a",setting="Store:MaxStateBytes"}', values: '0x35' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: LimitNearlyReached, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: LimitNearlyReached
+        exp_alerts:
+          - exp_labels: { site: a, setting: 'Strong:MaxStateBytes', severity: warning }
+            exp_annotations:
+              runbook: docs/alerts.md#limitnearlyreached
+              summary: 'Site a has used 80 % or more of Strong:MaxStateBytes'
+              description: At 100 % writes are refused. Run client doctor, which names the grain.
+      - { eval_time: 25m, alertname: LimitNearlyReached, exp_alerts: [] }

@@ -116,6 +116,14 @@ groups:
           summary: 'Site {{ $labels.site }} keeps rejecting operator requests ({{ $labels.reason }})'
           description: A script is using an old key, or someone is guessing credentials. The logs have the source addresses.
 
+      - alert: LimitNearlyReached
+        expr: sum by (site, setting) (increase(activeactive_limits_near_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#limitnearlyreached
+          summary: 'Site {{ $labels.site }} has used 80 % or more of {{ $labels.setting }}'
+          description: At 100 % writes are refused. Run client doctor, which names the grain.
+
       - alert: HubNotWritten
         expr: sum by (site, provider) (rate(activeactive_hub_produce_failures_total[1m])) > 0
         for: 2m

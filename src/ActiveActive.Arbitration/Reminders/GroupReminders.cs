@@ -104,7 +104,11 @@ internal sealed class GroupReminders
         lock (_gate)
         {
             var most = _engine.Options.MaxRemindersPerGroup;
-            if (!_places.Has(key) && _places.Count >= most)
+            var count = _places.Count + 1;
+            if (!_places.Has(key) && DataLimit.IsNear(count, most))
+                DataLimit.Reminders.Report(
+                    _engine.Metrics.Limits, count, most, $"group {Held.Group}, last for {ReminderTable.Read(key).Grain}");
+            if (!_places.Has(key) && count > most)
                 throw new OverloadedException(
                     $"group {Held.Group} has reached its limit of {most} reminders (Strong:MaxRemindersPerGroup); nothing was registered.",
                     TimeSpan.FromMinutes(1));

@@ -27,8 +27,9 @@ internal sealed class StrongMetrics
     private long _applied;
     private long _refused;
 
-    public StrongMetrics(IMeterFactory factory)
+    public StrongMetrics(IMeterFactory factory, ILimitLog? limits = null)
     {
+        Limits = limits;
         Meter = factory.Create(MeterName);
         _commit = Meter.CreateHistogram<double>(
             "activeactive.strong.commit.duration", "s", "From submitting an entry to its commit at every store of the set.", null, Seconds);
@@ -60,6 +61,9 @@ internal sealed class StrongMetrics
 
     /// <summary>For instruments that observe an object's state.</summary>
     public Meter Meter { get; }
+
+    /// <summary>Hears of uses near a limit; null if the host keeps no such log.</summary>
+    public ILimitLog? Limits { get; }
 
     public void Committed(TimeSpan elapsed) => _commit.Record(elapsed.TotalSeconds);
 

@@ -221,7 +221,13 @@ internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<Tran
     public Task<TransactionStart> BeginAsync(OperationId id) => Coordinator.BeginAsync(id);
 
     /// <inheritdoc/>
-    public Task<CommitRecord> CommitAsync(CommitRequest request) => Coordinator.CommitAsync(request);
+    public Task<CommitRecord> CommitAsync(CommitRequest request)
+    {
+        if (request.States is [var first, ..])
+            DataLimit.TransactionStates.Report(
+                runtime.Engine.Metrics.Limits, request.States.Length, runtime.Engine.Options.MaxTransactionStates, first.Address);
+        return Coordinator.CommitAsync(request);
+    }
 
     /// <inheritdoc/>
     public Task<CommitRecord?> SettleAsync(OperationId id, Guid? attempt) => Coordinator.SettleAsync(id, attempt);

@@ -74,6 +74,7 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
     private byte[] Encode(T value)
     {
         var bytes = StrongCell<T>.Encode(codec, value, $"{grain.GrainId}|{state.Name}");
+        DataLimit.StrongState.Report(grain, bytes.Length, format.MaxStateBytes);
         return bytes.Length <= format.MaxStateBytes ? bytes : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,
             $"'{state.Name}' of {grain.GrainId} would have more than {format.MaxStateBytes} bytes ({format.StateLimit}).");

@@ -25,7 +25,7 @@ internal static class AdminServices
     {
         services.AddSingleton(settings).AddSingleton(files);
         services.AddSingleton<SignOn>().AddSingleton(s => new AdminAccess(settings.Operators, files.Key, s.GetRequiredService<SignOn>()));
-        services.AddSingleton(_ => new AuditLog(files.AuditFile));
+        services.AddSingleton(s => new AuditLog(files.AuditFile) { Limits = s.GetService<ILimitLog>() });
         services.AddSingleton(s => new AuditTrail(
             s.GetRequiredService<AuditLog>(), settings.Gateway.Name, s.GetRequiredService<TimeProvider>(),
             s.GetRequiredService<ILogger<AuditTrail>>()));

@@ -21,7 +21,10 @@ internal sealed class LoadShedding : IDisposable
 
     public LoadShedding(string listener, int concurrent, int queued, IMeterFactory meters)
     {
-        _refusal = ProblemMap.Of(ErrorSlugs.Overloaded, $"The gateway has {concurrent} requests in progress and {queued} queued.") with
+        _refusal = ProblemMap.Of(
+            ErrorSlugs.Overloaded,
+            $"The gateway has {concurrent} requests in progress and {queued} queued (Gateway:MaxConcurrentRequests, "
+            + "Gateway:MaxQueuedRequests).") with
         {
             RetryAfterSeconds = RetryAfterSeconds,
             IsOfGatewayLimit = true,

@@ -53,7 +53,12 @@ internal sealed partial class Checkup : BackgroundService
     public static void AddTo(IServiceCollection services)
     {
         services.AddMetrics().TryAddSingleton<Checkup>();
-        services.AddHostedService(provider => provider.GetRequiredService<Checkup>());
+        services.TryAddSingleton<ILimitLog, LimitLog>();
+        services.AddHostedService(provider =>
+        {
+            provider.GetRequiredService<ILimitLog>(); // its series must exist before they first rise
+            return provider.GetRequiredService<Checkup>();
+        });
     }
 
     /// <summary>Counts an event that no instrument does.</summary>

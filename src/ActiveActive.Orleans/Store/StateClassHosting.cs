@@ -25,7 +25,9 @@ internal static class StateClassHosting
         services.Remove(store);
         services.AddKeyedSingleton<IGrainStorage>(
             DefaultStorage.SiteStore,
-            (provider, key) => new StateClassStorage((IGrainStorage)store.KeyedImplementationFactory!(provider, key)));
+            (provider, key) => new StateClassStorage(
+                (IGrainStorage)store.KeyedImplementationFactory!(provider, key), options.MaxStateBytes,
+                provider.GetService<ILimitLog>()));
         return silo;
     }
 

@@ -9,7 +9,7 @@ namespace ActiveActive.Silo;
 /// </summary>
 /// <remarks>It also tracks which state object a grain replaced, so that stored data beyond the class's members carries over to the new
 /// object.</remarks>
-internal sealed class StateClassStorage(IGrainStorage inner) : IGrainStorage
+internal sealed class StateClassStorage(IGrainStorage inner, int maxBytes = int.MaxValue, ILimitLog? limits = null) : IGrainStorage
 {
     /// <summary>The state objects last read or written, keyed by the grain's state holder.</summary>
     private readonly ConditionalWeakTable<object, object> _known = [];
@@ -41,6 +41,10 @@ internal sealed class StateClassStorage(IGrainStorage inner) : IGrainStorage
         {
             throw new StateNotKeptException($"the state '{stateName}' of {grainId} was not written: {pass.Refusal.Message}");
         }
+        finally
+        {
+            DataLimit.SiteLocalState.Report(limits, pass.Bytes, maxBytes, grainId);
+        }
 
         Know(grainState);
     }
@@ -66,6 +70,9 @@ internal sealed class StatePass
 
     /// <summary>The predecessor of the state object being written.</summary>
     public object? Before { get; }
+
+    /// <summary>Size of what the serializer has written.</summary>
+    public int Bytes { get; set; }
 
     /// <summary>Why the serializer refused.</summary>
     public StoredStateException? Refusal { get; set; }

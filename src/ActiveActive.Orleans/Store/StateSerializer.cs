@@ -48,6 +48,7 @@ public sealed class StateSerializer : IGrainStorageSerializer
         try
         {
             var bytes = _states.Write(input);
+            pass?.Bytes = bytes.Length;
             return bytes.Length <= _maxBytes
                 ? new BinaryData(bytes)
                 : throw Refusal($"a state of {bytes.Length} bytes is larger than Store:MaxStateBytes ({_maxBytes}).");

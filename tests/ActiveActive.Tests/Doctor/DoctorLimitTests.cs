@@ -1,7 +1,11 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
+using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Admin.History;
 using ActiveActive.Gateway.Load;
+using ActiveActive.Operations;
+using ActiveActive.Testing;
 using ActiveActive.Tests.Gateway;
 
 namespace ActiveActive.Tests.Doctor;
@@ -46,6 +50,101 @@ public sealed class DoctorLimitTests(ShopGateway shop)
                 .SelectMany(f => f.Follows.Prepend(f.What)));
             return said.Contains(text, StringComparison.Ordinal) ? null : $"'{said}'";
         });
+    }
+
+    [Fact]
+    public async Task Grains_NearEachLimit_AreNamedWithTheSettingAndCounted_AndGoOnAfterARefusal()
+    {
+        await using var world = await Examined.StartAsync(
+            "Strong:MaxStateBytes=10000", "Strong:MaxResultBytes=10000", "Strong:MaxResultsPerState=100", "Strong:MaxRemindersPerGroup=5",
+            "Strong:MaxTransactionStates=5", "Replication:MaxStateBytes=10000", "Store:MaxStateBytes=10000");
+        var (grains, ids) = (world.Sites.A.Grains, 0);
+        ILimitedStrong Strong(string key) => grains.GetGrain<ILimitedStrong>(key);
+        OperationId Next() => OperationId.Parse($"{Interlocked.Increment(ref ids)}");
+
+        await NearAsync("Strong:MaxStateBytes", "doctor.strong/large", percent => Strong("large").Write(100 * percent));
+        await NearAsync("Strong:MaxResultBytes", "doctor.strong/result", percent => Strong("result").Answer(100 * percent, Next()));
+        await NearAsync(
+            "Replication:MaxStateBytes", "doctor.replicated/r", percent => grains.GetGrain<ILimitedReplicated>("r").Write(100 * percent));
+        await NearAsync("Store:MaxStateBytes", "doctor.plain/p", percent => grains.GetGrain<ILimitedPlain>("p").Write(100 * percent));
+        await NearAsync(
+            "Strong:MaxTransactionStates", "doctor.strong/joined-", percent => grains.GetGrain<ILimitedPlain>("t").WriteAll(percent / 20));
+        await NearAsync("Strong:MaxRemindersPerGroup", "doctor.strong/reminded", async percent =>
+        {
+            for (var i = 0; i < percent / 20; i++) await Strong("reminded").Remind($"{i}");
+        });
+        await NearAsync("Strong:MaxResultsPerState", "doctor.strong/busy", percent =>
+            Task.WhenAll(Enumerable.Range(0, percent).Select(id => Strong("busy").Write(1, OperationId.Parse($"{id}")))));
+
+        async Task NearAsync(string setting, string grain, Func<int, Task> use)
+        {
+            await use(70);
+            Assert.Equal((setting, 0, ""), (setting, Counted(world, setting), await SaidAsync(setting)));
+
+            await use(90);
+            Assert.True(Counted(world, setting) > 0, $"{setting} at 90 % was not counted.");
+            await Until.AnswerAsync($"{setting} with {grain}", () => SaidAsync(setting), s => s.Contains(grain, StringComparison.Ordinal));
+
+            var before = Counted(world, setting);
+            Assert.Contains(setting, $"{await Record.ExceptionAsync(() => use(120))}", StringComparison.Ordinal);
+            Assert.True(Counted(world, setting) > before, $"the refusal at {setting} was not counted.");
+            await use(70);
+        }
+
+        async Task<string> SaidAsync(string setting) => await world.AskAsync() is var found
+            ? string.Concat(found.Findings.Concat(found.Notes).Where(f => f.Kinds.Contains("NearLimit")).Select(f => f.What)
+                .Where(what => what.Contains(setting, StringComparison.Ordinal)))
+            : "";
+    }
+
+    [Fact]
+    public async Task Warning_NearALimit_SaysHowNear_AndEndsByItself()
+    {
+        await using var sites = await TwoSites.StartAsync(null, new() { Settings = { ["Store:MaxStateBytes"] = "10000" } });
+        IEnumerable<Concern> Near() => sites.A.Services.GetRequiredService<Checkup>().Read().Where(c => c.Kind == "NearLimit");
+
+        await sites.A.Grains.GetGrain<ILimitedPlain>("p").Write(8_500);
+
+        Assert.Matches(@"^came near the limit of Store:MaxStateBytes 1 time .*: 85 %, 8,5\d\d of 10,000 bytes, by doctor.plain/p$",
+            Assert.Single(Near()).What);
+        sites.Advance(TimeSpan.FromMinutes(2));
+        Assert.False(Assert.Single(Near()).IsCurrent);
+        sites.Advance(TimeSpan.FromMinutes(15));
+        Assert.Empty(Near());
+    }
+
+    [Fact]
+    public void AuditLog_ThatHasTakenMostOfItsRoom_SaysSo()
+    {
+        var (path, heard, free) = (Path.Combine(TestFolder.Create(), "audit.jsonl"), new HeardLimits(), 2_600L);
+        File.WriteAllText($"{path}.1", new string(' ', 10_000));
+        using var log = new AuditLog(path) { Limits = heard, FreeBytes = _ => free };
+        var entry = new AuditEntry { At = DateTimeOffset.UnixEpoch, Gateway = "g", Actor = "a", Action = "site.drain" };
+
+        log.Append(entry);
+        Assert.Empty(heard);
+        free = 2_400;
+        log.Append(entry);
+
+        Assert.Equal(["Gateway:DataFolder audit.jsonl"], heard);
+        using var real = new AuditLog($"{path}-real");
+        Assert.InRange(real.FreeBytes(Path.GetDirectoryName(path)!), 1, long.MaxValue);
+    }
+
+    [Fact]
+    public void Use_BelowFourFifths_IsNotReportedAndAllocatesNothing()
+    {
+        var (heard, grain) = (new HeardLimits(), GrainId.Create("type", "key"));
+        DataLimit.StrongState.Report(heard, 1, 100, grain);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        DataLimit.StrongState.Report(heard, 79, 100, grain);
+        DataLimit.Result.Report(heard, 0, 0, grain);
+        DataLimit.Results.Report(heard, int.MaxValue, long.MaxValue, grain);
+        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        DataLimit.StrongState.Report(heard, 80, 100, grain);
+
+        Assert.Equal(["Strong:MaxStateBytes type/key"], heard);
     }
 
     [Fact]
@@ -128,5 +227,29 @@ public sealed class DoctorLimitTests(ShopGateway shop)
 
         Assert.InRange(open.Count, 17, int.MaxValue);
         open.ForEach(connection => connection.Dispose());
+    }
+
+    /// <summary>The metric of a limit in site a, whose series must exist even at 0.</summary>
+    private static long Counted(Examined world, string setting)
+    {
+        var (meters, counted) = (world.Sites.A.Services.GetRequiredService<IMeterFactory>(), new List<long>());
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == meters && instrument.Name == "activeactive.limits.near")
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, tags, _) =>
+        {
+            if (setting.Equals(tags[0].Value)) counted.Add(value);
+        });
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return Assert.Single(counted);
+    }
+
+    private sealed class HeardLimits : List<string>, ILimitLog
+    {
+        public void Add(DataLimit limit, long used, long most, string user) => Add($"{limit.Setting} {user}");
     }
 }

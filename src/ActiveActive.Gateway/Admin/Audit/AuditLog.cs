@@ -41,6 +41,14 @@ internal sealed class AuditLog : IDisposable
         ReadEnd();
     }
 
+    /// <summary>Hears when the log has taken most of the room that its disk has for it; null for nobody.</summary>
+    public ILimitLog? Limits { get; init; }
+
+    /// <summary>Free bytes on the disk of a folder.</summary>
+    public Func<string, long> FreeBytes { get; init; } = folder => new DriveInfo(folder).AvailableFreeSpace;
+
+    private string Folder => Path.GetDirectoryName(Path.GetFullPath(_path))!;
+
     /// <summary>Writes a line; on return it is on the disk.</summary>
     /// <returns>The head of the chain after it.</returns>
     /// <exception cref="AuditUnavailableException">It is not, or not known to be.</exception>
@@ -49,6 +57,7 @@ internal sealed class AuditLog : IDisposable
         var json = JsonSerializer.Serialize(entry, AuditJson.Default.AuditEntry);
         lock (_lock)
         {
+            ReportRoom();
             try
             {
                 if (_isUnsure) Reopen();
@@ -119,6 +128,21 @@ internal sealed class AuditLog : IDisposable
         lock (_lock) _file.Dispose();
     }
 
+    /// <summary>What others keep on the disk is not room: a shared disk that is 80 % full says nothing about this log.</summary>
+    private void ReportRoom()
+    {
+        if (Limits is null) return;
+        try
+        {
+            var used = new DirectoryInfo(Folder).EnumerateFiles($"{Path.GetFileName(_path)}*").Sum(file => file.Length);
+            DataLimit.AuditDisk.Report(Limits, used, used + FreeBytes(Folder), Path.GetFileName(_path));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // A disk that does not tell its size may still take the line.
+        }
+    }
+
     private FileStream Open() => new(_path, FileMode.Append, FileAccess.Write, FileShare.Read | FileShare.Delete, bufferSize: 0);
 
     /// <summary>Keeps the open file until its successor is open, so a failed rotation leaves a writable log.</summary>
@@ -134,7 +158,7 @@ internal sealed class AuditLog : IDisposable
     /// <summary>Numbers of the rotated files, oldest first.</summary>
     private int[] Aside() =>
     [
-        .. Directory.GetFiles(Path.GetDirectoryName(Path.GetFullPath(_path))!, $"{Path.GetFileName(_path)}.*")
+        .. Directory.GetFiles(Folder, $"{Path.GetFileName(_path)}.*")
             .Select(file => int.TryParse(Path.GetExtension(file).AsSpan(1), CultureInfo.InvariantCulture, out var number) ? number : 0)
             .Where(number => number > 0).Order(),
     ];
