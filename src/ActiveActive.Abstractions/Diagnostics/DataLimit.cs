@@ -38,7 +38,10 @@ internal sealed record DataLimit(string Setting, string Unit, string Remedy)
         [StrongState, ReplicatedState, SiteLocalState, Result, Results, Reminders, TransactionStates, AuditDisk];
 
     /// <summary>Whether a use is worth a warning.</summary>
-    public static bool IsNear(long used, long most) => used > 0 && used >= most - (most / 5);
+    public static bool IsNear(long used, long most) => used > 0 && used >= NearFrom(most);
+
+    /// <summary>The least use that is.</summary>
+    public static long NearFrom(long most) => most - (most / 5);
 
     /// <summary>Reports a use, allowed or refused. Below 80 % that is one comparison.</summary>
     /// <param name="log">The process's log; null if it keeps none.</param>

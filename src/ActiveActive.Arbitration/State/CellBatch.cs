@@ -71,6 +71,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         if (!_isDue && _initial is not null && state.Span.SequenceEqual(_initial)) state = cell.Committed;
         if (TooLarge(state) is { } refusal) throw refusal;
         if (!isDue && state.Span.SequenceEqual(cell.Committed.Span)) return;
+        Report(DataLimit.StrongState, state.Length, engine.Format.MaxStateBytes);
         body = new CommitBody(cell.Name, _mostInCell is null ? [] : [.. _new.Values], _expiry.Finish(), state)
         {
             Records = _mostInCell is null ? [.. _new.Values.Select(r => new StoredRecord(Keys[r.Operation], r.Record))] : [],
@@ -94,6 +95,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         var before = operation.ChangesInPlace ? cell.Decode(Encoded() is { IsEmpty: false } stored ? stored : _initial)
             : Shared ??= _hasChanged ? cell.Decode(Encoded()) : cell.Value;
         if (operation.Run(before, codec) is not { } done) return null;
+        Report(DataLimit.Result, done.Result?.Length ?? 0, engine.Options.MaxResultBytes);
         if (done.Result is { } result && result.Length > engine.Options.MaxResultBytes)
             return new StrongStateTooLargeException(
                 $"the result of operation '{operation.Id}' has {result.Length} bytes and {engine.Options.MaxResultBytes} are "
@@ -129,8 +131,14 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     private ReadOnlyMemory<byte> Encoded() => _encoded ??= StrongCell<T>.Encode(codec, Shared!, cell.Name);
 
-    private StrongStateTooLargeException? TooLarge(ReadOnlyMemory<byte> state) => state.Length <= engine.Format.MaxStateBytes
-        ? null : new($"{cell.Name} would have more than {engine.Format.MaxStateBytes} bytes ({engine.Format.StateLimit}).");
+    private StrongStateTooLargeException? TooLarge(ReadOnlyMemory<byte> state)
+    {
+        if (state.Length <= engine.Format.MaxStateBytes) return null;
+        Report(DataLimit.StrongState, state.Length, engine.Format.MaxStateBytes);
+        return new($"{cell.Name} would have more than {engine.Format.MaxStateBytes} bytes ({engine.Format.StateLimit}).");
+    }
+
+    private void Report(DataLimit limit, long used, long most) => limit.Report(engine.Metrics.Limits, used, most, cell.Name);
 
     private StoredResult? Known(OperationId id)
     {
@@ -141,7 +149,11 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     private OverloadedException? Refuse(StrongOperation<T> operation)
     {
-        if (operation.Id.IsNone || _mostInCell is not { } most || _expiry.TryFree(results.Room + _new.Count + 1 - most)) return null;
+        if (operation.Id.IsNone || _mostInCell is not { } most) return null;
+        var needed = results.Room + _new.Count + 1;
+        // Expired results are no reason to warn.
+        if (!_expiry.TryFree(needed + 1 - (int)DataLimit.NearFrom(most))) Report(DataLimit.Results, needed - _expiry.Room, most);
+        if (_expiry.TryFree(needed - most)) return null;
         IsOutOfRoom = true;
         return new OverloadedException(
             $"{cell.Name} remembers {results.Count} results (Strong:MaxResultsPerState). There is no limit without that setting, once "

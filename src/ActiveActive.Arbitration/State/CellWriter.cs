@@ -30,7 +30,8 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
             else if ((waitsForRoom || HeldGroup.IsLarge(entry.Bytes.Length, engine.Format))
                 && engine.Clock.GetElapsedTime(began) < options.Timings.Duration) await Task.Delay(RoomPause, engine.Clock);
             else throw new OverloadedException(
-                $"group {held.Group} has {options.MaxUncommittedEntries} entries or {options.MaxUncommittedBytes} bytes in flight.",
+                $"group {held.Group} has {options.MaxUncommittedEntries} entries or {options.MaxUncommittedBytes} bytes in flight "
+                + "(StrongStateOptions.MaxUncommittedEntries, MaxUncommittedBytes).",
                 options.Timings.ResendEvery);
         }
     }

@@ -58,6 +58,9 @@ internal sealed class RememberedResults
         /// <summary>What the chosen ones add to the entry, at most.</summary>
         public int Bytes { get; private set; }
 
+        /// <summary>The room that the chosen ones free.</summary>
+        public int Room => _room;
+
         private int Count => _chosen?.Count ?? 0;
 
         /// <summary>Chooses results until so much room is freed in all.</summary>

@@ -155,7 +155,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             if (_queue.Count >= _engine.Options.MaxQueuedOperations)
                 throw new OverloadedException(
                     $"{_engine.Options.MaxQueuedOperations} operations of {Name} are already "
-                    + "queued.", _engine.Options.Timings.ResendEvery);
+                    + "queued (StrongStateOptions.MaxQueuedOperations).", _engine.Options.Timings.ResendEvery);
             _queue.Enqueue(operation);
             begins = !_isPumping;
             _isPumping = true;

@@ -216,7 +216,9 @@ internal sealed class Participant
     private void RequireRoom()
     {
         if (_waiting >= _context.MostWaiting)
-            throw new OverloadedException($"{_waiting} calls are already waiting for the lock of {_cell.Name}.", _context.Limits.Patience);
+            throw new OverloadedException(
+                $"{_waiting} calls are already waiting for the lock of {_cell.Name} (StrongStateOptions.MaxQueuedOperations).",
+                _context.Limits.Patience);
     }
 
     private void OnStored(Guid? prepared)

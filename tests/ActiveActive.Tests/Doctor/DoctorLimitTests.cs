@@ -76,6 +76,12 @@ public sealed class DoctorLimitTests(ShopGateway shop)
         await NearAsync("Strong:MaxResultsPerState", "doctor.strong/busy", percent =>
             Task.WhenAll(Enumerable.Range(0, percent).Select(id => Strong("busy").Write(1, OperationId.Parse($"{id}")))));
 
+        // Once they have expired, the results that filled it neither refuse nor warn.
+        var warnings = Counted(world, "Strong:MaxResultsPerState");
+        world.Sites.A.Clock.Skew = world.Sites.B.Clock.Skew = TimeSpan.FromDays(2);
+        await Strong("busy").Write(2, OperationId.Parse("later"));
+        Assert.Equal(warnings, Counted(world, "Strong:MaxResultsPerState"));
+
         async Task NearAsync(string setting, string grain, Func<int, Task> use)
         {
             await use(70);
