@@ -45,7 +45,7 @@ internal sealed partial class Churn(TwoSites sites, YearOptions options)
             await WriteAsync(() => ViewsAt(here, i / 2).AddAsync(Id("view")));
             await WriteAsync(() => Wishes(here, i).SwapAsync($"{round:d5}", $"{round - 1:d5}", Id("wish")));
             if (round == 1) return;
-            await WriteAsync(() => OrderOf(there, round - 1, i).CloseAsync());
+            await WriteAsync(() => OrderOf(there, round - 1, i).CloseAsync(Id("close")));
             await WriteAsync(() => there.Grains.GetGrain<ICart>(cleared[i]).ClearAsync(Id("clear")));
 
             OperationId Id(string what) => OperationId.Parse($"{what}.{round:d5}.{i}");

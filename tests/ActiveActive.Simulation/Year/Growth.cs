@@ -19,12 +19,18 @@ public static class Growth
     private const string WriteCounts = "store replicated partition-writes";
     private const int MostWriteCounts = 2 * 3 * 4_096;
 
+    /// <summary>A log's hash lists its latest holders in up to 8,000 characters, beside a few short fields.</summary>
+    private const string Logs = "store strong log";
+    private const int MostLogBytes = 9_000;
+
     /// <summary>What grows in the stores, the arbiter and the membership tables.</summary>
     public static IEnumerable<string> OfData(IReadOnlyList<Month> months) =>
         from kind in Kinds(months)
-        where kind != WriteCounts || months[^1].Census.Kinds.GetValueOrDefault(kind).Entries > MostWriteCounts
+        let last = months[^1].Census.Kinds.GetValueOrDefault(kind)
+        where kind != WriteCounts || last.Entries > MostWriteCounts
         let found = Of(kind, "entries", 1, months, m => m.Census.Kinds.GetValueOrDefault(kind).Entries)
-            ?? Of(kind, "bytes", Digits, months, m => m.Census.Kinds.GetValueOrDefault(kind).Bytes)
+            ?? (kind == Logs && last.Bytes <= last.Keys * MostLogBytes
+                ? null : Of(kind, "bytes", Digits, months, m => m.Census.Kinds.GetValueOrDefault(kind).Bytes))
         where found is not null
         select found;
 
@@ -36,8 +42,12 @@ public static class Growth
     }.OfType<string>();
 
     /// <summary>What grows, but only up to a ceiling that the run does not reach.</summary>
-    public static string Ceilings(IReadOnlyList<Month> months) => Invariant(
-        $"{WriteCounts}: {months[^1].Census.Kinds.GetValueOrDefault(WriteCounts).Entries} entries of at most {MostWriteCounts:N0}");
+    public static string Ceilings(IReadOnlyList<Month> months)
+    {
+        var (counts, logs) = (months[^1].Census.Of(WriteCounts), months[^1].Census.Of(Logs));
+        return Invariant($"{WriteCounts}, {counts.Entries:N0} of {MostWriteCounts:N0} entries; ")
+            + Invariant($"{Logs}, {logs.Bytes:N0} of {logs.Keys * MostLogBytes:N0} bytes");
+    }
 
     public static IEnumerable<string> Kinds(IEnumerable<Month> months) =>
         months.SelectMany(month => month.Census.Kinds.Keys).Distinct().Order(StringComparer.Ordinal);

@@ -11,13 +11,13 @@ public interface IOrder : IGrainWithStringKey
     [Alias("Place")]
     Task PlaceAsync();
 
-    /// <summary>Leaves a result to remember, and no state.</summary>
+    /// <summary>Writes a second state.</summary>
     [Alias("Confirm")]
     Task ConfirmAsync(OperationId id);
 
-    /// <summary>Clears its state, and removes its reminder.</summary>
+    /// <summary>Clears its states, and removes its reminder.</summary>
     [Alias("Close")]
-    Task CloseAsync();
+    Task CloseAsync(OperationId id);
 }
 
 /// <summary>A number in a state that lives for ever.</summary>
@@ -91,12 +91,13 @@ internal sealed class Order(
         await reminders.RegisterAsync(this, "chase", TimeSpan.FromDays(1), TimeSpan.FromDays(1));
     }
 
-    public Task ConfirmAsync(OperationId id) => receipt.UpdateAsync(_ => "confirmed", id);
+    public Task ConfirmAsync(OperationId id) => receipt.UpdateAsync(now => ++now.Value, id);
 
-    public async Task CloseAsync()
+    public async Task CloseAsync(OperationId id)
     {
         await reminders.UnregisterAsync(this, "chase");
         await order.ClearStateAsync();
+        await receipt.ClearAsync(id);
     }
 
     public Task ReceiveStrongReminderAsync(string reminder, CancellationToken cancellationToken) => Task.CompletedTask;

@@ -65,7 +65,7 @@ public sealed partial class LimitsTableTests
     /// <summary>One spelling for <c>4 MiB</c> and <c>4194304</c>, for <c>10 s</c> and <c>00:00:10</c>, and for no default.</summary>
     private static string Amount(string text) => text.Trim('`').Replace(",", "", StringComparison.Ordinal).Split(' ') switch
     {
-        ["" or "—" or "none"] => "",
+        ["" or "—" or "0" or "none"] => "",
         [var number, "KiB"] => $"{Whole(number) << 10}",
         [var number, "MiB"] => $"{Whole(number) << 20}",
         [var number, "s"] => $"{TimeSpan.FromSeconds(Whole(number))}",
