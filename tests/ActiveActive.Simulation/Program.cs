@@ -5,6 +5,7 @@ using ActiveActive.Simulation.Replicated;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.Simulation.Strong;
 using ActiveActive.Simulation.Transactions;
+using ActiveActive.Simulation.Year;
 
 var root = new RootCommand(
     "Seeded simulation of the protocols. A schedule follows from its seed alone; a failing one is repeated with --seed "
@@ -14,6 +15,7 @@ var root = new RootCommand(
     ReplicatedCommand.Create(),
     TransactionsCommand.Create(),
     SitesCommand.Create(),
+    YearCommand.Create(),
     ProgramJudge.CreateCommand(),
     OutcomeJudge.CreateCommand(),
 };

@@ -119,10 +119,12 @@ internal sealed partial class ReplicatedStateFacet<T>
             if (error is StateTooLargeException && !isFormatKnown && await _runtime.Formats.AllowsLargeStatesAsync(cancellationToken))
                 return await ApplyAsync(mutation, write, cancellationToken);
             IRefusalLog.Tell(_context, error);
+            if (error is StateTooLargeException large) DataLimit.ReplicatedState.Report(_context, large.Actual, large.Limit);
             if (error is not ConflictException && change.Task.IsCompleted) _runtime.Metrics.WriteFailed(error.Outcome);
             throw;
         }
 
+        DataLimit.ReplicatedState.Report(_context, _replica.StoredBytes, _runtime.Limits.MaxStateBytes);
         if (write.Ack == Ack.Remote)
             await _runtime.ConfirmRemotelyAsync(_context.GrainId, Name, _schema, _replica.State, cancellationToken);
         return outcome == ChangeOutcome.Applied;
@@ -252,7 +254,9 @@ internal sealed partial class ReplicatedStateFacet<T>
     public void Enqueue(ReplicaChange<T> change)
     {
         if (!_replica.TryEnqueue(change))
-            throw new OverloadedException("too many changes of this grain are waiting for the store.", TimeSpan.FromSeconds(1));
+            throw new OverloadedException(
+                "too many changes of this grain are waiting for the store (ReplicationOptions.MaxChangesPerGrain).",
+                TimeSpan.FromSeconds(1));
         _ = RunAsync();
     }
 

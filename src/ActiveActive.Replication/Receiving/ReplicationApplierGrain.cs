@@ -314,7 +314,9 @@ public interface IReplicationApplier : IGrainWithStringKey;
 /// or dropped.
 /// </summary>
 internal sealed class PartitionFullException(int partition, long offset)
-    : Exception($"partition {partition} has reached its limit of parked events: replay or drop some (offset {offset} is waiting).")
+    : Exception(
+        $"partition {partition} has reached its limit of parked events (Replication:MaxParked): replay or drop some "
+        + $"(offset {offset} is waiting).")
 {
     /// <summary>Offset of the event that waits.</summary>
     public long Offset { get; } = offset;

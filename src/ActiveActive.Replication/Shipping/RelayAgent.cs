@@ -88,7 +88,15 @@ internal sealed partial class RelayAgent : IDisposable
     {
         var owner = _runtime.Map.OwnerOf(partition);
         if (owner is null || owner.Equals(_runtime.Silo)) _relays[partition].Mark(grain);
-        else _remote.GetOrAdd(owner, static (silo, self) => new RemoteMarks(silo, self), this).Add(partition, grain);
+        else _remote.GetOrAdd(owner, static (silo, self) => self.Meet(silo), this).Add(partition, grain);
+    }
+
+    /// <summary>A silo has a new address at each start, so those that ship nothing are forgotten. Their queued marks still go.</summary>
+    private RemoteMarks Meet(SiloAddress silo)
+    {
+        foreach (var gone in _remote.Keys.Except(Enumerable.Range(0, _relays.Length).Select(_runtime.Map.OwnerOf)))
+            _remote.TryRemove(gone!, out _);
+        return new RemoteMarks(silo, this);
     }
 
     /// <summary>

@@ -20,6 +20,7 @@ internal sealed class VolatileKeys
             "SET" => SetText(key, rest[0]),
             "EXISTS" => Number(_values.ContainsKey(key)),
             "DEL" or "UNLINK" => Delete(arguments),
+            "KEYS" when key == "*" => _values.Keys.ToArray<object?>(),
             "TYPE" => new RedisStatus(TypeOf(key)),
             "HGET" => Hash(key)?.GetValueOrDefault(rest[0]),
             "HMGET" => Fields(key, rest),

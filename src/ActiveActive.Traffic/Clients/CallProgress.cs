@@ -131,7 +131,7 @@ internal static class CallVerdict
         if (why == GivenUp.Shed)
             return new OverloadedException(
                 $"the call to {grain} was shed and not applied: every site is at its limit ({options.MaxInFlightPerSite} "
-                + $"calls in flight from this client).", options.RetryAfter);
+                + $"calls in flight from this client: MultiClusterClientOptions.MaxInFlightPerSite).", options.RetryAfter);
         if (call.Last is OwnerUnreachableException or ArbiterUnreachableException) return call.Last;
         if (call.Last is NotOwnerException owner)
             return new OwnerUnreachableException(

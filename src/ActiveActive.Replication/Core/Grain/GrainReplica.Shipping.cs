@@ -2,6 +2,9 @@ namespace ActiveActive.Protocol.Replication;
 
 public sealed partial class GrainReplica<T>
 {
+    /// <summary>Bytes of the state as it was last read or written.</summary>
+    internal int StoredBytes => _size;
+
     /// <summary>Notes that a life's dots up to the given one are being sent to the hub.</summary>
     public void OnShipping(string life, long to)
     {
