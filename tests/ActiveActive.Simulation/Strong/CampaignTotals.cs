@@ -7,6 +7,7 @@ internal sealed class CampaignTotals
 {
     private readonly Lock _gate = new();
     private readonly List<ScheduleResult> _failed = [];
+    private readonly SortedDictionary<CellEvent, long> _cellEvents = [];
     private long _events;
     private long _operations;
     private long _acknowledged;
@@ -35,6 +36,7 @@ internal sealed class CampaignTotals
             _holds += result.Holds;
             _setChanges += result.SetChanges;
             _undecided += result.Undecided;
+            foreach (var (what, count) in result.CellEvents) _cellEvents[what] = _cellEvents.GetValueOrDefault(what) + count;
             if (result.Violation is not null) _failed.Add(result);
         }
     }
@@ -45,6 +47,7 @@ internal sealed class CampaignTotals
             $"{Schedules} schedules in {elapsed.TotalSeconds:f1} s ({Schedules / elapsed.TotalSeconds:f1}/s): {_events} events, "
             + $"{_operations} operations, {_acknowledged} writes acknowledged, {_holds} holds, {_setChanges} set changes, "
             + $"{_undecided} histories undecided.");
+        if (_cellEvents.Count > 0) text += $" {string.Join(", ", _cellEvents.Select(count => $"{count.Key} {count.Value}"))}.";
         return _failed.Count == 0
             ? text : $"{text}{Environment.NewLine}{string.Join(Environment.NewLine, _failed.Select(f => $"seed {f.Seed}: {f.Violation}"))}";
     }

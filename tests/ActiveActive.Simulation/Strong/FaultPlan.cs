@@ -34,6 +34,17 @@ internal sealed class FaultPlan(StrongSimulation simulation)
             return;
         }
 
+        if (simulation.Options.HasCells && _world.Chance(0.3))
+        {
+            // Mostly what makes a store return: it misses writes, or goes its own way.
+            var chosen = new GroupId(_world.Random.Next(simulation.Options.Groups));
+            var inSync = simulation.Invariants.Record(chosen).InSync;
+            if (inSync.Count > 1) Cut(_world.Between(1_200, 4_000), (simulation.Sites[0].Value, simulation.Sites[1].Value));
+            else if (_world.Chance(0.5)) simulation.Force(chosen, simulation.Sites.Single(s => s != inSync[0].Site));
+            else simulation.Route(chosen)?.Leave();
+            return;
+        }
+
         var other = simulation.Sites.Single(s => s != site);
         var store = simulation.Store(site);
         switch (_world.Random.Next(simulation.Options.OnlyTheSiteLinkFails ? 2 : simulation.Options.ArbiterForgets ? 15 : 14))

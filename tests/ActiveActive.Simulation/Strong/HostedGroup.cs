@@ -15,6 +15,9 @@ internal sealed class HostedGroup(GroupHolder holder)
     /// <summary>State after all submitted entries: the next operation builds on it.</summary>
     public GroupState Speculative { get; set; } = new();
 
+    /// <summary>Takes the place of the states and the waiting clients if the schedule has cells.</summary>
+    public CellHost? Cells { get; init; }
+
     public long OwnConfirmed { get; set; }
 
     public void Wait(OperationId operation, ClientRequest request)

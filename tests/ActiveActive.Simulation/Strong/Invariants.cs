@@ -122,7 +122,7 @@ internal sealed class Invariants(StrongSimulation simulation)
 
     private void CheckReaders(GroupId group)
     {
-        if (simulation.Options.ArbiterForgets) return;
+        if (simulation.Options.ArbiterForgets || simulation.World.Now < simulation.LeasesOverlapUntil) return;
         SimulatedSilo? reader = null;
         foreach (var process in simulation.Processes)
         {
@@ -139,6 +139,12 @@ internal sealed class Invariants(StrongSimulation simulation)
         {
             var store = simulation.Store(member.Site);
             if (store.Member != member) continue; // that life of the store is over: nobody can take over from it any more
+            if (simulation.Cells is { } cells)
+            {
+                cells.CheckMember(store, group);
+                continue;
+            }
+
             if (!_contents.TryGetValue((member.Site, group), out var content))
                 _contents.Add((member.Site, group), content = new StoreContent());
             if (content.FindMissing(store.Log(group), store.State(group), acknowledged) is { } missing)

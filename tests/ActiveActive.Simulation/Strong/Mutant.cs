@@ -67,4 +67,22 @@ public enum Mutant
 
     /// <summary>Silos take over from the other site regardless of operators. Needs <see cref="StrongOptions.TakeOversByHand"/>.</summary>
     TakeOverUnasked,
+
+    /// <summary>A patch builds on the last committed state. This and all below need <see cref="StrongOptions.HasCells"/>.</summary>
+    PatchOnWrongBase,
+
+    /// <summary>A store gets changes alone although deletions that it missed are forgotten.</summary>
+    HorizonIgnored,
+
+    /// <summary>A store gets changes alone although it has another history.</summary>
+    LineageIgnored,
+
+    /// <summary>A part moves the copy's cursor although an earlier one has not been answered.</summary>
+    CursorPassesUnansweredPart,
+
+    /// <summary>A copy is installed beneath a log that was trimmed further.</summary>
+    InstallOfIncompleteCopy,
+
+    /// <summary>A late part replaces a later version of its cell.</summary>
+    LatePartPutsCellBack,
 }

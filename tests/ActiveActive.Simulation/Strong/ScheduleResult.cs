@@ -13,4 +13,8 @@ namespace ActiveActive.Simulation.Strong;
 /// <param name="Trace">The events as text, when asked for.</param>
 public sealed record ScheduleResult(
     int Seed, string? Violation, int Undecided, long Events, int Operations, int Acknowledged, int Holds, int SetChanges, ulong Digest,
-    IReadOnlyList<string> Trace);
+    IReadOnlyList<string> Trace)
+{
+    /// <summary>What a schedule with cells has reached, and how often.</summary>
+    public IReadOnlyDictionary<CellEvent, int> CellEvents { get; init; } = new Dictionary<CellEvent, int>();
+}

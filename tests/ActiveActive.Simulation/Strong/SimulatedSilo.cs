@@ -125,7 +125,7 @@ internal sealed class SimulatedSilo
     });
 
     /// <summary>The time given to the state machine; only a mutant makes it differ from the clock.</summary>
-    private MonotonicTime MachineNow => Now - _clockShift;
+    public MonotonicTime MachineNow => Now - _clockShift;
 
     private void Write(HostedGroup hosted, ClientRequest request)
     {
@@ -160,7 +160,7 @@ internal sealed class SimulatedSilo
     });
 
     /// <summary>Everything that happens in this process goes through here.</summary>
-    private void Run(Action action)
+    public void Run(Action action)
     {
         if (!IsAlive) return;
         if (IsPaused)
@@ -225,7 +225,10 @@ internal sealed class SimulatedSilo
                 _simulation.Store(Site).Probe(incarnation => Run(() => _ownership.OnStoreWritten(incarnation, sentAt - _clockShift)));
                 break;
             case HoldGroup hold:
-                _hosted[hold.Holder.Group] = new HostedGroup(hold.Holder);
+                _hosted[hold.Holder.Group] = new HostedGroup(hold.Holder)
+                {
+                    Cells = _simulation.Cells is null ? null : new(_simulation, this, new(hold.Holder, hold.Holder.OwnStoreIncarnation, 0)),
+                };
                 _simulation.Invariants.OnHold();
                 _world.Note("holds", hold.Holder.Group.Value, () => $"{hold.Holder.Group} {_ownership.Self} {hold.Holder.Epoch}");
                 break;
@@ -269,7 +272,7 @@ internal sealed class SimulatedSilo
 
     private void CarryOut(HostedGroup hosted, HolderOutput output)
     {
-        if (_diesWithinWrite && !IsAlive) return;
+        if ((_diesWithinWrite && !IsAlive) || hosted.Cells?.Take(output) == true) return;
         switch (output)
         {
             case SendToStore send:
@@ -341,6 +344,7 @@ internal sealed class SimulatedSilo
                         Log = reply.Log is { } log
                         ? log with { Entries = [.. log.Entries.Where(e => e.Sequence <= reply.Committed)] } : null
                     };
+                hosted.Cells?.OnReply(site, request, reply);
                 hosted.Holder.OnReply(site, request, reply, MachineNow);
                 if (site == Site && request.Kind == StoreRequestKind.Append && reply.Status == LogStatus.Accepted)
                     hosted.OwnConfirmed = Math.Max(hosted.OwnConfirmed, reply.Confirmed);

@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Simulation.Strong;
@@ -5,10 +6,12 @@ namespace ActiveActive.Simulation.Strong;
 /// <summary>
 /// One site's store: a group log per group, each request atomic. Can be down, slow, and come back without its last writes.
 /// </summary>
-internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutant mutant, Invariants invariants)
+internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutant mutant, Invariants invariants, CellInvariants? cells)
 {
-    private readonly GroupLog[] _logs = [.. Enumerable.Range(0, groups).Select(_ => new GroupLog($"{site}0"))];
+    private readonly StoredGroup[] _groups = [.. Enumerable.Range(0, groups).Select(_ => new StoredGroup($"{site}0"))];
     private readonly GroupState[] _states = [.. Enumerable.Range(0, groups).Select(_ => new GroupState())];
+    private readonly bool[] _hasLost = new bool[groups];
+    private readonly Dictionary<(GroupId, string Copy, string Cell), long> _staged = [];
     private int _life;
 
     public SiteId Site => site;
@@ -22,7 +25,13 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
 
     public InSyncMember Member => new(site, Incarnation);
 
-    public GroupLog Log(GroupId group) => _logs[group.Value];
+    public GroupLog Log(GroupId group) => Group(group).Log;
+
+    /// <summary>Only its log is used, unless the schedule has cells.</summary>
+    public StoredGroup Group(GroupId group) => _groups[group.Value];
+
+    /// <summary>Whether it has lost data since its last install.</summary>
+    public bool HasLost(GroupId group) => _hasLost[group.Value];
 
     /// <summary>The grain states that the trimmed entries were folded into.</summary>
     public GroupState State(GroupId group) => _states[group.Value];
@@ -38,7 +47,7 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
         world.At(world.Between(0.1, 1 + Slowness), () =>
         {
             if (IsDown) return;
-            var reply = Apply(group, request, copied);
+            var reply = cells is null ? Apply(group, request, copied) : ApplyWithCells(group, request);
             world.Note("store", reply.Confirmed,
                 () => $"{site} {group} {request.Kind} {reply.Status} {request.Epoch} #{request.Id} after {request.After} "
                 + $"+{request.Entries.Count} = {reply.Confirmed} committed {reply.Committed}");
@@ -47,13 +56,28 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
         });
     }
 
+    /// <summary>Takes a request to the cells.</summary>
+    public void Take(GroupId group, StoreHolder holder, CellRequest request, Action<CellStanding?> answer) => Take(() =>
+    {
+        if (mutant == Mutant.LatePartPutsCellBack && request is ReceiveChanges part)
+            request = part with { Cells = [.. part.Cells.Select(cell => AsNewest(group, part.Copy, cell))] };
+        var standing = Group(group).Execute(holder, request);
+        world.Note("cells", standing?.Copy?.Cursor ?? 0, () => $"{site} {group} {holder.Epoch} {request.GetType().Name}: {standing}");
+        if (request is TidyCells) cells?.CheckContent(this, group);
+        invariants.OnStore(this, group);
+        return standing;
+    }, answer);
+
     /// <summary>A small durable write, for the proof that the store still takes them.</summary>
-    public void Probe(Action<string> answer)
+    public void Probe(Action<string> answer) => Take(() => Incarnation, answer);
+
+    /// <summary>Does something at the store, unless it is down.</summary>
+    public void Take<T>(Func<T> work, Action<T> answer)
     {
         if (IsDown) return;
         world.At(world.Between(0.1, 1 + Slowness), () =>
         {
-            if (!IsDown) answer(Incarnation);
+            if (!IsDown) answer(work());
         });
     }
 
@@ -61,22 +85,38 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
     public void LoseTail()
     {
         if (mutant != Mutant.SameIncarnationAfterLoss) Incarnation = $"{site}{++_life}";
-        for (var i = 0; i < _logs.Length; i++)
+        for (var i = 0; i < _groups.Length; i++)
         {
-            var had = _logs[i].Copy();
+            var had = _groups[i].Log.Copy();
             // The remaining data is a consistent snapshot: the states are never ahead of the log.
-            var least = (int)Math.Max(0, _states[i].Place - had.Base);
+            var least = (int)Math.Max(0, Math.Max(_states[i].Place, _groups[i].Current.Newest) - had.Base);
             var kept = had with { Entries = [.. had.Entries.Take(world.Random.Next(least, had.Entries.Count + 1))], Committed = had.Base };
-            _logs[i] = new GroupLog(Incarnation);
-            _logs[i].BeginJoin(default, string.Empty, 1);
-            _logs[i].Install(Incarnation, default, string.Empty, 1, 0, kept);
+            _groups[i] = cells is not null && world.Chance(0.3) ? new(Incarnation) : _groups[i].AfterLoss(Incarnation, kept);
+            _hasLost[i] = true;
             invariants.OnLostTail(this, new GroupId(i));
         }
     }
 
+    /// <summary>Mutant: whichever version of a cell arrives last is kept.</summary>
+    private StoredCell AsNewest(GroupId group, string copy, StoredCell cell) =>
+        cell with { Place = _staged[(group, copy, cell.Name)] = Math.Max(cell.Place, _staged.GetValueOrDefault((group, copy, cell.Name))) };
+
+    private LogReply ApplyWithCells(GroupId group, StoreRequest request)
+    {
+        var (stored, wasReceiving) = (Group(group), Log(group).IsReceiving);
+        if (mutant == Mutant.InstallOfIncompleteCopy && request.Completion is { } completion)
+            stored.Execute(
+                new(request.StoreIncarnation, request.Epoch, request.Nonce),
+                new ReceiveChanges(completion.Copy, request.Copy.Base, 0, "", [], []));
+        var reply = stored.Execute(request);
+        if (request.Kind == StoreRequestKind.Install && wasReceiving && !stored.Log.IsReceiving) _hasLost[group.Value] = false;
+        if (request.Kind is StoreRequestKind.Install or StoreRequestKind.Trim) cells?.CheckContent(this, group);
+        return reply;
+    }
+
     private LogReply Apply(GroupId group, StoreRequest request, GroupState? copied)
     {
-        var log = _logs[group.Value];
+        var log = Log(group);
         // Mutant: the store assumes that the sender is the expected one.
         if (mutant == Mutant.NoFence && request.Epoch <= log.FenceEpoch)
             request = request with { Epoch = log.FenceEpoch, Nonce = log.FenceNonce };

@@ -10,13 +10,14 @@ internal static class StrongCommand
         var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: double.MaxValue);
         var mutant = new Option<Mutant>("--mutant") { Description = "A mistake to plant." };
         var forgets = new Option<bool>("--arbiter-forgets") { Description = "The arbiter may lose its last transactions." };
+        var cells = new Option<bool>("--cells") { Description = "Cells, patches, records, copies and forced takeovers." };
         var silos = ScheduleOptions.Silos();
         var groups = new Option<int>("--groups") { Description = "Ownership groups.", DefaultValueFactory = _ => 2 };
         var workers = ScheduleOptions.Workers();
         var trace = ScheduleOptions.Trace();
         var command = new Command(
             "strong", "Strong state: ownership, fencing, synchronous replication.") { seed, schedules, seconds, silos, groups, mutant,
-            forgets, workers, trace };
+            forgets, cells, workers, trace };
         command.SetAction(result =>
         {
             var options = new StrongOptions(result.GetValue(seed), result.GetValue(mutant))
@@ -24,6 +25,7 @@ internal static class StrongCommand
                 SilosPerSite = result.GetValue(silos),
                 Groups = result.GetValue(groups),
                 ArbiterForgets = result.GetValue(forgets),
+                HasCells = result.GetValue(cells),
                 Trace = result.GetValue(trace),
             };
             if (!options.Trace) return Run(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));

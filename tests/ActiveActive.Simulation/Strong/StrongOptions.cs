@@ -41,6 +41,11 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// <summary>F3: the only fault is that holders pause mid-write for longer than their lease, then continue the write.</summary>
     public bool OnlyHoldersSleep { get; init; }
 
+    /// <summary>
+    /// Instead of the clients' numbers, groups have the product's cells, patches, records and copies; and operators force takeovers.
+    /// </summary>
+    public bool HasCells { get; init; }
+
     /// <summary>Keeps the events as text.</summary>
     public bool Trace { get; init; }
 }

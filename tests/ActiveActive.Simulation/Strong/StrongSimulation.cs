@@ -2,6 +2,7 @@ using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Simulation.Transactions;
 
 namespace ActiveActive.Simulation.Strong;
 
@@ -30,9 +31,16 @@ public sealed class StrongSimulation
             RebalanceAfter = TimeSpan.FromSeconds(options.OnlyTheSiteLinkFails ? 0 : options.Seed % 2),
         };
         Invariants = new Invariants(this);
+        if (options.HasCells)
+        {
+            Cells = new CellInvariants(this);
+            TurnsAt = World.Chance(0.3) ? World.Between(3_000, 25_000) : 0;
+            MostGraves = World.Chance(0.4) ? World.Random.Next(3) : int.MaxValue;
+        }
+
         Links = new Links(World);
         Arbiter = new SimulatedArbiter(World, Links, options.Mutant, Invariants) { KeepsHistory = options.ArbiterForgets };
-        _stores = [.. Sites.Select(s => new SimulatedStore(World, s, options.Groups, options.Mutant, Invariants))];
+        _stores = [.. Sites.Select(s => new SimulatedStore(World, s, options.Groups, options.Mutant, Invariants, Cells))];
     }
 
     internal StrongOptions Options { get; }
@@ -69,6 +77,17 @@ public sealed class StrongSimulation
 
     internal Invariants Invariants { get; }
 
+    /// <summary>Null unless the schedule has cells.</summary>
+    internal CellInvariants? Cells { get; }
+
+    /// <summary>When silos begin to write format 2.</summary>
+    internal long TurnsAt { get; }
+
+    internal int MostGraves { get; }
+
+    /// <summary>A forced takeover does not wait for the old holder's lease.</summary>
+    internal long LeasesOverlapUntil { get; private set; }
+
     internal IReadOnlyList<SimulatedSilo> Processes => _processes;
 
     internal bool IsHealing { get; private set; }
@@ -79,6 +98,8 @@ public sealed class StrongSimulation
         var simulation = new StrongSimulation(options);
         string? violation = null;
         var undecided = 0;
+        var outside = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(new SimulatedTime(simulation.World).Context);
         try
         {
             simulation.Play();
@@ -92,11 +113,18 @@ public sealed class StrongSimulation
         {
             violation = $"{simulation.World.Now / 1_000_000.0:f6} s: a machine gave up: {bug.Message}";
         }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(outside);
+        }
 
         return new(
             options.Seed, violation, undecided, simulation.World.Events, simulation._history.Count, simulation.Invariants.Acknowledged,
             simulation.Invariants.Holds,
-            simulation.Invariants.SetChanges, simulation.World.Digest, simulation.World.Trace);
+            simulation.Invariants.SetChanges, simulation.World.Digest, simulation.World.Trace)
+        {
+            CellEvents = simulation.Cells?.Counts ?? [],
+        };
     }
 
     internal SimulatedStore Store(SiteId site) => _stores[site == Sites[0] ? 0 : 1];
@@ -122,6 +150,20 @@ public sealed class StrongSimulation
         });
     }
 
+    /// <summary>An operator gives a group to one store, whatever that has.</summary>
+    internal void Force(GroupId group, SiteId site)
+    {
+        var (record, history) = (Invariants.Record(group), Cells!.History(group));
+        var session = record.Holder is { } holder ? Arbiter.Register.Read(OwnershipKeys.Session(holder.Site, holder.Silo)) : null;
+        World.Note("forced", group.Value, () => $"{group} to {site}");
+        Arbiter.Apply(OwnershipOperations.ForceTakeOver(
+            group, Arbiter.Register.Read(OwnershipKeys.Group(group)), session, record.Epoch, Store(site).Member, "operator", "a drill",
+            DateTimeOffset.UnixEpoch));
+        (history.ForcedAt, history.Acknowledged) = (Invariants.Record(group).Epoch, CellWrite.Root);
+        LeasesOverlapUntil = World.Now + (long)Timings.ChallengerSpan.TotalMicroseconds;
+        Cells.Count(CellEvent.ForcedTakeOver);
+    }
+
     private void Play()
     {
         Arbiter.Apply(OwnershipOperations.Create(
@@ -134,7 +176,7 @@ public sealed class StrongSimulation
                 _processes.Add(new SimulatedSilo(this, site, $"{site}{i}", 0));
             }
 
-        for (var i = 0; i < Options.Clients; i++) _clients.Add(new SimulatedClient(this, $"c{i}", _history));
+        for (var i = 0; i < Options.Clients && Cells is null; i++) _clients.Add(new SimulatedClient(this, $"c{i}", _history));
         new FaultPlan(this).Begin();
         World.RunUntil((long)Options.Faults.TotalMicroseconds, Invariants.Check);
         Heal();
@@ -152,6 +194,8 @@ public sealed class StrongSimulation
         if (Options.TakeOversByHand) SayTakeOvers(isAutomatic: true);
         foreach (var store in _stores) (store.IsDown, store.Slowness) = (false, 0);
         foreach (var process in _processes.ToArray()) process.Wake();
+        foreach (var group in Enumerable.Range(0, Cells is null ? 0 : Options.Groups).Select(i => new GroupId(i)))
+            if (!Invariants.Record(group).InSync.Any(m => Store(m.Site).Member == m)) Force(group, World.Pick(Sites));
     }
 
     private void SayTakeOvers(bool isAutomatic)
@@ -193,7 +237,8 @@ public sealed class StrongSimulation
         var late = history.Where(o => o.Kind != OperationKind.Read && o.InvokedAt > World.Now - 10_000_000).ToArray();
         if (late.Length >= 3 && late.All(o => o.Outcome != RecordedOutcome.Applied))
             throw new InvariantBrokenException($"I9 {group}: none of the last {late.Length} writes was acknowledged");
-        if (group.Value % 2 == 0) return;
+        foreach (var each in _stores) Cells?.CheckContent(each, group);
+        if (group.Value % 2 == 0 || Cells is not null) return;
         var holder = _processes.First(p => p.Serves(group)).Ownership.Holders[group];
         var store = Store(record.InSync[0].Site);
         var state = store.State(group).Copy();
