@@ -139,7 +139,9 @@ internal sealed class GroupCopier(ICopyEnds ends, StoreRequest request)
 
     private async Task<bool> DrainAsync(int parts, int bytes)
     {
-        while (_inFlight.Count > parts || _inFlight.Sum(part => part.Bytes) > bytes)
+        // Answers that are there count at once, or attempts that break off early would never move the cursor.
+        while (_inFlight.TryPeek(out var oldest)
+            && (oldest.Answer.IsCompleted || _inFlight.Count > parts || _inFlight.Sum(part => part.Bytes) > bytes))
         {
             var (answer, _, cursor) = _inFlight.Dequeue();
             if (await answer is null || !ends.OnAdvanced()) return false;

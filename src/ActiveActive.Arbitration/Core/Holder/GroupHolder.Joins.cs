@@ -80,8 +80,8 @@ public sealed partial class GroupHolder
 
     private void BeginJoins(MonotonicTime now)
     {
-        // Until the local store may be trimmed as far as under the last holder, a returning one may be ahead of it.
-        if (Phase != HolderPhase.Serving || _doubts.Count > 0 || Trimmable < _recovered) return;
+        // Until the local store may trim all that was found in it, a returning one may be ahead, and would get a full copy.
+        if (Phase != HolderPhase.Serving || _doubts.Count > 0 || Trimmable < _found) return;
         foreach (var member in _members.Values)
         {
             if (member.Stage != JoinStage.None || member.Site == _ownSite || now < member.NextAttemptAt
