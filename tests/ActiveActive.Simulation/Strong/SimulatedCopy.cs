@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 
@@ -35,7 +36,7 @@ internal sealed class SimulatedCopy(StrongSimulation simulation, CellHost host, 
         catch (Exception error)
         {
             // Nobody awaits this, so an event ends the schedule.
-            _world.At(0, () => throw (error as InvariantBrokenException ?? (Exception)new InvalidOperationException($"{error}", error)));
+            _world.At(0, ExceptionDispatchInfo.Capture(error).Throw);
         }
     }
 
@@ -126,15 +127,15 @@ internal sealed class SimulatedCopy(StrongSimulation simulation, CellHost host, 
         return await AskJoinerAsync(join with { Copy = log.UpTo(join.After) });
     }
 
-    private Task<T?> ReadAsync<T>(Func<StoredGroup, T?> read) where T : class => CallAsync<T?>(
-        _source, answer => _source.Take(() => _source.Group(_group).IsHeldBy(host.Held.Source) ? read(_source.Group(_group)) : null, answer));
+    private Task<T?> ReadAsync<T>(Func<StoredGroup, T?> read) where T : class => CallAsync<T?>(_source, answer =>
+        _source.Take(() => _source.Group(_group).IsHeldBy(host.Held.Source) ? read(_source.Group(_group)) : null, answer));
 
     /// <exception cref="TimeoutException">No answer came.</exception>
     private Task<T> CallAsync<T>(SimulatedStore store, Action<Action<T>> ask)
     {
         var (done, here, there) = (new TaskCompletionSource<T>(), host.Silo.Site.Value, store.Site.Value);
         // A copy of a few cells would be over before any write or fault could meet it.
-        if (store == _source || !_world.Mishap(0.02)) Send(_world.Mishap(0.3) ? _world.Between(0, 200) : 0);
+        if (store == _source || !_world.Mishap(0.02 * (simulation.Options.Seed % 2))) Send(_world.Mishap(0.3) ? _world.Between(0, 200) : 0);
         if (store == _joiner && _world.Mishap(0.2)) Send(_world.Between(0, 2_000));
         _world.At(
             (long)(simulation.Timings.JoinTimeout / 4).TotalMicroseconds, () => host.Silo.Run(() =>

@@ -98,8 +98,12 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
     }
 
     /// <summary>Mutant: whichever version of a cell arrives last is kept.</summary>
-    private StoredCell AsNewest(GroupId group, string copy, StoredCell cell) =>
-        cell with { Place = _staged[(group, copy, cell.Name)] = Math.Max(cell.Place, _staged.GetValueOrDefault((group, copy, cell.Name))) };
+    private StoredCell AsNewest(GroupId group, string copy, StoredCell cell)
+    {
+        var key = (group, copy, cell.Name);
+        _staged[key] = Math.Max(cell.Place, _staged.GetValueOrDefault(key));
+        return cell with { Place = _staged[key] };
+    }
 
     private LogReply ApplyWithCells(GroupId group, StoreRequest request)
     {

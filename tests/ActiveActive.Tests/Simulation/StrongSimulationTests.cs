@@ -3,7 +3,7 @@ using ActiveActive.Simulation.Strong;
 namespace ActiveActive.Tests.Simulation;
 
 /// <summary>
-/// Strong state under simulated faults, with S1 to S7 as invariants I1 to I10. Runs a few schedules and the mutants; use the simulation's
+/// Strong state under simulated faults, with S1 to S7 as invariants I1 to I13. Runs a few schedules and the mutants; use the simulation's
 /// command for long runs.
 /// </summary>
 public sealed class StrongSimulationTests
@@ -81,6 +81,18 @@ public sealed class StrongSimulationTests
         }
     }
 
+    [Fact]
+    public void Run_WithCells_BreaksNoInvariant()
+    {
+        ScheduleResult[] results = [.. Enumerable.Range(1, 40).Select(seed => StrongSimulation.Run(WithCells(seed, Mutant.None)))];
+
+        Assert.All(results, r => Assert.True(r.Violation is null, $"seed {r.Seed}: {r.Violation}"));
+        Assert.Equal(Enum.GetValues<CellEvent>(), results.SelectMany(r => r.CellEvents.Keys).Distinct().Order());
+        Assert.Equal(results[0].Digest, StrongSimulation.Run(WithCells(1, Mutant.None)).Digest);
+    }
+
+    private static StrongOptions WithCells(int seed, Mutant mutant) => new(seed, mutant) { HasCells = true, Groups = 1 };
+
     private static StrongOptions Sleepy(int seed, Mutant mutant) => new(seed, mutant) { OnlyHoldersSleep = true, Groups = 1, Clients = 8 };
 
     private static StrongOptions Torn(int seed, Mutant mutant) => new(seed, mutant) { OnlyWritesAreTorn = true, Groups = 1, Clients = 8 };
@@ -117,6 +129,12 @@ public sealed class StrongSimulationTests
         { Mutant.AppendBehindForeignEntries, 200 },
         { Mutant.ImpatientChallenger, 200 },
         { Mutant.TakeOverUnasked, 20 },
+        { Mutant.PatchOnWrongBase, 20 },
+        { Mutant.HorizonIgnored, 200 },
+        { Mutant.LineageIgnored, 200 },
+        { Mutant.CursorPassesUnansweredPart, 50 },
+        { Mutant.InstallOfIncompleteCopy, 50 },
+        { Mutant.LatePartPutsCellBack, 200 },
     };
 
     /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>
@@ -130,6 +148,7 @@ public sealed class StrongSimulationTests
                 Mutant.AppendBehindForeignEntries => Torn(seed, mutant),
                 Mutant.NoFence => Sleepy(seed, mutant),
                 Mutant.TakeOverUnasked => new StrongOptions(seed, mutant) { TakeOversByHand = true },
+                >= Mutant.PatchOnWrongBase => WithCells(seed, mutant),
                 _ => new StrongOptions(seed, mutant) { ArbiterForgets = mutant == Mutant.FenceWithoutNonce },
             }).Violation)
             .FirstOrDefault(violation => violation is not null);
