@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
@@ -17,11 +16,10 @@ namespace ActiveActive.Arbitration;
 /// </remarks>
 public sealed class StrongBackup
 {
-    /// <summary>Name of a group's log position in a backup. No cell has this name.</summary>
-    internal const string Place = "";
+    private const int FirstBytesOfLook = 4 << 20;
 
-    private const int PageSize = 64;
-    private const int BytesOfLook = 4 << 20;
+    /// <summary>The last read must have the ends of all logs, however large their entries are.</summary>
+    private const int MostBytesOfLook = 256 << 20;
 
     /// <summary>Entries written while a group's cells are being read are buffered in memory.</summary>
     private const long MaxWaitingBytes = 256 << 20;
@@ -44,6 +42,7 @@ public sealed class StrongBackup
     private readonly BackupWriter _backup;
     private readonly TimeProvider _time;
     private readonly GroupCopy[] _copies;
+    private int _bytesOfLook = FirstBytesOfLook;
     private int _pauses;
 
     private StrongBackup(
@@ -139,25 +138,18 @@ public sealed class StrongBackup
             await PauseAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        copy.Begin(look);
-        IReadOnlyList<string> page = [];
-        do
+        // An entry may have shown format 2 before the group's hash does.
+        copy.Begin(look with { IsFormatTwo = _backup.IsVersionTwo });
+        if (copy.IsFormatTwo) await _backup.WriteAsync(StrongRecords.Beginning(group, look.Base), cancellationToken).ConfigureAwait(false);
+        var pages = new GroupPages(_store, _keys, new(group), look.Generation);
+        var reading = copy.IsFormatTwo ? pages.LivingAsync(look.Base, cancellationToken) : pages.CellsAsync(cancellationToken);
+        await foreach (var page in reading.ConfigureAwait(false))
         {
-            page = await _store.ReadRangeAsync(
-                _keys.Index(new(group), look.Generation), page.Count == 0 ? "" : page[^1], PageSize, cancellationToken: cancellationToken)
-                .ConfigureAwait(false);
-            var cells = await Task.WhenAll(
-                page.Select(name => _store.ReadAllAsync(_keys.Cell(new(group), look.Generation, name), cancellationToken)))
-                .ConfigureAwait(false);
-            for (var i = 0; i < page.Count; i++)
-                if (cells[i].Length > 0)
-                    await WriteAsync(
-                        group, page[i], cells[i].Select(f => new BackupField(f.Name.ToString(), (ReadOnlyMemory<byte>)f.Value)),
-                        cancellationToken).ConfigureAwait(false);
+            foreach (var record in page) await _backup.WriteAsync(record, cancellationToken).ConfigureAwait(false);
             await FollowAsync(cancellationToken).ConfigureAwait(false);
             if (copy.WaitingBytes > MaxWaitingBytes) throw TooFast($"more than {MaxWaitingBytes >> 20} MiB were written to group {group}");
+            if (copy.NeedsCells) break;
         }
-        while (page.Count == PageSize && !copy.NeedsCells);
 
         await WriteAsync(group, copy.EndCells(), cancellationToken).ConfigureAwait(false);
     }
@@ -176,6 +168,7 @@ public sealed class StrongBackup
         for (var group = 0; group < looks.Length; group++)
         {
             looks[group] ??= (await ReadLogsAsync(group, 1, cancellationToken).ConfigureAwait(false))[0];
+            if (looks[group].IsFormatTwo) await _backup.RequireVersionTwoAsync(cancellationToken).ConfigureAwait(false);
             await WriteAsync(group, _copies[group].Take(looks[group]), cancellationToken).ConfigureAwait(false);
         }
 
@@ -185,22 +178,28 @@ public sealed class StrongBackup
     private async Task<LogLook[]> ReadLogsAsync(int first, int count, CancellationToken cancellationToken)
     {
         RedisKey[] keys = [.. Enumerable.Range(first, count).Select(g => _keys.Log(new(g)))];
-        RedisValue[] known = [.. _copies.Skip(first).Take(count).Select(c => (RedisValue)c.Known), BytesOfLook];
-        var answer = await _store.ReadAsync(Script, keys, known, cancellationToken).ConfigureAwait(false);
+        // The entries of a group that is yet to be read would only crowd the others out.
+        long[] known = [.. _copies.Skip(first).Take(count).Select(c => c.NeedsCells ? long.MaxValue / 2 : c.Known)];
+        var answer = await _store.ReadAsync(Script, keys, [.. known, _bytesOfLook], cancellationToken).ConfigureAwait(false);
         var (looks, at) = (new LogLook[count], 0);
         for (var i = 0; i < count; i++)
         {
             var head = answer.AsSpan(at, 8);
             if (head[0].IsNullOrEmpty)
                 throw new ConflictException($"the store of site {_site} has no log of group {first + i}: it lost it. Use another site's.");
-            var (from, entries) = (Math.Max(_copies[first + i].Known, Number(head[4])), new LogEntry[(int)head[7]]);
+            var (from, entries) = (Math.Max(known[i], Number(head[4])), new LogEntry[(int)head[7]]);
             for (var k = 0; k < entries.Length; k++) entries[k] = GroupLogStore.Decode((byte[])answer[at + 8 + k]!, from + 1 + k);
+            var life = GroupLogStore.IncarnationIn(head[0].ToString());
             looks[i] = new LogLook(
-                GroupLogStore.IncarnationIn(head[0].ToString()), new Epoch(Number(head[1])), head[2].ToString(), head[3] == "1", Number(head[4]), Number(head[5]),
-                Number(head[6]), entries);
+                life, new Epoch(Number(head[1])), head[2].ToString(), head[3] == "1", Number(head[4]), Number(head[5]), Number(head[6]),
+                entries)
+            {
+                IsFormatTwo = head[0] != life || entries.Any(entry => entry.Body.Span is not [1, ..]),
+            };
             at += 8 + entries.Length;
         }
 
+        if (looks.Zip(known).Any(l => l.First.IsCutShort(l.Second))) _bytesOfLook = Math.Min(2 * _bytesOfLook, MostBytesOfLook);
         return looks;
     }
 
@@ -211,26 +210,17 @@ public sealed class StrongBackup
         {
             await WriteAsync(group, [.. looks[group].Entries.Where(e => e.Sequence > _copies[group].Known)], cancellationToken)
                 .ConfigureAwait(false);
-            await WriteAsync(group, Place, [new("p", Text(looks[group].Last))], cancellationToken).ConfigureAwait(false);
+            await _backup.WriteAsync(StrongRecords.End(group, looks[group].Last), cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>An entry holds the whole resulting state, so it is written as another copy of its cell; the last wins.</summary>
     private async Task WriteAsync(int group, IReadOnlyList<LogEntry> entries, CancellationToken cancellationToken)
     {
         foreach (var entry in entries)
-        {
-            var body = CommitBody.Decode(entry.Body);
-            await WriteAsync(
-                group, body.Cell,
-                [new("p", Text(entry.Sequence)), new("s", body.State),
-                    .. body.Results.Select(r => new BackupField($"o{r.Operation}", r.Record))],
-                cancellationToken).ConfigureAwait(false);
-        }
+            await _backup.WriteAsync(
+                _copies[group].IsFormatTwo ? StrongRecords.Entry(group, entry) : StrongRecords.CellAfter(group, entry), cancellationToken)
+                .ConfigureAwait(false);
     }
-
-    private ValueTask WriteAsync(int group, string name, IEnumerable<BackupField> fields, CancellationToken cancellationToken) =>
-        _backup.WriteAsync(new BackupRecord(BackupPart.Strong, group, name, [.. fields]), cancellationToken);
 
     private static async Task<IReadOnlyList<GroupSet>> ReadSetsAsync(IArbiter arbiter, SiteId site, CancellationToken cancellationToken)
     {
@@ -256,8 +246,6 @@ public sealed class StrongBackup
         + "it.");
 
     private static long Number(RedisValue value) => value.IsNullOrEmpty ? 0 : long.Parse(value.ToString(), CultureInfo.InvariantCulture);
-
-    private static ReadOnlyMemory<byte> Text(long number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>What the arbiter says of one group and this site's store.</summary>
     private sealed record GroupSet(string Life, long Version, Epoch Epoch)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
@@ -15,24 +14,24 @@ namespace ActiveActive.Arbitration;
 public sealed class StrongRestore
 {
     private const int EpochsAhead = 1_000_000;
-    private const int CellsAtOnce = 32;
-    private const int CellsWaiting = 1024;
+    private const int RecordsWaiting = 1024;
     private const int BytesWaiting = 8 << 20;
 
     /// <summary>Groups per transaction.</summary>
     private const int Portion = 32;
 
-    private readonly IStrongStore _store;
     private readonly IArbiter _arbiter;
     private readonly SiteId _site;
     private readonly StoreHolder _holder;
-    private readonly long _attempt;
-    private readonly long[] _places;
-    private readonly List<(int Group, StoredCell Cell)> _waiting = [];
+    private readonly GroupRestore[] _groups;
+    private readonly List<BackupRecord> _waiting = [];
     private int _waitingBytes;
 
-    private StrongRestore(IStrongStore store, IArbiter arbiter, SiteId site, StoreHolder holder, long attempt, int groups) =>
-        (_store, _arbiter, _site, _holder, _attempt, _places) = (store, arbiter, site, holder, attempt, new long[groups]);
+    private StrongRestore(IStrongStore store, IArbiter arbiter, SiteId site, StoreHolder holder, long attempt, int groups)
+    {
+        (_arbiter, _site, _holder) = (arbiter, site, holder);
+        _groups = [.. Enumerable.Range(0, groups).Select(group => new GroupRestore(store, new(group), holder, attempt))];
+    }
 
     /// <summary>Starts a copy into every group's log, discarding any earlier attempt's data.</summary>
     /// <param name="store">The site's store.</param>
@@ -53,13 +52,14 @@ public sealed class StrongRestore
         ArgumentNullException.ThrowIfNull(time);
         var life = await store.ProbeAsync("restore", cancellationToken).ConfigureAwait(false);
         var holder = new StoreHolder(life, new Epoch(backup.Epoch + EpochsAhead), backup.Id);
-        // A later attempt has a higher number, and starts over.
-        var restore = new StrongRestore(store, arbiter, site, holder, time.GetUtcNow().ToUnixTimeMilliseconds(), backup.Groups);
+        // A later attempt has a higher number, and starts over. So does each reading of a group within the backup.
+        var restore = new StrongRestore(store, arbiter, site, holder, 16 * time.GetUtcNow().ToUnixTimeMilliseconds(), backup.Groups);
         if ((await restore.ReadGroupsAsync(cancellationToken).ConfigureAwait(false)).Any(g => !restore.IsOwn(g.Value)))
             throw new ConflictException(
                 "the arbiter already has groups of strong state: a backup can only be restored to an empty installation. Stop all silos, "
                 + "empty the arbiter and every site's store, and start again.");
-        await restore.ForAllGroupsAsync(StoreRequestKind.BeginJoin, cancellationToken).ConfigureAwait(false);
+        await Parallel.ForEachAsync(restore._groups, cancellationToken, (group, stop) => new(group.BeginAsync(stop)))
+            .ConfigureAwait(false);
         return restore;
     }
 
@@ -68,18 +68,9 @@ public sealed class StrongRestore
     public async ValueTask WriteAsync(BackupRecord record, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(record);
-        var place = long.Parse((record.Find("p") ?? default).Span, NumberStyles.None, CultureInfo.InvariantCulture);
-        if (record.Name == StrongBackup.Place)
-        {
-            _places[record.Section] = place;
-            return;
-        }
-
-        var results = record.Fields.Where(f => f.Name[0] == 'o')
-            .Select(f => KeyValuePair.Create(OperationId.Parse(f.Name[1..]), f.Value)).ToArray();
-        _waiting.Add((record.Section, new StoredCell(record.Name, place, record.Find("s") ?? default, results)));
+        _waiting.Add(record);
         _waitingBytes += record.Fields.Sum(f => f.Value.Length);
-        if (_waiting.Count >= CellsWaiting || _waitingBytes >= BytesWaiting) await FlushAsync(cancellationToken).ConfigureAwait(false);
+        if (_waiting.Count >= RecordsWaiting || _waitingBytes >= BytesWaiting) await FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Flushes pending records and creates the groups, which silos can then hold.</summary>
@@ -90,9 +81,10 @@ public sealed class StrongRestore
     {
         ArgumentNullException.ThrowIfNull(preferredSites);
         await FlushAsync(cancellationToken).ConfigureAwait(false);
-        await ForAllGroupsAsync(StoreRequestKind.Install, cancellationToken).ConfigureAwait(false);
+        await Parallel.ForEachAsync(_groups, cancellationToken, (group, stop) => new(group.FinishAsync(stop))).ConfigureAwait(false);
+        if (_groups.Any(group => group.IsFormatTwo)) await NoteFormatTwoAsync(cancellationToken).ConfigureAwait(false);
         var present = await ReadGroupsAsync(cancellationToken).ConfigureAwait(false);
-        foreach (var portion in Enumerable.Range(0, _places.Length).Select(g => new GroupId(g)).Where(g => !present.ContainsKey(g))
+        foreach (var portion in Enumerable.Range(0, _groups.Length).Select(g => new GroupId(g)).Where(g => !present.ContainsKey(g))
             .Chunk(Portion))
         {
             var creation = portion.Aggregate(ArbiterTransaction.Empty, (transaction, group) => transaction.Put(
@@ -108,28 +100,22 @@ public sealed class StrongRestore
 
     private async Task FlushAsync(CancellationToken cancellationToken)
     {
-        // In order within a group: a cell's last value wins.
-        await Task.WhenAll(_waiting.GroupBy(w => w.Group, w => w.Cell).Select(async group =>
-        {
-            foreach (var cells in group.Chunk(CellsAtOnce))
-                if (!await _store.ReceiveCellsAsync(new(group.Key), _holder, _attempt, cells, cancellationToken).ConfigureAwait(false))
-                    throw Refused(group.Key, "a state");
-        })).ConfigureAwait(false);
+        await Task.WhenAll(_waiting.GroupBy(r => r.Section).Select(records => _groups[records.Key].WriteAsync(records, cancellationToken)))
+            .ConfigureAwait(false);
         _waiting.Clear();
         _waitingBytes = 0;
     }
 
-    private Task ForAllGroupsAsync(StoreRequestKind kind, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        Enumerable.Range(0, _places.Length), cancellationToken, async (group, stop) =>
-        {
-            var request = new StoreRequest(1, kind, _holder.Epoch, _holder.Nonce)
-            {
-                StoreIncarnation = _holder.Incarnation, Attempt = _attempt, After = _places[group],
-                Copy = new LogCopy(_places[group], _holder.Epoch, [], _places[group]),
-            };
-            var reply = await _store.ExecuteAsync(new(group), request, stop).ConfigureAwait(false);
-            if (reply.Status != LogStatus.Accepted) throw Refused(group, $"{kind} ({reply.Status})");
-        });
+    /// <summary>Otherwise a site that starts alone would write format 1, with its limits, until it has seen the other.</summary>
+    private async Task NoteFormatTwoAsync(CancellationToken cancellationToken)
+    {
+        var note = ArbiterTransaction.Empty.Put(OwnershipKeys.FormatTwo, ArbiterRevision.Absent, "{}"u8.ToArray());
+        var commit = await _arbiter.CommitAsync(note, cancellationToken).ConfigureAwait(false);
+        // A conflict means that an earlier attempt has noted it.
+        if (commit.Status is not (ArbiterCommitStatus.Committed or ArbiterCommitStatus.Conflict))
+            throw new OutcomeUnknownException(
+                $"the arbiter did not record the format of strong state ({commit.Status}: {commit.Reason}). Start the restore again.");
+    }
 
     private bool IsOwn(GroupRecord record) =>
         record.Epoch == _holder.Epoch && record.Holder is null && record.Has(new InSyncMember(_site, _holder.Incarnation));
@@ -142,9 +128,4 @@ public sealed class StrongRestore
             if (OwnershipKeys.TryParseGroup(entry.Key, out var group)) groups.Add(group, OwnershipRecords.DecodeGroup(entry.Value.Span));
         return groups;
     }
-
-    private static StoreException Refused(int group, string what) => new(
-        CallOutcome.NotApplied,
-            $"the store refused {what} of group {group}: it restarted, or holds unrelated strong state. Empty it, and start the restore "
-            + "again.");
 }

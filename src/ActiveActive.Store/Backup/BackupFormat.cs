@@ -12,14 +12,20 @@ namespace ActiveActive.Store;
 /// <para>The first block (<c>H</c>) is the header and the last (<c>E</c>) the summary; both are JSON and may gain fields. The blocks
 /// between (<c>R</c>) hold consecutive records: part, section, name, field count, and each field's name and value. Strings and values are
 /// prefixed with their length in bytes.</para>
+/// <para>A file has the lowest version that its records allow, which is known only while it is written. So the hashes always take the
+/// version for 1, and an empty block (<c>2</c>) stands before the first record that needs version 2.</para>
 /// </remarks>
 internal static class BackupFormat
 {
-    /// <summary>The format version currently written.</summary>
-    public const int Version = 1;
+    /// <summary>The version that every release reads.</summary>
+    public const int FirstVersion = 1;
+
+    /// <summary>The newest version; it may have strong state in format 2.</summary>
+    public const int Version = 2;
 
     public const byte Header = (byte)'H';
     public const byte Records = (byte)'R';
+    public const byte VersionTwo = (byte)'2';
     public const byte End = (byte)'E';
 
     /// <summary>Kind and both lengths.</summary>
@@ -32,6 +38,14 @@ internal static class BackupFormat
     public const int MaxBlockBytes = 1 << 28;
 
     public static ReadOnlySpan<byte> Magic => "AABACKUP"u8;
+
+    /// <summary>The bytes with which a file begins.</summary>
+    public static byte[] Start(int version)
+    {
+        byte[] start = [.. Magic, 0, 0, 0, 0];
+        BinaryPrimitives.WriteInt32LittleEndian(start.AsSpan(Magic.Length), version);
+        return start;
+    }
 
     public static void Write(IBufferWriter<byte> writer, BackupRecord record)
     {

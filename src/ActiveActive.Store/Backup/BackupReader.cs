@@ -37,11 +37,11 @@ public sealed class BackupReader : IDisposable
             if (length < start.Length || !start.AsSpan().StartsWith(BackupFormat.Magic))
                 throw new BackupException("it is no backup: 'operator backup' makes them.");
             var version = BinaryPrimitives.ReadInt32LittleEndian(start.AsSpan(BackupFormat.Magic.Length));
-            if (version != BackupFormat.Version)
+            if (version is < BackupFormat.FirstVersion or > BackupFormat.Version)
                 throw new BackupException(
-                    $"it has format {version}, and this program reads format {BackupFormat.Version}: use the version that made it, or a "
-                    + "later one.");
-            reader._hash.AppendData(start);
+                    $"it has format {version}, and this program reads up to format {BackupFormat.Version}: use the version that made it, "
+                    + "or a later one.");
+            reader._hash.AppendData(BackupFormat.Start(BackupFormat.FirstVersion));
             var (kind, content) = await reader.ReadBlockAsync(cancellationToken).ConfigureAwait(false);
             if (kind != BackupFormat.Header) throw Damaged("it does not begin with its header");
             reader.Header = Parse(content, BackupJson.Default.BackupHeader);
@@ -73,6 +73,7 @@ public sealed class BackupReader : IDisposable
                 yield break;
             }
 
+            if (kind == BackupFormat.VersionTwo && content.IsEmpty) continue;
             if (kind != BackupFormat.Records) throw Damaged($"it has a block of kind {kind}");
             foreach (var record in BackupFormat.Read(content))
             {

@@ -26,6 +26,9 @@ public sealed class BackupWriter : IDisposable
     /// <summary>Bytes written so far.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Whether records of version 2 may be added.</summary>
+    internal bool IsVersionTwo { get; private set; }
+
     /// <summary>Begins a backup.</summary>
     /// <param name="stream">Where it goes; stays open.</param>
     /// <param name="header">The backup's header.</param>
@@ -38,10 +41,7 @@ public sealed class BackupWriter : IDisposable
         Stream stream, BackupHeader header, bool compresses, CancellationToken cancellationToken)
     {
         var writer = new BackupWriter(stream, compresses);
-        var start = new byte[BackupFormat.Magic.Length + 4];
-        BackupFormat.Magic.CopyTo(start);
-        BinaryPrimitives.WriteInt32LittleEndian(start.AsSpan(BackupFormat.Magic.Length), BackupFormat.Version);
-        await writer.AppendAsync(start, cancellationToken).ConfigureAwait(false);
+        await writer.AppendAsync(BackupFormat.Start(BackupFormat.FirstVersion), cancellationToken).ConfigureAwait(false);
         await writer.WriteBlockAsync(
             BackupFormat.Header, JsonSerializer.SerializeToUtf8Bytes(header, BackupJson.Default.BackupHeader), cancellationToken)
             .ConfigureAwait(false);
@@ -56,6 +56,20 @@ public sealed class BackupWriter : IDisposable
         _records[record.Part] = _records.GetValueOrDefault(record.Part) + 1;
         Count++;
         if (_block.WrittenCount >= BackupFormat.BlockBytes) await FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes earlier releases refuse the file: by its version, or by an unknown block if the stream cannot seek.</summary>
+    internal async ValueTask RequireVersionTwoAsync(CancellationToken cancellationToken)
+    {
+        if (IsVersionTwo) return;
+        IsVersionTwo = true;
+        await FlushAsync(cancellationToken).ConfigureAwait(false);
+        await WriteBlockAsync(BackupFormat.VersionTwo, default, cancellationToken).ConfigureAwait(false);
+        if (!_stream.CanSeek) return;
+        var end = _stream.Position;
+        _stream.Position = end - Bytes;
+        await _stream.WriteAsync(BackupFormat.Start(BackupFormat.Version), cancellationToken).ConfigureAwait(false);
+        _stream.Position = end;
     }
 
     /// <summary>Completes the backup; without this it is rejected as truncated.</summary>

@@ -103,11 +103,30 @@ public sealed class BackupFormatTests
     public async Task Backup_OfANewerVersion_SaysWhichProgramReadsIt()
     {
         var written = await WriteAsync([]);
-        BinaryPrimitives.WriteInt32LittleEndian(written.AsSpan(8), 2);
+        BinaryPrimitives.WriteInt32LittleEndian(written.AsSpan(8), 3);
 
         var error = await Assert.ThrowsAsync<BackupException>(() => ReadAsync(written));
 
-        Assert.Contains("it has format 2, and this program reads format 1", error.Message, StringComparison.Ordinal);
+        Assert.Contains("it has format 3, and this program reads up to format 2", error.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Its start cannot be rewritten, so it is a block that earlier releases refuse.</summary>
+    [Fact]
+    public async Task Backup_TurnsToVersionTwoInAStreamThatCannotSeek_IsReadAndHasTheBlock()
+    {
+        var pipe = new System.IO.Pipelines.Pipe();
+        using var written = new MemoryStream();
+        using var writer = await BackupWriter.CreateAsync(pipe.Writer.AsStream(), Header, Cancelled);
+        await writer.WriteAsync(new(BackupPart.Site, 0, "before", []), Cancelled);
+        await writer.RequireVersionTwoAsync(Cancelled);
+        var block = (int)writer.Bytes - BackupFormat.BlockHead - 32;
+        await writer.WriteAsync(new(BackupPart.Strong, 0, "after", []), Cancelled);
+        await writer.CompleteAsync(default, Cancelled);
+        await pipe.Writer.CompleteAsync();
+        await pipe.Reader.AsStream().CopyToAsync(written, Cancelled);
+
+        Assert.Equal(["before", "after"], (await ReadAsync(written.ToArray())).Select(record => record.Name));
+        Assert.Equal((byte)'2', written.ToArray()[block]);
     }
 
     private static async Task<byte[]> WriteAsync(IReadOnlyList<BackupRecord> records, bool compresses = true)

@@ -8,7 +8,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// <para>A cell may be ahead of what was committed when copying began, but never ahead of the log when it is read. So applying every entry
 /// after that start, in order, brings each cell to its state at the last entry.</para>
 /// <para>Entries are trimmed once the cells have them. If one was trimmed unseen, or the cells were replaced because the store itself
-/// received a copy, the group must be read again. Data copied earlier is harmless: it is older.</para>
+/// received a copy, the group must be read again. So it must if it has turned to format 2, whose cells are not read the same way.</para>
 /// </remarks>
 internal sealed class GroupCopy
 {
@@ -26,10 +26,14 @@ internal sealed class GroupCopy
     /// <summary>Whether the cells are to be read, for the first time or again.</summary>
     public bool NeedsCells { get; private set; } = true;
 
+    /// <summary>Whether the present reading allows for format 2.</summary>
+    public bool IsFormatTwo { get; private set; }
+
     /// <summary>Begins: the cells are read from now on.</summary>
     public void Begin(LogLook look)
     {
         (_life, _generation, Known, _hasCells, NeedsCells) = (look.Life, look.Generation, look.Base, false, false);
+        IsFormatTwo = look.IsFormatTwo;
         Drop();
     }
 
@@ -72,7 +76,8 @@ internal sealed class GroupCopy
         _hasCells && Continues(look) && (look.Entries.Count == 0 ? Known : look.Entries[^1].Sequence) >= look.Last;
 
     private bool Continues(LogLook look) =>
-        look.Life == _life && look.Generation == _generation && !look.IsReceiving && look.Base <= Known;
+        look.Life == _life && look.Generation == _generation && !look.IsReceiving && look.Base <= Known
+        && (IsFormatTwo || !look.IsFormatTwo);
 
     private void Drop()
     {
@@ -85,10 +90,17 @@ internal sealed class GroupCopy
 /// <param name="Life">The store incarnation.</param>
 /// <param name="Epoch">Its fence.</param>
 /// <param name="Generation">Which cells lie beneath it.</param>
-/// <param name="IsReceiving">Whether the store is getting a copy: what it has is old.</param>
+/// <param name="IsReceiving">Whether the store is getting or merging a copy: what it has is old.</param>
 /// <param name="Base">Positions up to here are in the cells.</param>
 /// <param name="Committed">The committed watermark.</param>
 /// <param name="Last">The last position.</param>
 /// <param name="Entries">Contiguous entries after the requested position; perhaps not all.</param>
 internal sealed record LogLook(
-    string Life, Epoch Epoch, string Generation, bool IsReceiving, long Base, long Committed, long Last, IReadOnlyList<LogEntry> Entries);
+    string Life, Epoch Epoch, string Generation, bool IsReceiving, long Base, long Committed, long Last, IReadOnlyList<LogEntry> Entries)
+{
+    /// <summary>Whether the group or one of the entries is in format 2.</summary>
+    public bool IsFormatTwo { get; init; }
+
+    /// <summary>Whether the log has further entries.</summary>
+    public bool IsCutShort(long known) => (Entries.Count == 0 ? Math.Max(known, Base) : Entries[^1].Sequence) < Last;
+}

@@ -1,0 +1,74 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Store;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>What a backup holds of a group.</summary>
+/// <remarks>
+/// <para>A record with a name is a cell, with the fields of its hash. In format 1 the last of a name wins.</para>
+/// <para>A reading in format 2 starts with a beginning, which voids all earlier records of the group. Then come cells and batches of
+/// results, then every entry after the beginning's position, then the end.</para>
+/// </remarks>
+internal static class StrongRecords
+{
+    public static BackupRecord Beginning(int group, long place) => Nameless(group, place, [new("b", default)]);
+
+    public static BackupRecord Batch(int group, long place, IEnumerable<(byte[] Key, byte[] Value)> records) =>
+        Nameless(group, place, records.Select(record => new BackupField("r", (byte[])[.. record.Key, .. record.Value])));
+
+    public static BackupRecord Entry(int group, LogEntry entry) => Nameless(group, entry.Sequence, [new("e", entry.Body)]);
+
+    /// <summary>An entry in format 1 holds the whole resulting state, so it is written as another copy of its cell.</summary>
+    public static BackupRecord CellAfter(int group, LogEntry entry)
+    {
+        var body = CommitBody.Decode(entry.Body);
+        return new(
+            BackupPart.Strong, group, body.Cell,
+            [Place(entry.Sequence), new("s", body.State), .. body.Results.Select(r => new BackupField($"o{r.Operation}", r.Record))]);
+    }
+
+    public static BackupRecord End(int group, long place) => Nameless(group, place, []);
+
+    /// <exception cref="FormatException">It is none of these.</exception>
+    public static StrongRecordKind KindOf(BackupRecord record) => record.Name.Length > 0 ? StrongRecordKind.Cell : record.Fields switch
+    {
+        [_] => StrongRecordKind.End,
+        [_, { Name: "b" }] => StrongRecordKind.Beginning,
+        [_, { Name: "e" }] => StrongRecordKind.Entry,
+        [_, { Name: "r" }, ..] => StrongRecordKind.Batch,
+        _ => throw new FormatException("a record is of no known kind."),
+    };
+
+    public static long PlaceOf(BackupRecord record) =>
+        long.Parse((record.Find("p") ?? default).Span, NumberStyles.None, CultureInfo.InvariantCulture);
+
+    public static StoredCell CellOf(BackupRecord record) => RedisCells.Cell(record.Name, record.Fields.Select(f => (f.Name, f.Value)));
+
+    public static RecordBatch BatchOf(BackupRecord record) => new(
+        PlaceOf(record),
+        [
+            .. record.Fields.Skip(1).Select(field => field.Value.Length < StoredRecord.KeyBytes
+                ? throw new FormatException("a result lacks its key.")
+                : StoredRecord.Read(BinaryPrimitives.ReadUInt128LittleEndian(field.Value.Span), field.Value[StoredRecord.KeyBytes..])),
+        ]);
+
+    public static CommitBody BodyOf(BackupRecord record) => CommitBody.Decode(record.Fields[1].Value);
+
+    private static BackupRecord Nameless(int group, long place, IEnumerable<BackupField> fields) =>
+        new(BackupPart.Strong, group, "", [Place(place), .. fields]);
+
+    private static BackupField Place(long place) => new("p", Encoding.ASCII.GetBytes(place.ToString(CultureInfo.InvariantCulture)));
+}
+
+/// <summary>See <see cref="StrongRecords"/>.</summary>
+internal enum StrongRecordKind
+{
+    Beginning,
+    Cell,
+    Batch,
+    Entry,
+    End,
+}

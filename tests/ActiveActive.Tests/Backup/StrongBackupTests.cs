@@ -1,0 +1,10 @@
+using ActiveActive.Tests.Silo;
+using ActiveActive.Tests.Stores;
+
+namespace ActiveActive.Tests.Backup;
+
+/// <summary>On redis-server.</summary>
+public sealed class StrongBackupTests(PrivateRedis redis) : StrongBackupConformance, IClassFixture<PrivateRedis>
+{
+    protected override string ConnectionString => redis.ConnectionString();
+}
