@@ -1,7 +1,11 @@
 using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Text.Json;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Store;
+using ActiveActive.Tests.Formats;
 using static ActiveActive.Tests.Formats.Capture;
 using static ActiveActive.Tests.Fuzzing.FuzzTarget;
 
@@ -10,6 +14,8 @@ namespace ActiveActive.Tests.Fuzzing;
 /// <summary>The decoders of strong state: messages to the other site's store, log entries, and what the arbiter keeps and says.</summary>
 internal static class StrongTargets
 {
+    private static readonly byte[] Unpatched = StrongFormatTwoTests.Bytes(StrongFormatTwoTests.Before);
+
     public static FuzzTarget[] All =>
     [
         Binary("store-request", b => StoreCodec.DecodeExecute(b), r => StoreCodec.EncodeExecute(r.Group, r.Request)),
@@ -17,10 +23,24 @@ internal static class StrongTargets
         Binary("store-cells", b => StoreCodec.DecodeReceive(b), r => StoreCodec.EncodeReceive(r.Group, r.Holder, r.Attempt, r.Cells)),
         Binary("store-prepare", b => StoreCodec.DecodePrepare(b), StoreCodec.EncodePrepare),
         Binary("log-entry-body", b => CommitBody.Decode(b), body => body.Encode()),
+        Binary("log-entry-body-two", b => CommitBody.Decode(b), body => body.Encode()),
+        Binary("store-complete-copy", b => StoreCodec.DecodeExecute(b), r => StoreCodec.EncodeExecute(r.Group, r.Request)),
+        // The most graves are cut to 32 bits.
+        Cells("store-tidy") with { IsCanonical = false },
+        Cells("store-begin-copy"),
+        Cells("store-changes"),
+        Binary("store-standing", b => StoreCodec.DecodeStanding(b), StrongFormatTwoTests.Encode),
+        new("state-patch", SamplesOf("state-patch"), b => BytePatch.Apply(Unpatched, [b]), typeof(FormatException))
+        {
+            Seal = WithChecksums,
+        },
+        new("backup-strong-record", [.. StrongStoredTests.RecordsInFormatTwo.Select(WriteRecord)], ReadRecords,
+            typeof(BackupException), typeof(FormatException), typeof(OverflowException)),
         Binary("prepared-state", b => PreparedState.TryDecode(b) ?? throw new FormatException(), prepared => prepared.Encode()),
         new("log-entry", Utf8("7:\u0004\0op-1body", "12:\0\0"), b => GroupLogStore.Decode(b, 1), typeof(FormatException)),
         Json("arbiter-group", b => OwnershipRecords.DecodeGroup(b), OwnershipRecords.Encode) with { KeepsUnknownMembers = true },
         Json("arbiter-session", b => OwnershipRecords.DecodeSession(b), OwnershipRecords.Encode),
+        Json("arbiter-session-two", b => OwnershipRecords.DecodeSession(b), OwnershipRecords.Encode),
         Json("arbiter-store", b => OwnershipRecords.DecodeStore(b), OwnershipRecords.Encode),
         Json("arbiter-note", b => OwnershipRecords.DecodeNote(b), OwnershipRecords.Encode)
             with { Refusals = [], KeepsUnknownMembers = true },
@@ -41,6 +61,52 @@ internal static class StrongTargets
 
     private static FuzzTarget Json<T>(string format, Func<byte[], T?> decode, Func<T, byte[]> encode) where T : class =>
         FuzzTarget.Record(format, SamplesOf(format), decode, encode, typeof(JsonException));
+
+    private static FuzzTarget Cells(string format) =>
+        Binary(format, b => StoreCodec.DecodeCells(b), r => StoreCodec.EncodeCells(r.Group, r.Holder, r.Request));
+
+    /// <summary>Follows the steps of a patch in the plainest way, as far as they make sense.</summary>
+    private static byte[] WithChecksums(byte[] patch)
+    {
+        if (patch.Length < 16) return patch;
+        using var steps = new BinaryReader(new MemoryStream(patch[16..]));
+        var result = new List<byte>();
+        try
+        {
+            while (steps.BaseStream.Position < steps.BaseStream.Length)
+            {
+                var (length, isCopy) = Math.DivRem(steps.Read7BitEncodedInt(), 2);
+                result.AddRange(
+                    isCopy == 0 ? steps.ReadBytes(Math.Min(length, patch.Length)) : Unpatched.AsSpan(steps.Read7BitEncodedInt(), length));
+            }
+        }
+        catch (Exception error) when (error is EndOfStreamException or FormatException or ArgumentException)
+        {
+            // The decoder must refuse it, too.
+        }
+
+        BinaryPrimitives.WriteUInt64LittleEndian(patch, XxHash3.HashToUInt64(Unpatched));
+        BinaryPrimitives.WriteUInt64LittleEndian(patch.AsSpan(8), XxHash3.HashToUInt64(result.ToArray()));
+        return patch;
+    }
+
+    private static byte[] WriteRecord(BackupRecord record)
+    {
+        var writer = new ArrayBufferWriter<byte>();
+        BackupFormat.Write(writer, record);
+        return writer.WrittenSpan.ToArray();
+    }
+
+    private static object[] ReadRecords(byte[] block) =>
+    [
+        .. BackupFormat.Read(block).Select(record => StrongRecords.KindOf(record) switch
+        {
+            StrongRecordKind.Cell => StrongRecords.CellOf(record),
+            StrongRecordKind.Batch => StrongRecords.BatchOf(record),
+            StrongRecordKind.Entry => StrongRecords.BodyOf(record),
+            _ => (object)StrongRecords.PlaceOf(record),
+        }),
+    ];
 
     private static EmbeddedArbiterCommand ReadCommand(byte[] bytes)
     {
