@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using ActiveActive.Tests.Architecture;
 using ActiveActive.WorldTests.Harness;
 
@@ -15,6 +16,7 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
     private static readonly string[] Names = ["Silo", "Gateway"];
 
     private string _released = "";
+    private string? _configured;
 
     /// <summary>Has the launcher start what is chosen.</summary>
     public IEnumerable<string> Options =>
@@ -33,6 +35,16 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
         Assert.True(build.ExitCode == 0, await error);
         _released = (await output).Trim();
         if (application != "Silo") Combine(Path.Combine(_released, "Silo", "release"), FolderOf("Silo", Version.Released));
+    }
+
+    /// <summary>Gives today's silos a setting, in a copy of their folder. Released silos would refuse an unknown key.</summary>
+    public void SetForToday(string key, string value)
+    {
+        Copy(LauncherProcess.Built(application), _configured = Path.Combine(links, "today"));
+        var file = Path.Combine(_configured, "appsettings.json");
+        var settings = File.Exists(file) ? JsonNode.Parse(File.ReadAllText(file))! : new JsonObject();
+        settings[key] = value;
+        File.WriteAllText(file, settings.ToJsonString());
     }
 
     /// <summary>What is started from now on is of this version.</summary>
@@ -55,19 +67,23 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
     }
 
     private string FolderOf(string name, Version version) =>
-        version == Version.Today ? LauncherProcess.Built(name == "Silo" ? application : name)
+        version == Version.Today ? name == "Silo" ? _configured ?? LauncherProcess.Built(application) : LauncherProcess.Built(name)
         : name == "Silo" && application != name ? Path.Combine(links, "released")
         : Path.Combine(_released, name, "release");
 
-    private void Combine(string released, string folder)
+    private static void Copy(string from, string to)
     {
-        foreach (var file in Directory.GetFiles(released, "*", SearchOption.AllDirectories))
+        foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
         {
-            var copy = Path.Combine(folder, Path.GetRelativePath(released, file));
+            var copy = Path.Combine(to, Path.GetRelativePath(from, file));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
             File.Copy(file, copy);
         }
+    }
 
+    private void Combine(string released, string folder)
+    {
+        Copy(released, folder);
         File.Copy(Path.Combine(LauncherProcess.Built(application), $"{application}.dll"), Path.Combine(folder, $"{application}.dll"));
         foreach (var ending in (string[])["deps.json", "runtimeconfig.json"])
             File.Copy(Path.Combine(released, $"Silo.{ending}"), Path.Combine(folder, $"{application}.{ending}"));

@@ -38,6 +38,7 @@ public sealed class RollingUpdateTests : IDisposable
     {
         if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
         await _programs.PrepareAsync(release);
+        _programs.SetForToday("Strong:Format", "1");
         _programs.Choose(Version.Released);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
@@ -95,6 +96,68 @@ public sealed class RollingUpdateTests : IDisposable
         await voters.VerifyAsync();
     }
 
+    /// <summary>S2, S5: strong state turns to format 2 with the last silo, keeps its results, and shuts older silos out.</summary>
+    [Fact]
+    public async Task StrongState_IsUpdatedUnderWrites_FailsNoCallAndShutsOldSilosOut()
+    {
+        const int Large = 1_000_000;
+        if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
+        _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
+        await _programs.PrepareAsync("d78e04c");
+        _programs.Choose(Version.Released);
+        await using var launcher = LauncherProcess.Start(
+            Path.Combine(_folder, "world"),
+            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options,
+                "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
+        using var access = await WorldAccess.OpenAsync(launcher);
+        using var enough = new CancellationTokenSource();
+        await using var a = Shoppers(access, "a", "b");
+        await using var b = Shoppers(access, "b", "a");
+        await Task.WhenAll(a.PrepareAsync(enough.Token), b.PrepareAsync(enough.Token));
+        var shopping = Task.WhenAll(a.RunAsync(enough.Token), b.RunAsync(enough.Token));
+        var writers = new Writers(access);
+
+        try
+        {
+            _programs.Choose(Version.Today);
+            foreach (var (index, silo) in access.World.Silos.Index())
+            {
+                await AnsweredAsync([a, b]);
+                await writers.WriteAsync($"before-{silo.Name}", 10 + index);
+                await writers.RequireTooLargeAsync(Large);
+                await ReplaceAsync(access, silo.Name, Version.Today);
+            }
+
+            await writers.WriteAsync("large", Large);
+            await writers.WriteAsync("patched", Large + 1);
+            await AnsweredAsync([a, b]);
+        }
+        finally
+        {
+            await enough.CancelAsync();
+        }
+
+        foreach (var summary in await shopping) Judge(summary);
+        await writers.RepeatAllAsync();
+        await GoBackInOneSiteAsync(access, writers);
+    }
+
+    /// <summary>Groups that old silos take are not served until these have gone.</summary>
+    private async Task GoBackInOneSiteAsync(WorldAccess access, Writers writers)
+    {
+        string[] silos = ["a-1", "a-2"];
+        _programs.Choose(Version.Released);
+        var old = new List<int>();
+        foreach (var silo in silos) old.Add(await ReplaceAsync(access, silo, Version.Released));
+        Assert.Empty(old.Intersect(await writers.OfferAsync(silos[0], "beside-old", 20)));
+
+        _programs.Choose(Version.Today);
+        foreach (var silo in silos) await ReplaceAsync(access, silo, Version.Today);
+        await Until.HoldsAsync("each site to own its groups again", access.MissingAsync);
+        await writers.RepeatAllAsync();
+        await writers.WriteAsync("after-old", 21);
+    }
+
     /// <summary>Silo after silo, then the gateway; one site after the other.</summary>
     private async Task UpdateAsync(WorldAccess access, Version version, params LoadRun[] shoppers)
     {
@@ -148,7 +211,8 @@ public sealed class RollingUpdateTests : IDisposable
     }
 
     /// <summary>As an operator does it: a planned stop, and nothing else until it is back.</summary>
-    private async Task ReplaceAsync(WorldAccess access, string name, Version version)
+    /// <returns>The new process.</returns>
+    private async Task<int> ReplaceAsync(WorldAccess access, string name, Version version)
     {
         var before = (await FindAsync(access, name)).Pid;
         var order = new JsonObject { ["kind"] = DrillFaultKinds.Stop, ["target"] = name };
@@ -159,6 +223,7 @@ public sealed class RollingUpdateTests : IDisposable
             (now = await FindAsync(access, name)) is { Status: WorldStatus.Up, Pid: { } pid } && pid != before
                 ? null : $"it is {now.Status}");
         Assert.True(_programs.AreRunBy(now!.Pid!.Value, version), $"{name} is not of version {version}");
+        return now.Pid.Value;
     }
 
     private static async Task<WorldProcess> FindAsync(WorldAccess access, string name)

@@ -1,0 +1,83 @@
+using System.Globalization;
+using System.Net;
+using ActiveActive.WorldTests.Harness;
+
+namespace ActiveActive.WorldTests.Versions;
+
+/// <summary>Callers of a few notes, which are strong state. Each write has an id, and is repeated at one silo after the other.</summary>
+internal sealed class Writers(WorldAccess access)
+{
+    /// <summary>Enough for both sites to own some.</summary>
+    private const int Notes = 8;
+
+    private readonly List<(string Id, int Letters)> _written = [];
+
+    /// <summary>Writes every note. Each must show all earlier writes, once.</summary>
+    /// <returns>The processes that served them.</returns>
+    public Task<int[]> WriteAsync(string id, int letters)
+    {
+        _written.Add((id, letters));
+        return RepeatAsync(_written.Count - 1);
+    }
+
+    /// <summary>Offers every note a write at one silo, once. <see cref="RepeatAllAsync"/> completes it.</summary>
+    /// <returns>The processes that served some.</returns>
+    public async Task<int[]> OfferAsync(string silo, string id, int letters)
+    {
+        _written.Add((id, letters));
+        var answers = await Task.WhenAll(Enumerable.Range(0, Notes).Select(note => SendAsync(note, id, letters, silo)));
+        return [.. answers.Where(answer => answer.Status != 0).Select(answer => Judge(_written.Count - 1, answer.Text))];
+    }
+
+    /// <summary>Repeats every write so far, and requires its first result.</summary>
+    public async Task RepeatAllAsync()
+    {
+        for (var write = 0; write < _written.Count; write++) await RepeatAsync(write);
+    }
+
+    /// <summary>Requires that no note takes a text of this length, and that the refusal names the setting.</summary>
+    public Task RequireTooLargeAsync(int letters) => Task.WhenAll(Enumerable.Range(0, Notes).Select(async note =>
+    {
+        var (status, text) = await Until.AnswerAsync(
+            $"note {note} to be served", () => SendAsync(note, $"too-large-{_written.Count}", letters), answer => answer.Status != 0);
+        Assert.Contains("Strong:MaxStateBytes", text, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, status);
+    }));
+
+    private Task<int[]> RepeatAsync(int write) => Task.WhenAll(Enumerable.Range(0, Notes).Select(async note =>
+    {
+        var (id, letters) = _written[write];
+        var (_, text) = await Until.AnswerAsync(
+            $"note {note} to take '{id}'", () => SendAsync(note, id, letters), answer => answer.Status == HttpStatusCode.OK);
+        return Judge(write, text);
+    }));
+
+    private int Judge(int write, string text)
+    {
+        Assert.StartsWith($"{write + 1} {(write == 0 ? 0 : _written[write - 1].Letters)} ", text, StringComparison.Ordinal);
+        return int.Parse(text.Split(' ')[2], CultureInfo.InvariantCulture);
+    }
+
+    /// <returns>No status if no silo serves the note now.</returns>
+    private async Task<(HttpStatusCode Status, string Text)> SendAsync(int note, string id, int letters, string? only = null)
+    {
+        var said = new List<string>();
+        foreach (var silo in access.World.Silos.Where(silo => silo.Name == (only ?? silo.Name)))
+        {
+            try
+            {
+                using var answer = await access.SendAsync(
+                    HttpMethod.Post, $"{silo.OperationsUrl!.TrimEnd('/')}/notes/note-{note}/{id}?letters={letters}");
+                var text = await answer.Content.ReadAsStringAsync();
+                if (answer.StatusCode is HttpStatusCode.OK or HttpStatusCode.RequestEntityTooLarge) return (answer.StatusCode, text);
+                said.Add($"{silo.Name}: {answer.StatusCode} {text}");
+            }
+            catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
+            {
+                said.Add($"{silo.Name}: {error.Message}");
+            }
+        }
+
+        return (0, string.Join("; ", said));
+    }
+}
