@@ -19,7 +19,7 @@ public sealed class Notes([StrongState("notes")] IStrongState<Note> note) : Grai
         var result = await note.ChangeAsync(
             now => (new Note { Count = now.Count + 1, Text = new('x', letters) }, $"{now.Count + 1} {now.Text.Length}"),
             Operation.Of(id, "write", letters));
-        return $"{result} {Environment.ProcessId}";
+        return result;
     }
 }
 

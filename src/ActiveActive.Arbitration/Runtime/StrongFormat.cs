@@ -21,6 +21,8 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
 
     private volatile bool _isTwo;
     private volatile bool _missesSite = true;
+
+    /// <summary>1 while <see cref="NoteAsync"/> runs, and once it has found nothing left to do.</summary>
     private int _isNoting;
 
     /// <summary>Whether this silo agrees to format 2.</summary>
@@ -67,17 +69,39 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
         if (!isNoted && agree != true) return;
         if (!IsTwo) LogFormatTwo(logger);
         _isTwo = true;
-        if (!isNoted && Interlocked.Exchange(ref _isNoting, 1) == 0) _ = NoteAsync();
+        if (Interlocked.Exchange(ref _isNoting, 1) == 0) _ = NoteAsync();
     }
 
-    /// <summary>Whatever comes of it, the next listing tells.</summary>
+    /// <summary>
+    /// Records the format, and shuts older silos out. They would be refused by the stores, but would keep taking groups that they cannot
+    /// serve. Whatever comes of it, it looks again after the next listing.
+    /// </summary>
     private async Task NoteAsync()
     {
         using var deadline = new CancellationTokenSource(engine.Options.Timings.ArbiterTimeout, engine.Clock);
-        var note = ArbiterTransaction.Empty.Put(OwnershipKeys.FormatTwo, ArbiterRevision.Absent, "{}"u8.ToArray());
-        await ((Task)arbiter.CommitAsync(note, deadline.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            string[] keys = [OwnershipKeys.FormatTwo, .. engine.Options.Sites.Select(OwnershipKeys.Store)];
+            var read = await arbiter.ReadAsync(keys, deadline.Token).ConfigureAwait(false);
+            if (read.IsAvailable && read.Entries.Aggregate(ArbiterTransaction.Empty, Note) is var note)
+            {
+                if (note.Writes.Count == 0) return;
+                await arbiter.CommitAsync(note, deadline.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // As if the arbiter were unavailable.
+        }
+
         Volatile.Write(ref _isNoting, 0);
     }
+
+    private static ArbiterTransaction Note(ArbiterTransaction note, ArbiterEntry entry) =>
+        entry.Key == OwnershipKeys.FormatTwo ? entry.Exists ? note : note.Put(entry.Key, ArbiterRevision.Absent, "{}"u8.ToArray())
+        : entry.Exists && OwnershipRecords.DecodeStore(entry.Value.Span) is { IsFormatTwo: false } store
+            ? note.Put(entry.Key, entry.Revision, OwnershipRecords.Encode(store with { IsFormatTwo = true }))
+        : note;
 
     [LoggerMessage(EventId = 31, Level = LogLevel.Information, Message = "strong state is written in format 2: every silo reads it")]
     private static partial void LogFormatTwo(ILogger logger);

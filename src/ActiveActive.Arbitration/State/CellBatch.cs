@@ -24,10 +24,10 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
     private int _bytes;
 
     /// <summary>The record key of each operation id in the batch.</summary>
-    public required IReadOnlyDictionary<OperationId, UInt128> Keys { private get; init; }
+    public required Dictionary<OperationId, UInt128> Keys { private get; init; }
 
     /// <summary>Those of them that were applied before.</summary>
-    public required IReadOnlyDictionary<UInt128, StoredRecord> Records { private get; init; }
+    public required Dictionary<UInt128, StoredRecord> Records { private get; init; }
 
     public List<Action> Answers { get; } = [];
 

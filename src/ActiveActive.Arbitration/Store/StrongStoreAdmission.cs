@@ -64,6 +64,7 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, Strong
             long? probes = recorded?.Probe is { } probe
                 ? (long)await store.EvaluateAsync(Mark, [keys.Store], ["probes", probe.Silo]).ConfigureAwait(false) : null;
             var judged = StoreIdentity.Judge(recorded, mark, run with { Probes = probes }, mint());
+            if (recorded is { IsFormatTwo: true }) judged = judged with { IsFormatTwo = true };
             if (judged == recorded && judged.IsSettled)
             {
                 if (!_hasForgotten) await ForgetSilosAsync(store, judged.Probe, cancellationToken).ConfigureAwait(false);

@@ -124,7 +124,7 @@ internal sealed partial class ReplicatedStateFacet<T>
             throw;
         }
 
-        DataLimit.ReplicatedState.Report(_context, _replica.StoredBytes, _runtime.Limits.MaxStateBytes);
+        DataLimit.ReplicatedState.Report(_context, _replica.StoredBytes, Math.Min(_runtime.Limits.MaxStateBytes, _replica.MaxGrownBytes));
         if (write.Ack == Ack.Remote)
             await _runtime.ConfirmRemotelyAsync(_context.GrainId, Name, _schema, _replica.State, cancellationToken);
         return outcome == ChangeOutcome.Applied;

@@ -375,6 +375,6 @@ public sealed class ReplicatedSimulation
 
     private sealed class MergeCall(Causal<Basket> delta, Action<ChangeOutcome> done) : MergeChange<Basket>(delta)
     {
-        protected override void Complete(ChangeOutcome outcome, Exception? error) => done(outcome);
+        protected internal override void Complete(ChangeOutcome outcome, Exception? error) => done(outcome);
     }
 }

@@ -126,7 +126,7 @@ internal sealed class SimulatedClient(ReplicatedSimulation simulation, SiteId si
     private sealed class Call(
         RecordedChange change, UInt128? operation, Action<ChangeOutcome, Exception?> done) : LocalChange<Basket>(change.Mutate, operation)
     {
-        protected override void Complete(ChangeOutcome outcome, Exception? error) => done(outcome, error);
+        protected internal override void Complete(ChangeOutcome outcome, Exception? error) => done(outcome, error);
     }
 }
 

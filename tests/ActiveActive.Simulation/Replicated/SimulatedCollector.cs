@@ -212,11 +212,11 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
 
     private sealed class BurialCall(RetiredLives retired, Action<BurialCall, ChangeOutcome> done) : BurialChange<Basket>(retired)
     {
-        protected override void Complete(ChangeOutcome outcome, Exception? error) => done(this, outcome);
+        protected internal override void Complete(ChangeOutcome outcome, Exception? error) => done(this, outcome);
     }
 
     private sealed class ForgettingCall(RetiredLives retired, Action<ChangeOutcome> done) : ForgettingChange<Basket>(retired)
     {
-        protected override void Complete(ChangeOutcome outcome, Exception? error) => done(outcome);
+        protected internal override void Complete(ChangeOutcome outcome, Exception? error) => done(outcome);
     }
 }

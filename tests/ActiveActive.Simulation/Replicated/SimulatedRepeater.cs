@@ -33,7 +33,7 @@ internal sealed class SimulatedRepeater(ReplicatedSimulation simulation, SiteId 
 
     private sealed class Call(UInt128 operation) : LocalChange<Basket>((_, _) => Basket.Empty, operation)
     {
-        protected override void Complete(ChangeOutcome outcome, Exception? error)
+        protected internal override void Complete(ChangeOutcome outcome, Exception? error)
         {
         }
     }

@@ -24,7 +24,10 @@ public abstract class CellStoreConformance : IAsyncLifetime
     {
         if (_server?.Missing is { } reason) Assert.Skip(reason);
         if (_server is not null) await _server.RenewAsync();
-        (_source, _joiner) = (await CellSide.HoldAsync(Connect("a")), await CellSide.HoldAsync(Connect("b")));
+        (_source, _joiner) = (await HoldAsync("a"), await HoldAsync("b"));
+
+        Task<CellSide> HoldAsync(string site) =>
+            _server is null ? CellSide.HoldAsync(new VolatileStrongStore(SiteId.Parse(site))) : CellSide.HoldAsync(Connect(site));
     }
 
     public async ValueTask DisposeAsync()
@@ -239,11 +242,10 @@ public abstract class CellStoreConformance : IAsyncLifetime
         return rejoin;
     }
 
-    private IStrongStore Connect(string site)
+    private RedisStrongStore Connect(string site)
     {
-        if (_server is null) return new VolatileStrongStore(SiteId.Parse(site));
         _stores.Add(new(
-            new RedisStrongStoreOptions { ConnectionString = _server.ConnectionString, CallTimeout = TestStore.Patience }, site,
+            new RedisStrongStoreOptions { ConnectionString = _server!.ConnectionString, CallTimeout = TestStore.Patience }, site,
             SiteId.Parse(site), 4, _arbiter, () => $"life-{site}", NullLogger<RedisStrongStore>.Instance));
         return _stores[^1];
     }

@@ -140,6 +140,17 @@ public sealed class StrongGrowthTests
         Assert.Equal(2, await Feed(2).PostAsync(1, OperationId.Parse("missed")).WaitAsync(Limit));
     }
 
+    /// <summary>F33: older silos read a store's record when they start, and find no incarnation in this form.</summary>
+    [Fact]
+    public void StoreRecord_InFormatTwo_IsWrapped()
+    {
+        var stored = """{"format2":{"incarnation":"life","runId":"run","isSettled":true,"flushesFirst":true}}"""u8.ToArray();
+        var record = new StoreIdentityRecord("life", "run", true) { IsFormatTwo = true };
+
+        Assert.Equal(stored, OwnershipRecords.Encode(record));
+        Assert.Equal(record, OwnershipRecords.DecodeStore(stored));
+    }
+
     /// <summary>F33.</summary>
     [Fact]
     public async Task Format_OneSiloKeepsTheWayBack_BeginsWhenItHasGoneAndStaysWithoutThatSite()

@@ -139,23 +139,19 @@ public sealed class RollingUpdateTests : IDisposable
 
         foreach (var summary in await shopping) Judge(summary);
         await writers.RepeatAllAsync();
-        await GoBackInOneSiteAsync(access, writers);
+        await StartOldSiloAsync(access, writers, Path.Combine(launcher.Data, "logs", "a-1.log"));
     }
 
-    /// <summary>Groups that old silos take are not served until these have gone.</summary>
-    private async Task GoBackInOneSiteAsync(WorldAccess access, Writers writers)
+    /// <summary>A rollback that comes too late stops at its first silo, and the others serve everything.</summary>
+    private async Task StartOldSiloAsync(WorldAccess access, Writers writers, string log)
     {
-        string[] silos = ["a-1", "a-2"];
         _programs.Choose(Version.Released);
-        var old = new List<int>();
-        foreach (var silo in silos) old.Add(await ReplaceAsync(access, silo, Version.Released));
-        Assert.Empty(old.Intersect(await writers.OfferAsync(silos[0], "beside-old", 20)));
-
-        _programs.Choose(Version.Today);
-        foreach (var silo in silos) await ReplaceAsync(access, silo, Version.Today);
-        await Until.HoldsAsync("each site to own its groups again", access.MissingAsync);
+        await StopAsync(access, "a-1");
+        await Until.TrueAsync(
+            "the old silo to fail", () => File.ReadAllText(log).Contains("lacks its incarnation or its run", StringComparison.Ordinal));
         await writers.RepeatAllAsync();
         await writers.WriteAsync("after-old", 21);
+        Assert.NotEqual(WorldStatus.Up, (await FindAsync(access, "a-1")).Status);
     }
 
     /// <summary>Silo after silo, then the gateway; one site after the other.</summary>
@@ -212,18 +208,22 @@ public sealed class RollingUpdateTests : IDisposable
 
     /// <summary>As an operator does it: a planned stop, and nothing else until it is back.</summary>
     /// <returns>The new process.</returns>
-    private async Task<int> ReplaceAsync(WorldAccess access, string name, Version version)
+    private async Task ReplaceAsync(WorldAccess access, string name, Version version)
     {
         var before = (await FindAsync(access, name)).Pid;
-        var order = new JsonObject { ["kind"] = DrillFaultKinds.Stop, ["target"] = name };
-        using var answer = await access.SendAsync(HttpMethod.Post, $"{access.Control}/faults", order, withKey: true);
-        Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
+        await StopAsync(access, name);
         WorldProcess? now = null;
         await Until.HoldsAsync($"{name} to be replaced", async () =>
             (now = await FindAsync(access, name)) is { Status: WorldStatus.Up, Pid: { } pid } && pid != before
                 ? null : $"it is {now.Status}");
         Assert.True(_programs.AreRunBy(now!.Pid!.Value, version), $"{name} is not of version {version}");
-        return now.Pid.Value;
+    }
+
+    private static async Task StopAsync(WorldAccess access, string name)
+    {
+        var order = new JsonObject { ["kind"] = DrillFaultKinds.Stop, ["target"] = name };
+        using var answer = await access.SendAsync(HttpMethod.Post, $"{access.Control}/faults", order, withKey: true);
+        Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
     }
 
     private static async Task<WorldProcess> FindAsync(WorldAccess access, string name)

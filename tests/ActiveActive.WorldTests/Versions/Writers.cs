@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using ActiveActive.WorldTests.Harness;
 
@@ -13,20 +12,10 @@ internal sealed class Writers(WorldAccess access)
     private readonly List<(string Id, int Letters)> _written = [];
 
     /// <summary>Writes every note. Each must show all earlier writes, once.</summary>
-    /// <returns>The processes that served them.</returns>
-    public Task<int[]> WriteAsync(string id, int letters)
+    public Task WriteAsync(string id, int letters)
     {
         _written.Add((id, letters));
         return RepeatAsync(_written.Count - 1);
-    }
-
-    /// <summary>Offers every note a write at one silo, once. <see cref="RepeatAllAsync"/> completes it.</summary>
-    /// <returns>The processes that served some.</returns>
-    public async Task<int[]> OfferAsync(string silo, string id, int letters)
-    {
-        _written.Add((id, letters));
-        var answers = await Task.WhenAll(Enumerable.Range(0, Notes).Select(note => SendAsync(note, id, letters, silo)));
-        return [.. answers.Where(answer => answer.Status != 0).Select(answer => Judge(_written.Count - 1, answer.Text))];
     }
 
     /// <summary>Repeats every write so far, and requires its first result.</summary>
@@ -44,25 +33,19 @@ internal sealed class Writers(WorldAccess access)
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, status);
     }));
 
-    private Task<int[]> RepeatAsync(int write) => Task.WhenAll(Enumerable.Range(0, Notes).Select(async note =>
+    private Task RepeatAsync(int write) => Task.WhenAll(Enumerable.Range(0, Notes).Select(async note =>
     {
         var (id, letters) = _written[write];
         var (_, text) = await Until.AnswerAsync(
             $"note {note} to take '{id}'", () => SendAsync(note, id, letters), answer => answer.Status == HttpStatusCode.OK);
-        return Judge(write, text);
+        Assert.Equal($"{write + 1} {(write == 0 ? 0 : _written[write - 1].Letters)}", text);
     }));
 
-    private int Judge(int write, string text)
-    {
-        Assert.StartsWith($"{write + 1} {(write == 0 ? 0 : _written[write - 1].Letters)} ", text, StringComparison.Ordinal);
-        return int.Parse(text.Split(' ')[2], CultureInfo.InvariantCulture);
-    }
-
     /// <returns>No status if no silo serves the note now.</returns>
-    private async Task<(HttpStatusCode Status, string Text)> SendAsync(int note, string id, int letters, string? only = null)
+    private async Task<(HttpStatusCode Status, string Text)> SendAsync(int note, string id, int letters)
     {
         var said = new List<string>();
-        foreach (var silo in access.World.Silos.Where(silo => silo.Name == (only ?? silo.Name)))
+        foreach (var silo in access.World.Silos)
         {
             try
             {

@@ -17,8 +17,9 @@ public static class OwnershipRecords
         JsonSerializer.SerializeToUtf8Bytes(note, OwnershipJson.Default.ForcedTakeOverNote);
 
     /// <summary>Writes the identity of a store.</summary>
-    public static byte[] Encode(StoreIdentityRecord record) =>
-        JsonSerializer.SerializeToUtf8Bytes(record, OwnershipJson.Default.StoreIdentityRecord);
+    public static byte[] Encode(StoreIdentityRecord record) => record is { IsFormatTwo: true }
+        ? JsonSerializer.SerializeToUtf8Bytes(new(record), OwnershipJson.Default.StoreInFormatTwo)
+        : JsonSerializer.SerializeToUtf8Bytes(record, OwnershipJson.Default.StoreIdentityRecord);
 
     /// <summary>Writes whether groups are taken over from other sites.</summary>
     public static byte[] Encode(TakeOverRule rule) => JsonSerializer.SerializeToUtf8Bytes(rule, OwnershipJson.Default.TakeOverRule);
@@ -40,9 +41,13 @@ public static class OwnershipRecords
 
     /// <summary>Reads the identity of a store.</summary>
     /// <exception cref="JsonException">Malformed input.</exception>
-    public static StoreIdentityRecord DecodeStore(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.StoreIdentityRecord) is { Incarnation: not null, RunId: not null } store
+    public static StoreIdentityRecord DecodeStore(ReadOnlySpan<byte> bytes)
+    {
+        var store = JsonSerializer.Deserialize(bytes, OwnershipJson.Default.StoreInFormatTwo)?.Format2 is { } inner
+            ? inner with { IsFormatTwo = true } : JsonSerializer.Deserialize(bytes, OwnershipJson.Default.StoreIdentityRecord);
+        return store is { Incarnation: not null, RunId: not null }
             ? store : throw new JsonException("the record of a store lacks its incarnation or its run");
+    }
 
     /// <summary>Reads a session.</summary>
     /// <exception cref="JsonException">Malformed input.</exception>
@@ -84,8 +89,12 @@ public static class OwnershipRecords
 [JsonSerializable(typeof(GroupRecord))]
 [JsonSerializable(typeof(ForcedTakeOverNote))]
 [JsonSerializable(typeof(StoreIdentityRecord))]
+[JsonSerializable(typeof(StoreInFormatTwo))]
 [JsonSerializable(typeof(TakeOverRule))]
 internal sealed partial class OwnershipJson : JsonSerializerContext;
+
+/// <summary>The stored form of a record with <see cref="StoreIdentityRecord.IsFormatTwo"/>.</summary>
+internal sealed record StoreInFormatTwo(StoreIdentityRecord? Format2);
 
 /// <summary>An epoch is a number in JSON.</summary>
 internal sealed class EpochJsonConverter : JsonConverter<Epoch>

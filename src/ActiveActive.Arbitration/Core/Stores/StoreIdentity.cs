@@ -71,6 +71,9 @@ public sealed record StoreIdentityRecord(
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal AcknowledgedProbe? Probe { get; set; }
 
+    /// <summary>Whether it is written so that releases with format 1 cannot read it. Their silos then fail to start.</summary>
+    internal bool IsFormatTwo { get; init; }
+
     /// <summary>The first release's constructor.</summary>
     public StoreIdentityRecord(string incarnation, string runId, bool isSettled, bool flushesFirst)
         : this(incarnation, runId, isSettled, flushesFirst, null)

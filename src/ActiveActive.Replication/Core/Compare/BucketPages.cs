@@ -6,7 +6,7 @@ namespace ActiveActive.Protocol.Replication;
 /// Compares a bucket range by range, in the order of its keys. The asking site ends a range where its page is full. The other site may end
 /// it sooner, and the next range begins there. Pure.
 /// </summary>
-public static class BucketPages
+internal static class BucketPages
 {
     /// <summary>Orders keys as a store does: by their UTF-8 bytes, which is not the order of their UTF-16 characters.</summary>
     public static int Compare(string one, string other) =>

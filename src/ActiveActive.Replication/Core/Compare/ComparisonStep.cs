@@ -17,7 +17,7 @@ public readonly record struct ComparisonStep(ComparisonStepKind Kind)
     public IReadOnlyList<string> Grains { get; init; } = [];
 
     /// <summary>For <see cref="ComparisonStepKind.List"/>: the key up to which the first bucket is done; null for none.</summary>
-    public string? After { get; init; }
+    internal string? After { get; init; }
 }
 
 /// <summary>Kinds of <see cref="ComparisonStep"/>.</summary>
@@ -66,10 +66,10 @@ public enum ComparisonStepKind
 public sealed record AskedBucket(int Bucket, IReadOnlyList<ulong> Marks)
 {
     /// <summary>The marks are of the keys above this one; null from the bucket's start.</summary>
-    public string? After { get; init; }
+    internal string? After { get; init; }
 
     /// <summary>The marks are of the keys up to this one; null to the bucket's end.</summary>
-    public string? Until { get; init; }
+    internal string? Until { get; init; }
 }
 
 /// <summary>How another site's grains of a bucket differ from those it was asked about.</summary>
@@ -82,7 +82,7 @@ public sealed record AnsweredBucket(int Bucket, IReadOnlyList<int> Unknown, IRea
     public bool IsEqual => Unknown.Count == 0 && Others.Count == 0;
 
     /// <summary>The answer says nothing about keys above this one; null if it covers all that was asked.</summary>
-    public string? Reached { get; init; }
+    internal string? Reached { get; init; }
 }
 
 /// <summary>A grain and the mark of its state.</summary>

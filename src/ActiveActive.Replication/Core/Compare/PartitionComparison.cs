@@ -138,7 +138,7 @@ public sealed class PartitionComparison
     public void OnListed(IReadOnlyList<IReadOnlyList<ListedGrain>> buckets) => OnListed(buckets, until: null);
 
     /// <summary>The same from <see cref="ComparisonStep.After"/> in the first bucket, and up to a key in the last.</summary>
-    public void OnListed(IReadOnlyList<IReadOnlyList<ListedGrain>> buckets, string? until)
+    internal void OnListed(IReadOnlyList<IReadOnlyList<ListedGrain>> buckets, string? until)
     {
         ArgumentNullException.ThrowIfNull(buckets);
         _listing = _buckets.Peek();

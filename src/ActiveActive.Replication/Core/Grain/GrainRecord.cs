@@ -46,10 +46,10 @@ public sealed record GrainRecord
     public long OperationCount { get; init; }
 
     /// <summary>What the archive has of the operations.</summary>
-    public ArchiveMark Archived { get; init; }
+    internal ArchiveMark Archived { get; init; }
 
     /// <summary>The patches that <see cref="State"/> was put together from; none if it is stored whole.</summary>
-    public StoredPatches Patches { get; init; }
+    internal StoredPatches Patches { get; init; }
 
     /// <summary>Archived operations since this time were lost with a damaged state; 0 if none were.</summary>
     internal long LostSince { get; init; }
@@ -125,13 +125,13 @@ public sealed record GrainWrite
     public long OperationCount { get; init; }
 
     /// <summary>What its operations push out of the ring; null if nothing.</summary>
-    public Eviction? Eviction { get; init; }
+    internal Eviction? Eviction { get; init; }
 
     /// <summary>What the store adds to its patches in place of writing <see cref="State"/>; null to write that whole.</summary>
-    public StatePatch? Patch { get; init; }
+    internal StatePatch? Patch { get; init; }
 
     /// <summary>How many stored patches a whole state replaces.</summary>
-    public int ReplacedPatches { get; init; }
+    internal int ReplacedPatches { get; init; }
 
     /// <summary>What it adds to the conflict ledger; null when it merged nothing that conflicts.</summary>
     public ConflictEntries? Conflicts { get; init; }

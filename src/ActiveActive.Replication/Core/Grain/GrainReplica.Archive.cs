@@ -11,7 +11,7 @@ public sealed partial class GrainReplica<T>
     /// <summary>The archive's answer to a <see cref="ReplicaStepKind.LookUp"/>.</summary>
     /// <param name="found">Those of the step's operations that it has, expired or not.</param>
     /// <param name="now">Wall time now.</param>
-    public void OnLookedUp(IReadOnlyList<OperationSlot> found, DateTimeOffset now)
+    internal void OnLookedUp(IReadOnlyList<OperationSlot> found, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(found);
         if (_phase != Phase.LookingUp) throw new InvalidOperationException($"nothing was looked up in phase {_phase}.");

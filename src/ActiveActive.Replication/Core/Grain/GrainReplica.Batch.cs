@@ -11,7 +11,7 @@ public sealed partial class GrainReplica<T>
     private PatchBase? _stored;
 
     /// <summary>Whether a small change of a large state may be stored as a <see cref="StatePatch"/>. Default false.</summary>
-    public bool WritesPatches { get; set; }
+    internal bool WritesPatches { get; set; }
 
     /// <summary>Limits what local writes may grow the state to, further than <see cref="ReplicaLimits.MaxStateBytes"/>.</summary>
     internal int MaxGrownBytes { get; set; } = int.MaxValue;

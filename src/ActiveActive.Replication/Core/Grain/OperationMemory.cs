@@ -128,12 +128,12 @@ public sealed class OperationMemory
 /// <summary>How far a grain's operations have been copied from its ring to the store's archive.</summary>
 /// <param name="Count">How many of all that were ever remembered, leaving aside those that had expired.</param>
 /// <param name="Newest">When the latest of them was applied, in ms of Unix time; 0 if there is none.</param>
-public readonly record struct ArchiveMark(long Count, long Newest);
+internal readonly record struct ArchiveMark(long Count, long Newest);
 
 /// <summary>Durable operations that the store must have in its archive before it commits the write that carries this.</summary>
 /// <param name="Operations">The operations.</param>
 /// <param name="Mark">The grain's mark after the write.</param>
-public sealed record Eviction(IReadOnlyList<OperationSlot> Operations, ArchiveMark Mark);
+internal sealed record Eviction(IReadOnlyList<OperationSlot> Operations, ArchiveMark Mark);
 
 /// <summary>One remembered operation and where it is kept.</summary>
 /// <param name="Slot">Place in the ring, 0 to <see cref="OperationMemory.Capacity"/> - 1.</param>

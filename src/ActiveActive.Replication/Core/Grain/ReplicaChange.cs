@@ -74,7 +74,7 @@ public readonly record struct ReplicaStep(ReplicaStepKind Kind, GrainWrite? Writ
     public bool IsComparison { get; init; }
 
     /// <summary>The digests of the operations, for <see cref="ReplicaStepKind.LookUp"/>.</summary>
-    public IReadOnlyList<UInt128>? Operations { get; init; }
+    internal IReadOnlyList<UInt128>? Operations { get; init; }
 }
 
 /// <summary>Kinds of <see cref="ReplicaStep"/>.</summary>

@@ -21,10 +21,10 @@ public sealed record ReplicaLimits
     /// Whether the host's store has an archive for operations (<see cref="GrainWrite.Eviction"/>, <see cref="ReplicaStepKind.LookUp"/>).
     /// Default false: what leaves the ring is forgotten.
     /// </summary>
-    public bool ArchivesOperations { get; init; }
+    internal bool ArchivesOperations { get; init; }
 
     /// <summary>Slots in the ring of operations; constant for the life of the data. Default and maximum 1,000.</summary>
-    public int RingSlots { get; init; } = OperationMemory.Capacity;
+    internal int RingSlots { get; init; } = OperationMemory.Capacity;
 
     /// <summary>Maximum changes per write. Default 256.</summary>
     public int MaxChangesPerWrite { get; init; } = 256;

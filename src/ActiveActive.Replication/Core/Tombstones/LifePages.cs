@@ -4,7 +4,7 @@ namespace ActiveActive.Protocol.Replication;
 
 /// <summary>Cuts a set of lives into pages of bounded size, and joins them. Pure.</summary>
 /// <remarks>Each life is over by itself, so a page may be stored or applied without the others.</remarks>
-public static class LifePages
+internal static class LifePages
 {
     /// <summary>Encoded size of an interval that has a site and an incarnation to itself, at most.</summary>
     private const int MostIntervalBytes = 128;

@@ -1,10 +1,11 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Tests.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
 using StackExchange.Redis;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Tests.Strong;
 
 /// <summary>S2: a store forgets the probe counts of departed silos. That neither hides a loss nor looks like one.</summary>
 public sealed class ProbeCountTests : IAsyncLifetime
