@@ -6,7 +6,7 @@ namespace Ballots;
 public interface INotes : IGrainWithStringKey
 {
     /// <summary>Replaces the text.</summary>
-    /// <returns>How many there have been, the length of the one before, and the process that ran this call.</returns>
+    /// <returns>How many there have been, and the length of the one before.</returns>
     [Alias("Write")]
     Task<string> Write(int letters, OperationId id);
 }
@@ -14,13 +14,9 @@ public interface INotes : IGrainWithStringKey
 // Strong state of any size.
 public sealed class Notes([StrongState("notes")] IStrongState<Note> note) : Grain, INotes
 {
-    public async Task<string> Write(int letters, OperationId id)
-    {
-        var result = await note.ChangeAsync(
-            now => (new Note { Count = now.Count + 1, Text = new('x', letters) }, $"{now.Count + 1} {now.Text.Length}"),
-            Operation.Of(id, "write", letters));
-        return result;
-    }
+    public Task<string> Write(int letters, OperationId id) => note.ChangeAsync(
+        now => (new Note { Count = now.Count + 1, Text = new('x', letters) }, $"{now.Count + 1} {now.Text.Length}"),
+        Operation.Of(id, "write", letters));
 }
 
 public sealed record Note

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActiveActive.Drills.Grains;
 using Orleans.Concurrency;
 using Shop.Contracts;
@@ -10,6 +11,9 @@ internal sealed class StrongRegisterGrain(
     [StrongState("register")] IStrongState<RegisterState> register, IGrainContext context, ISiteIdentity site)
     : IGrainBase, IStrongRegisterGrain, ITransactionalRegister
 {
+    /// <summary>Enough that changes are stored as patches, and little enough that the state is often written whole.</summary>
+    private static readonly string Ballast = new('.', 4_000);
+
     public IGrainContext GrainContext => context;
 
     public Task<StrongRegister> Get(CancellationToken cancellationToken) => Task.FromResult(Shown(register.Value, register.Token.Epoch));
@@ -22,8 +26,8 @@ internal sealed class StrongRegisterGrain(
 
     public Task<long?> Take(RegisterStep step) => step switch
     {
-        { Write: { } value } => register.ChangeAsync(state => (state.Set(value), state.Value)),
-        { Add: { } delta } => register.ChangeAsync(state => (state.Add(delta), state.Value)),
+        { Write: { } value } => register.ChangeAsync(state => (Sized(state.Set(value)), state.Value)),
+        { Add: { } delta } => register.ChangeAsync(state => (Sized(state.Add(delta)), state.Value)),
         _ => register.ReadAsync(state => state.Value),
     };
 
@@ -34,11 +38,14 @@ internal sealed class StrongRegisterGrain(
         return register.ChangeAsync(
             state =>
             {
-                var next = change(state);
+                var next = Sized(change(state));
                 return (next, Shown(next, register.Token.Epoch)); // ownership may be gone when it is answered
             },
             operation, cancellationToken);
     }
+
+    private RegisterState Sized(RegisterState state) =>
+        this.GetPrimaryKeyString().EndsWith("-0", StringComparison.Ordinal) ? state with { Ballast = Ballast } : state;
 
     private StrongRegister Shown(RegisterState state, long epoch) => new(state.Value, state.Version, epoch, site.Site.Value);
 }
@@ -52,6 +59,10 @@ internal sealed record RegisterState
 
     /// <summary>Number of writes.</summary>
     public long Version { get; init; }
+
+    /// <summary>Makes some registers large; null in the others.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Ballast { get; init; }
 
     /// <summary>Writes.</summary>
     public RegisterState Set(long value) => new() { Value = value, Version = Version + 1 };
