@@ -23,11 +23,16 @@ public static class Growth
     private const string Logs = "store strong log";
     private const int MostLogBytes = 9_000;
 
+    /// <summary>A partition's hash fills up with 256 digests, some 34 parts of its retired lives, and a few counts.</summary>
+    private const string Partitions = "store replicated partition";
+    private const int MostPartitionFields = 256 + 34 + 20;
+
     /// <summary>What grows in the stores, the arbiter and the membership tables.</summary>
     public static IEnumerable<string> OfData(IReadOnlyList<Month> months) =>
         from kind in Kinds(months)
         let last = months[^1].Census.Kinds.GetValueOrDefault(kind)
         where kind != WriteCounts || last.Entries > MostWriteCounts
+        where kind != Partitions || last.Entries > last.Keys * MostPartitionFields || last.Bytes > last.Entries * 64
         let found = Of(kind, "entries", 1, months, m => m.Census.Kinds.GetValueOrDefault(kind).Entries)
             ?? (kind == Logs && last.Bytes <= last.Keys * MostLogBytes
                 ? null : Of(kind, "bytes", Digits, months, m => m.Census.Kinds.GetValueOrDefault(kind).Bytes))
@@ -45,7 +50,9 @@ public static class Growth
     public static string Ceilings(IReadOnlyList<Month> months)
     {
         var (counts, logs) = (months[^1].Census.Of(WriteCounts), months[^1].Census.Of(Logs));
+        var partitions = months[^1].Census.Kinds.GetValueOrDefault(Partitions);
         return Invariant($"{WriteCounts}, {counts.Entries:N0} of {MostWriteCounts:N0} entries; ")
+            + Invariant($"{Partitions}, {partitions.Entries:N0} of {partitions.Keys * MostPartitionFields:N0} entries; ")
             + Invariant($"{Logs}, {logs.Bytes:N0} of {logs.Keys * MostLogBytes:N0} bytes");
     }
 
