@@ -30,7 +30,7 @@ public sealed partial class LimitsTableTests
         string[] wrong =
         [
             .. from row in Table
-               let setting = Codes(row[1]).Single()
+               from setting in Codes(row[1])
                let expected = real.GetValueOrDefault(setting, "no such setting")
                where Amount(expected) != Amount(row[2])
                select $"{setting}: {row[2]} in the table, {expected} elsewhere",
@@ -69,6 +69,7 @@ public sealed partial class LimitsTableTests
         [var number, "KiB"] => $"{Whole(number) << 10}",
         [var number, "MiB"] => $"{Whole(number) << 20}",
         [var number, "s"] => $"{TimeSpan.FromSeconds(Whole(number))}",
+        [var number, "h"] => $"{TimeSpan.FromHours(Whole(number))}",
         var words => string.Join(' ', words),
     };
 
