@@ -95,9 +95,6 @@ public enum ReplicaStepKind
     /// <summary>Write; answer with <see cref="GrainReplica{T}.OnWritten"/> or <see cref="GrainReplica{T}.OnStoreFailed"/>.</summary>
     Write = 3,
 
-    /// <summary>
-    /// Look operations up in the store's archive; answer with <see cref="GrainReplica{T}.OnLookedUp"/> or
-    /// <see cref="GrainReplica{T}.OnStoreFailed"/>. Only with <see cref="ReplicaLimits.ArchivesOperations"/>.
-    /// </summary>
+    /// <summary>Look operations up in the store's archive. Only the library's own host has one, and gets this step.</summary>
     LookUp = 4,
 }
