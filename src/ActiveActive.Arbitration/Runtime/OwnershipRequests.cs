@@ -174,7 +174,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
     [LoggerMessage(EventId = 7, Level = LogLevel.Debug, Message = "the store of site {Site} gave no answer to {What}: {Reason}")]
     private static partial void LogStoreSilent(ILogger logger, SiteId site, string what, string reason);
 
-    [LoggerMessage(EventId = 30, Level = LogLevel.Information, Message = "group {Group}: the store of site {Site} gets {What}")]
+    [LoggerMessage(EventId = 33, Level = LogLevel.Information, Message = "group {Group}: the store of site {Site} gets {What}")]
     private static partial void LogCopy(ILogger logger, GroupId group, SiteId site, string what);
 
     [LoggerMessage(EventId = 9, Level = LogLevel.Error,

@@ -103,6 +103,6 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
             ? note.Put(entry.Key, entry.Revision, OwnershipRecords.Encode(store with { IsFormatTwo = true }))
         : note;
 
-    [LoggerMessage(EventId = 31, Level = LogLevel.Information, Message = "strong state is written in format 2: every silo reads it")]
+    [LoggerMessage(EventId = 34, Level = LogLevel.Information, Message = "strong state is written in format 2: every silo reads it")]
     private static partial void LogFormatTwo(ILogger logger);
 }

@@ -48,7 +48,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     public async Task CreateGroupsAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
         var stores = Sites.Values.ToDictionary(site => site.Id, site => new RedisStrongStore(
-            new RedisStrongStoreOptions { ConnectionString = site.Store.ConnectionString },
+            new RedisStrongStoreOptions { ConnectionString = site.Store.ConnectionString, CallTimeout = settings.Store.CommandTimeout },
             settings.Silo.ServiceId, site.Id, settings.Strong.Groups, Arbiter,
             () => $"{Guid.NewGuid():n}", NullLogger<RedisStrongStore>.Instance));
         try
