@@ -35,8 +35,10 @@ public sealed class StrongFormatTwoTests
     [Fact]
     public void LogEntryBody() => Capture.Holds(
         "log-entry-body-two", 1,
-        new CommitBody("stock/x", [Result], [OperationId.Parse("o0")], Bytes("patch")) { Term = Term, IsPatch = true,
-            Records = [ResultRecord] }
+        new CommitBody("stock/x", [Result], [OperationId.Parse("o0")], Bytes("patch"))
+        {
+            Term = Term, IsPatch = true, Records = [ResultRecord],
+        }
             .Encode(),
         bytes =>
         {
