@@ -6,6 +6,7 @@ namespace ActiveActive.SiteLink;
 /// <remarks>
 /// All calls share one connection to one of the site's endpoints. If it is lost, the next endpoint is tried, with bounded backoff once all
 /// have failed. Without a connection, calls fail fast; callers that can wait use <see cref="WaitForConnectionAsync"/>.
+/// Only while a starting silo tries each endpoint for the first time do they wait, up to <see cref="SiteLinkOptions.ConnectTimeout"/>.
 /// </remarks>
 public interface ISiteLinkPeer
 {

@@ -16,11 +16,15 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
     private readonly CancellationTokenSource _stopped = new();
     private readonly Lock _lock = new();
     private readonly List<Task> _work = [];
+
+    /// <summary>Completes once an endpoint has connected or all have failed. Until then nothing says that the site is away.</summary>
+    private readonly TaskCompletionSource _dialled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     private volatile ClientSession? _current;
     private TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private string _lastError = "not tried yet";
+    private string _lastError = "no endpoint has answered yet";
     private long _connections;
-    private Task _running = Task.CompletedTask;
+    private Task? _running;
 
     public SiteLinkPeer(LinkContext context, SiteId site, IEnumerable<string> endpoints)
     {
@@ -82,7 +86,15 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         }
     }
 
-    public void Start() => _running = RunAsync();
+    public void Start()
+    {
+        lock (_lock)
+        {
+            if (_running is not null || _stopped.IsCancellationRequested) return;
+            // A call may start it, and the connection outlives that call's trace and request context.
+            using (ExecutionContext.SuppressFlow()) _running = Task.Run(RunAsync);
+        }
+    }
 
     public ValueTask CallAsync(
         string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline,
@@ -91,13 +103,9 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         Check(handler, deadline);
         ArgumentNullException.ThrowIfNull(response);
         if (cancellationToken.IsCancellationRequested) return ValueTask.FromCanceled(cancellationToken);
-        while (true)
-        {
-            var session = Session();
-            if (session.TryCall(handler, request, response, deadline, cancellationToken, out var answer)) return answer;
-            // It takes no more calls, though its end has not been noticed yet: do not report it as a connection.
-            if (TakeOutOfUse(session)) throw Unreachable("it has just ended");
-        }
+        return _dialled.Task.IsCompleted
+            ? SendAsync(handler, request, response, deadline, cancellationToken)
+            : SendOnceDialledAsync(handler, request, response, deadline, cancellationToken);
     }
 
     public async ValueTask<ISiteLinkDuplex> OpenStreamAsync(
@@ -105,6 +113,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
     {
         Check(handler, deadline);
         cancellationToken.ThrowIfCancellationRequested();
+        if (!_dialled.Task.IsCompleted) deadline = await DialAsync(deadline, cancellationToken).ConfigureAwait(false);
         return await Session().OpenStreamAsync(handler, opening, deadline, cancellationToken).ConfigureAwait(false);
     }
 
@@ -126,7 +135,10 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopped.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(false);
+        _dialled.TrySetResult();
+        Task? running;
+        lock (_lock) running = _running;
+        if (running is not null) await running.ConfigureAwait(false);
         Task[] work;
         lock (_lock) work = [.. _work];
         await Task.WhenAll(work).ConfigureAwait(false);
@@ -139,6 +151,38 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
             throw new ArgumentOutOfRangeException(nameof(deadline), deadline, $"a deadline must be positive and at most {MaxDeadline}.");
     }
 
+    private ValueTask SendAsync(
+        string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var session = Session();
+            if (session.TryCall(handler, request, response, deadline, cancellationToken, out var answer)) return answer;
+            // It takes no more calls, though its end has not been noticed yet: do not report it as a connection.
+            if (TakeOutOfUse(session)) throw Unreachable("it has just ended");
+        }
+    }
+
+    private async ValueTask SendOnceDialledAsync(
+        string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline, CancellationToken cancellationToken)
+    {
+        var left = await DialAsync(deadline, cancellationToken).ConfigureAwait(false);
+        await SendAsync(handler, request, response, left, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for the first attempts to connect: a silo takes calls before its host has started.</summary>
+    /// <returns>What is left of the deadline.</returns>
+    private async Task<TimeSpan> DialAsync(TimeSpan deadline, CancellationToken cancellationToken)
+    {
+        var began = _context.Time.GetTimestamp();
+        var patience = deadline < _context.Options.ConnectTimeout ? deadline : _context.Options.ConnectTimeout;
+        Start();
+        await _dialled.Task.WaitAsync(patience, _context.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        var left = deadline - _context.Time.GetElapsedTime(began);
+        return left > TimeSpan.Zero ? left : throw Unreachable(_lastError);
+    }
+
     private ClientSession Session() => _current ?? throw Unreachable(_lastError);
 
     private SiteLinkException Unreachable(string why) =>
@@ -146,8 +190,6 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
 
     private async Task RunAsync()
     {
-        // Everything below runs off the thread that starts the host.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             while (true) await ConnectAndKeepAsync(_stopped.Token).ConfigureAwait(false);
@@ -188,6 +230,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         {
             var pause = WithRotation(r => r.Failed(e.Message));
             _lastError = $"{endpoint} failed ({e.Message})";
+            if (pause > TimeSpan.Zero) _dialled.TrySetResult();
             _context.Metrics.ConnectFailed(Site);
             LogConnectFailed(Site, endpoint, e.Message, pause.TotalMilliseconds);
             _context.Diagnostics.Raise(new SiteLinkEvent.ConnectFailed(Site, endpoint, e.Message, pause));
@@ -277,6 +320,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
             if (session is not null)
             {
                 _connections++;
+                _dialled.TrySetResult();
                 _connected.TrySetResult();
             }
             else if (_connected.Task.IsCompleted)
@@ -313,52 +357,6 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
     [LoggerMessage(4, LogLevel.Information, "site link to site {Peer}: {Endpoint} is about to stop, switching to another endpoint")]
     private partial void LogGoAway(SiteId peer, Uri endpoint);
 }
-
-/// <summary>What is known about the channel to one site: an immutable snapshot.</summary>
-public sealed record SiteLinkPeerStatus
-{
-    /// <summary>The other site.</summary>
-    public required SiteId Site { get; init; }
-
-    /// <summary>True while there is a connection whose last ping was answered in time.</summary>
-    public bool IsConnected { get; init; }
-
-    /// <summary>The endpoint in use; null without a connection.</summary>
-    public Uri? Endpoint { get; init; }
-
-    /// <summary>The connected silo's self-reported name; null without a connection.</summary>
-    public string? RemoteName { get; init; }
-
-    /// <summary>The last measured round trip; null before the first.</summary>
-    public TimeSpan? LastRoundTrip { get; init; }
-
-    /// <summary>
-    /// Exponentially weighted mean of the round trips, weight 1/8 for the newest (the smoothing of RFC 6298); null before the first.
-    /// </summary>
-    public TimeSpan? RoundTrip { get; init; }
-
-    /// <summary>Calls waiting to be written or to be answered.</summary>
-    public int CallsInFlight { get; init; }
-
-    /// <summary>Bytes of requests waiting to be written.</summary>
-    public long QueuedBytes { get; init; }
-
-    /// <summary>Open streams that this end opened.</summary>
-    public int Streams { get; init; }
-
-    /// <summary>Connections made since start.</summary>
-    public long Connections { get; init; }
-
-    /// <summary>Every configured endpoint, in the order of configuration.</summary>
-    public IReadOnlyList<SiteLinkEndpointStatus> Endpoints { get; init; } = [];
-}
-
-/// <summary>What is known about one endpoint of a peer.</summary>
-/// <param name="Endpoint">Its address.</param>
-/// <param name="IsHealthy">Null before the first attempt; false since the last attempt or connection to it failed.</param>
-/// <param name="ConsecutiveFailures">Failures since the last success.</param>
-/// <param name="LastError">Why the last attempt failed; null when it did not.</param>
-public sealed record SiteLinkEndpointStatus(Uri Endpoint, bool? IsHealthy, int ConsecutiveFailures, string? LastError);
 
 /// <summary>Smooths round trips: mean ← 7/8 mean + 1/8 newest (RFC 6298, section 2). Safe for concurrent use.</summary>
 internal sealed class RoundTripEstimator

@@ -1,5 +1,6 @@
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using static ActiveActive.Tests.SiteLink.LinkHost;
 
 namespace ActiveActive.Tests.SiteLink;
@@ -22,6 +23,28 @@ public sealed class SiteLinkConnectionTests
         var status = caller.Link.GetPeer(B).Status;
         Assert.Equal(pair.Answering.Url, status.Endpoint!.ToString().TrimEnd('/'));
         Assert.All(caller.Events.Of<SiteLinkEvent.ConnectFailed>(), e => Assert.Equal(TimeSpan.Zero, e.Pause));
+    }
+
+    /// <summary>F33: a silo takes calls before its host has started, and the other site may own their grains.</summary>
+    [Fact]
+    public async Task Call_WhileTheHostStarts_WaitsForTheFirstConnection()
+    {
+        await using var pair = await LinkPair.StartAsync();
+
+        var answer = await CallWhileStartingAsync(pair, Ordered("silo", "https://127.0.0.1:1", pair.Answering.Url));
+
+        Assert.Equal([7], answer);
+    }
+
+    [Fact]
+    public async Task Call_WhileTheHostStartsAndNoEndpointListens_IsRefusedWithTheReason()
+    {
+        await using var pair = await LinkPair.StartAsync();
+
+        var refused = await Assert.ThrowsAsync<SiteLinkException>(() => CallWhileStartingAsync(pair, ["https://127.0.0.1:1"]));
+
+        Assert.Equal((SiteLinkError.PeerUnreachable, CallOutcome.NotApplied), (refused.Error, refused.Outcome));
+        Assert.Contains("127.0.0.1:1/ failed", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -154,5 +177,28 @@ public sealed class SiteLinkConnectionTests
     {
         var rotation = new EndpointRotation([new Uri(first), new Uri(second)], name, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
         return rotation.Current == new Uri(first) ? [first, second] : [second, first];
+    }
+
+    private static async Task<byte[]> CallWhileStartingAsync(LinkPair pair, string[] endpoints)
+    {
+        await using var host = await LinkHost.StartAsync(
+            A, "silo", pair.Files[A], pair.Clock, [(B, endpoints)], services: s => s.AddHostedService<EarlyCaller>()).WaitAsync(Limit);
+        return await host.Services.GetServices<IHostedService>().OfType<EarlyCaller>().Single().Answer!;
+    }
+
+    private sealed class EarlyCaller(ISiteLink link) : IHostedService
+    {
+        public Task<byte[]>? Answer { get; private set; }
+
+        public async Task StartAsync(CancellationToken cancellationToken)
+        {
+            Answer = EchoAsync(cancellationToken);
+            await ((Task)Answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        private async Task<byte[]> EchoAsync(CancellationToken cancellationToken) =>
+            (await link.GetPeer(B).CallAsync("sitelink.echo", new byte[] { 7 }, Deadline, cancellationToken)).ToArray();
     }
 }

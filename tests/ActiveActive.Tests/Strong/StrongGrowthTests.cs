@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.SiteLink;
+using Microsoft.Extensions.DependencyInjection;
 using static ActiveActive.Tests.Strong.StrongWorld;
 
 namespace ActiveActive.Tests.Strong;
@@ -161,6 +163,8 @@ public sealed class StrongGrowthTests
         await Feed().PostAsync(1, OperationId.Parse("old")).WaitAsync(Limit);
         format = 2;
         await RestartAsync("a-1");
+        // Site b owns the grain now. A call waits for the link only as long as one attempt may take, which a busy machine can exceed.
+        await world["a-1"].Services.GetRequiredService<ISiteLink>().GetPeer(B).WaitForConnectionAsync().WaitAsync(Limit);
 
         var refusal = await Assert.ThrowsAsync<StrongStateTooLargeException>(() => Feed().PostAsync(1_000, default).WaitAsync(Limit));
         Assert.Contains("Strong:Format=2", refusal.Message, StringComparison.Ordinal);
