@@ -11,6 +11,6 @@ namespace ActiveActive.Benchmarks;
 /// <param name="Rate">B8: writes a second; half of what the slower side takes when null.</param>
 /// <param name="InFlight">B1: only this many writes in flight; each of the plan's in turn when null.</param>
 /// <param name="Minutes">Idle and growth: how long; their own default when null.</param>
-/// <param name="Ids">How many operation ids one grain gets.</param>
+/// <param name="Ids">How many operation ids one grain or coordinator gets; the benchmark's own default when null.</param>
 internal sealed record BenchmarkOptions(int Pairs, TimeSpan Slice, int Callers, int Seed, string Folder, int? InFlight,
-    IReadOnlyList<string> SiloSettings, bool OverAmqp = false, int? Rate = null, int? Minutes = null, int Ids = 1_000_000);
+    IReadOnlyList<string> SiloSettings, bool OverAmqp = false, int? Rate = null, int? Minutes = null, int? Ids = null);

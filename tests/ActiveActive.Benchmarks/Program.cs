@@ -32,8 +32,11 @@ var inFlight = new Option<int?>("--in-flight") { Description = "b1: only this nu
 var overAmqp = new Option<bool>("--amqp") { Description = "b8: replicate over AMQP, and not over Kafka's protocol", Recursive = true };
 var rate = new Option<int?>("--rate") { Description = "b8: writes a second; half of what both take by default", Recursive = true };
 var minutes = new Option<int?>("--minutes") { Description = "idle, growth: how long; 5 and 30 by default", Recursive = true };
-var ids = new Option<int>("--ids") { Description = "replicated-ids: how many", DefaultValueFactory = _ => 1_000_000, Recursive = true };
-ids.Validators.Add(r => { if (r.GetValueOrDefault<int>() < 10_000) r.AddError("--ids is at least 10000"); });
+var ids = new Option<int?>("--ids")
+{
+    Description = "strong-ids, replicated-ids, transaction-ids: how many; a million by default, for transactions 120,000", Recursive = true
+};
+ids.Validators.Add(r => { if (r.GetValueOrDefault<int?>() is < 10_000 or > 1_000_000_000) r.AddError("--ids is 10000 to 1000000000"); });
 var siloSettings = new Option<string[]>("--silo-setting")
 {
     Description = "b16: a setting of the world's silos, KEY=VALUE, e.g. Replication:ShipInterval=00:00:00.1; may be given again",
@@ -61,15 +64,15 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
         + "idle grain over a plain one", ScaleBenchmark.RunAsync),
     ("b11", "one field changed of 100 KB: bytes shipped over those of 1 KB, processor time over a plain write",
         FieldChangeBenchmark.RunAsync),
-    ("replicated-ids", "processor time and memory of one replicated grain's first tenth of operation ids over its last",
-        (options, progress) => ManyIdsBenchmark.RunAsync(options.Ids, progress)),
-    ("replicated-bytes", "bytes sent and logged for a small change of a replicated state of 1 KB over one of 1 MB",
+    ("replicated-ids", "processor time and memory while operation ids pile up on one replicated grain", ManyIdsBenchmark.RunAsync),
+    ("replicated-bytes", "bytes sent and logged for a small change of a replicated state of 1 MB over one of 1 KB",
         (_, progress) => SmallChangeBenchmark.RunAsync(progress)),
     ("strong", "B3 to B6: strong writes and reads over plain ones, with 20 and 80 ms between the sites", StrongBenchmark.RunAsync),
     ("b3", "the first part of strong alone", StrongLatencyBenchmark.RunAsync),
     ("b45", "the second part of strong alone", StrongBenchmark.RunRatesAsync),
     ("b6", "the last part of strong alone", StrongReadBenchmark.RunAsync),
-    ("strong-ids", "processor time and memory while one strong grain takes ten million ids", StrongGrowthBenchmark.IdsAsync),
+    ("strong-ids", "processor time and memory while operation ids pile up on one strong grain", StrongGrowthBenchmark.IdsAsync),
+    ("transaction-ids", "the same while transactions pile up on one coordinator", StrongGrowthBenchmark.TransactionsAsync),
     ("strong-size", "bytes sent and logged for a small change of a strong state of 1 MB over one of 1 KB", StrongGrowthBenchmark.SizeAsync),
     ("rejoin", "time until a store is in sync again, with ten times the states; a full copy", RejoinBenchmark.RunAsync),
     ("b14", "pause of strong writes when the owner's site is killed, and when it hands over as planned", FailOverBenchmark.RunAsync),

@@ -56,6 +56,29 @@ internal sealed class BenchmarkRedis : IDisposable
         }
     }
 
+    /// <summary>Has stores flush before they acknowledge, as an installation's do.</summary>
+    public static async Task MakeDurableAsync(params IEnumerable<BenchmarkRedis> stores)
+    {
+        foreach (var store in stores) await store.SetAsync("appendfsync", "always");
+    }
+
+    /// <summary>Connects with the right to look into it.</summary>
+    public Task<ConnectionMultiplexer> InspectAsync() => ConnectionMultiplexer.ConnectAsync($"{Connection},allowAdmin=true");
+
+    public async Task SetAsync(string setting, string value)
+    {
+        await using var connection = await InspectAsync();
+        await connection.GetServers()[0].ConfigSetAsync(setting, value);
+    }
+
+    /// <summary>One number of <c>INFO</c>.</summary>
+    public async Task<long> ReadAsync(string field)
+    {
+        await using var connection = await InspectAsync();
+        var lines = (await connection.GetServers()[0].InfoAsync()).SelectMany(section => section);
+        return long.Parse(lines.First(line => line.Key == field).Value, CultureInfo.InvariantCulture);
+    }
+
     public void Dispose()
     {
         Process.Kill();

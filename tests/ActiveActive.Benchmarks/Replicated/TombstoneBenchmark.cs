@@ -19,6 +19,7 @@ internal static class TombstoneBenchmark
     {
         var length = TimeSpan.FromSeconds(options.Pairs < 10 ? 6 : 24);
         using var services = await ReplicatedServices.StartAsync();
+        await BenchmarkRedis.MakeDurableAsync(services.StoreA, services.StoreB);
         await using var sites = await RepairSites.StartWithAsync(services, replication => replication.TombstoneAge = Age);
         await using var store = await ReplicatedStore.ConnectAsync(
             new()
@@ -38,6 +39,7 @@ internal static class TombstoneBenchmark
             }
         })));
 
+        progress($"emptying grains for {(length + (length / 3)).TotalSeconds:0} s");
         await Task.Delay(length / 3, TimeProvider.System);
         var (began, first, waiting) = (Stopwatch.GetTimestamp(), Volatile.Read(ref removed), await WaitingAsync());
         await Task.Delay(length, TimeProvider.System);
@@ -56,7 +58,6 @@ internal static class TombstoneBenchmark
         var text = string.Create(CultureInfo.InvariantCulture,
             $"tombstones: {removals / seconds:0} grains emptied and {collected / seconds:0} collected a second; {waiting} waited at the "
             + $"start and {left} at the end, which were gone {Stopwatch.GetElapsedTime(stopped).TotalSeconds:0.0} s later");
-        progress(text);
         Console.WriteLine(text);
         return [];
 

@@ -12,7 +12,15 @@ public interface ILedgerGrain : IGrainWithIntegerKey
 
     /// <summary>Counts, and replaces the oldest line with a new last one.</summary>
     [Alias("Post")]
-    Task<long> Post(OperationId id);
+    Task<long> Post();
+
+    /// <returns>The attempt that took effect under the id.</returns>
+    [Alias("Count")]
+    Task<long> Count(long attempt, OperationId id);
+
+    /// <returns>The attempt.</returns>
+    [Alias("CountInTransaction"), Transaction(TransactionOption.Join)]
+    Task<long> CountInTransaction(long attempt);
 }
 
 [GrainType("bench.ledger")]
@@ -21,13 +29,21 @@ internal sealed class LedgerGrain([StrongState("ledger")] IStrongState<Ledger> s
     public Task Fill(int lines) =>
         state.UpdateAsync(ledger => (ledger.Lines = [.. Enumerable.Range(0, lines).Select(n => Line(-n))]).Count);
 
-    public Task<long> Post(OperationId id) => state.UpdateAsync(
+    public Task<long> Post() => state.UpdateAsync(ledger =>
+    {
+        ledger.Lines = [.. ledger.Lines.Skip(1), Line(ledger.Count + 1)];
+        return ++ledger.Count;
+    });
+
+    public Task<long> Count(long attempt, OperationId id) => state.UpdateAsync(
         ledger =>
         {
-            if (ledger.Lines.Count > 0) ledger.Lines = [.. ledger.Lines.Skip(1), Line(ledger.Count + 1)];
-            return ++ledger.Count;
+            ledger.Count++;
+            return attempt;
         },
         id);
+
+    public Task<long> CountInTransaction(long attempt) => Count(attempt, default);
 
     private static string Line(long number) => FormattableString.Invariant($"line {number}").PadRight(97, '.');
 }

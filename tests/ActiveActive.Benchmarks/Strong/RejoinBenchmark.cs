@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActiveActive.Benchmarks.Method;
+using ActiveActive.Benchmarks.Replicated;
 using ActiveActive.Protocol.Ownership;
 using static System.FormattableString;
 
@@ -24,11 +25,13 @@ internal static class RejoinBenchmark
     {
         await using (var old = await StrongSites.StartAsync(Timings, o => (o.Groups, o.Format) = (1, 1)))
         {
+            await BenchmarkRedis.MakeDurableAsync(old.Stores);
             await FillAsync(old, 0, 5_000);
             progress(Invariant($"format 1, 5,000 states: {await MissAsync(old):0.00} s"));
         }
 
         await using var sites = await StrongSites.StartAsync(Timings, o => o.Groups = 1);
+        await BenchmarkRedis.MakeDurableAsync(sites.Stores);
         var times = new List<double[]>();
         foreach (var (from, to) in new[] { (0, 5_000), (5_000, 50_000) })
         {
@@ -46,7 +49,7 @@ internal static class RejoinBenchmark
 
     private static async Task LoseAsync(StrongSites sites, int states)
     {
-        await using var store = await sites.InspectAsync(1);
+        await using var store = await sites.Stores[1].InspectAsync();
         var server = store.GetServers()[0];
         await server.FlushAllDatabasesAsync();
         await server.ConfigSetAsync("slowlog-log-slower-than", "1000");
@@ -73,7 +76,7 @@ internal static class RejoinBenchmark
     private static async Task<double> MissAsync(StrongSites sites)
     {
         sites.A.Cut();
-        await Task.WhenAll(Enumerable.Range(0, Missed).Select(n => sites.A.Grains.GetGrain<ILedgerGrain>(n).Post(default)));
+        await Task.WhenAll(Enumerable.Range(0, Missed).Select(n => sites.A.Grains.GetGrain<ILedgerGrain>(n).Post()));
         await UntilAsync(sites, inSync: 1);
         sites.A.SetRoundTrip(RoundTrip);
         await sites.A.WhenConnectedAsync();

@@ -25,6 +25,8 @@ internal sealed class StrongSite : IAsyncDisposable
 
     public IGroupOwnership Ownership => _app.Services.GetRequiredService<IGroupOwnership>();
 
+    public IStrongTransactions Transactions => _app.Services.GetRequiredService<IStrongTransactions>();
+
     /// <summary>Starts it.</summary>
     /// <param name="place">Where it is.</param>
     /// <param name="arbiter">Where ownership is recorded.</param>

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using ActiveActive.Arbitration;
 using ActiveActive.Benchmarks.Replicated;
 using ActiveActive.Protocol.Ownership;
-using StackExchange.Redis;
 
 namespace ActiveActive.Benchmarks.Strong;
 
@@ -29,9 +28,8 @@ internal sealed class StrongSites : IAsyncDisposable
 
     public IReadOnlyList<Process> Processes => [.. _stores.Select(s => s.Process)];
 
-    /// <summary>Connects to the store of site a (0) or b (1), with the right to look into it.</summary>
-    public Task<ConnectionMultiplexer> InspectAsync(int site) =>
-        ConnectionMultiplexer.ConnectAsync($"{_stores[site].Connection},allowAdmin=true");
+    /// <summary>The stores of sites a and b.</summary>
+    public IReadOnlyList<BenchmarkRedis> Stores => _stores;
 
     public static async Task<StrongSites> StartAsync(LeaseTimings? timings = null, Action<StrongStateOptions>? configure = null)
     {
