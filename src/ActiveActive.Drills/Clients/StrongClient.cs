@@ -15,6 +15,9 @@ internal sealed class StrongClient(string name, Attempts attempts, HistoryRecord
     private readonly Dictionary<string, long?> _seen = [];
     private int _count;
 
+    /// <summary>Whether a third of its plain writes delete the register. Earlier releases have no route for that.</summary>
+    public bool Clears { get; init; }
+
     /// <summary>Runs until stopped; the call in flight completes.</summary>
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {
@@ -66,15 +69,16 @@ internal sealed class StrongClient(string name, Attempts attempts, HistoryRecord
     {
         var key = nextKey();
         var roll = attempts.Pace.Random.Next(100);
-        var kind = roll < 45
-            ? OperationKind.Read : roll < 75 || !_seen.ContainsKey(key) ? OperationKind.Write : OperationKind.CompareAndSwap;
+        // A register can be absent twice, so a late attempt of a swap from nothing could succeed after its retry was refused.
+        var maySwap = _seen.TryGetValue(key, out var seen) && !(Clears && seen is null);
+        var kind = roll < 45 ? OperationKind.Read : roll < 75 || !maySwap ? OperationKind.Write : OperationKind.CompareAndSwap;
         return new RecordedOperation
         {
             Client = name,
             Key = key,
             Kind = kind,
-            Argument = kind == OperationKind.Read ? null : nextValue(),
-            Expected = kind == OperationKind.CompareAndSwap ? _seen[key] : null,
+            Argument = kind == OperationKind.Read || (Clears && roll < 55) ? null : nextValue(),
+            Expected = kind == OperationKind.CompareAndSwap ? seen : null,
             Outcome = RecordedOutcome.Unknown,
             InvokedAt = 0,
             ReturnedAt = 0,
@@ -89,6 +93,7 @@ internal sealed class StrongClient(string name, Attempts attempts, HistoryRecord
         var (id, isSwap) = ($"{name}-{++_count}", intent.Kind == OperationKind.CompareAndSwap);
         var call = isSwap
             ? GatewayCall.Write(HttpMethod.Post, path + "/cas", new JsonObject { ["from"] = intent.Expected, ["to"] = intent.Argument }, id)
+            : intent.Argument is null ? GatewayCall.Write(HttpMethod.Delete, path, null, id)
             : GatewayCall.Write(HttpMethod.Put, path, new JsonObject { ["value"] = intent.Argument }, id);
         var reply = await attempts.WhileInDoubtAsync(call, MostAttempts, stop, abort);
         // A retry returns the first attempt's result, so a refused swap is a result even after an attempt in doubt.

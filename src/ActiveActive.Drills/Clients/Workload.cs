@@ -19,6 +19,9 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
     private readonly KeyWindow _registers = new($"{prefix}r", registers);
     private long _lastValue;
 
+    /// <inheritdoc cref="StrongClient.Clears"/>
+    public bool ClearsRegisters { get; init; }
+
     /// <summary>Keys of sets.</summary>
     public KeyWindow Sets { get; } = new($"{prefix}s", sets);
 
@@ -48,7 +51,7 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
         [
             new StrongClient(
                 name('s'), new Attempts(caller, strong, time), Strong, () => _registers.Next(strong.Random, strong.Elapsed),
-                () => Interlocked.Increment(ref _lastValue)).RunAsync(stop, abort),
+                () => Interlocked.Increment(ref _lastValue)) { Clears = ClearsRegisters }.RunAsync(stop, abort),
             new ReplicatedClient(name('r'), caller, Replicated, turns, Sets, Counters, replicated, staysHome).RunAsync(stop, abort),
         ];
     }

@@ -30,6 +30,15 @@ public interface IStrongRegisterGrain : IGrainWithStringKey
     Task<StrongRegister> CompareAndSet(long? from, long to, OperationId operation = default, CancellationToken cancellationToken = default);
 }
 
+/// <summary>The same grain as <see cref="IStrongRegisterGrain"/>, which is released and so cannot get another method.</summary>
+[Alias("test.IClearableRegister")]
+internal interface IClearableRegister : IGrainWithStringKey
+{
+    /// <summary>Deletes its state, so that it is as if it had never been written.</summary>
+    [Alias("Clear")]
+    Task Clear(OperationId operation = default, CancellationToken cancellationToken = default);
+}
+
 /// <summary>A register as callers see it.</summary>
 /// <param name="Value">Its value; null when it was never written.</param>
 /// <param name="Version">Grows by one with every write.</param>

@@ -31,6 +31,8 @@ internal static class TestEndpoints
             "A linearizable register; one that was never written has no value").Produces<StrongRegister>();
         strong.MapPut("", SetRegister).WithName("SetTestRegister").WithSummary("Writes the register")
             .Accepts<RegisterValue>("application/json").Produces<StrongRegister>();
+        strong.MapDelete("", ClearRegister).WithName("ClearTestRegister").WithSummary("Deletes the register's state")
+            .Produces(StatusCodes.Status204NoContent);
         strong.MapPost("/cas", ChangeRegister).WithName("ChangeTestRegister")
             .WithSummary("Compare-and-set: writes the register if it holds the expected value, or fails with a conflict")
             .Accepts<RegisterChange>("application/json").Produces<StrongRegister>();
@@ -67,6 +69,12 @@ internal static class TestEndpoints
         var register = grains.GetGrain<IStrongRegisterGrain>(PathKeys.Read(nameof(key), key));
         var wanted = await JsonBody.ReadAsync(request, fields => new RegisterValue(fields.Integer("value", long.MinValue, long.MaxValue)));
         return Results.Ok(await register.Set(wanted.Value, call.Operation, call.Aborted));
+    }
+
+    private static async Task<IResult> ClearRegister(string key, CallHeaders call, IMultiClusterClient grains)
+    {
+        await grains.GetGrain<IClearableRegister>(PathKeys.Read(nameof(key), key)).Clear(call.Operation, call.Aborted);
+        return Results.NoContent();
     }
 
     private static async Task<IResult> ChangeRegister(string key, HttpRequest request, CallHeaders call, IMultiClusterClient grains)

@@ -9,7 +9,7 @@ namespace ActiveActive.Silo.Trials;
 [GrainType("test.strong-register")]
 internal sealed class StrongRegisterGrain(
     [StrongState("register")] IStrongState<RegisterState> register, IGrainContext context, ISiteIdentity site)
-    : IGrainBase, IStrongRegisterGrain, ITransactionalRegister
+    : IGrainBase, IStrongRegisterGrain, IClearableRegister, ITransactionalRegister
 {
     /// <summary>Enough that changes are stored as patches, and little enough that the state is often written whole.</summary>
     private static readonly string Ballast = new('.', 4_000);
@@ -23,6 +23,8 @@ internal sealed class StrongRegisterGrain(
 
     public Task<StrongRegister> CompareAndSet(long? from, long to, OperationId operation, CancellationToken cancellationToken) =>
         ChangeAsync(state => state.CompareAndSet(from, to), Operation.Of(operation, "cas", from ?? (object)"none", to), cancellationToken);
+
+    public Task Clear(OperationId operation, CancellationToken cancellationToken) => register.ClearAsync(operation, cancellationToken);
 
     public Task<long?> Take(RegisterStep step) => step switch
     {

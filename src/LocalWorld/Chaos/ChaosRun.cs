@@ -20,7 +20,11 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
 
     private readonly ControlClient _control = new(world.Plan.ControlUrl, () => world.Key.Text, world.Clients.Http.Timeout);
     private readonly WorldClients _clients = world.Clients;
-    private readonly Workload _load = new(options.KeyPrefix, Registers, Sets, Counters, options.Length, time);
+    private readonly Workload _load = new(options.KeyPrefix, Registers, Sets, Counters, options.Length, time)
+    {
+        ClearsRegisters = RunsOwnPrograms(world),
+    };
+
     private readonly Dictionary<string, SemaphoreSlim> _turns = WorldOptions.Sites.ToDictionary(
         site => site, _ => new SemaphoreSlim(options.Clients));
     private readonly long _repeatedBefore = world.EventsRepeated;
@@ -38,7 +42,7 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
         _application = options.Application is { } path ? new ApplicationClients(_clients.Http, document.Silos, path, options, time) : null;
         var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), options.Areas);
         var transactions = new TransactionClients(_clients, options, time);
-        await transactions.OpenAsync(world.Plan.Options is not { SiloProgram: null, GatewayProgram: null }, voice, cancellationToken);
+        await transactions.OpenAsync(mayLack: !RunsOwnPrograms(world), voice, cancellationToken);
         voice.Begin(options, schedule, (2 * options.Clients * _turns.Count) + transactions.Count + (_application?.Count ?? 0));
         var began = time.GetTimestamp();
         var (faults, whole) = await Workload.DuringAsync(
@@ -51,6 +55,8 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
 
     /// <inheritdoc/>
     public void Dispose() => _control.Dispose();
+
+    private static bool RunsOwnPrograms(RunningWorld world) => world.Plan.Options is { SiloProgram: null, GatewayProgram: null };
 
     /// <returns>The faults, and the time from healing them until the world was whole.</returns>
     private async Task<(IReadOnlyList<RecordedFault> Faults, TimeSpan Whole)> BreakAndHealAsync(

@@ -61,6 +61,19 @@ public sealed class CreditRouteTests(CreditRouteTests.Shop shop) : IClassFixture
         Assert.Equal((200, """{"values":{}}"""), Told(await SendAsync("POST", "/test/transaction", "{}")));
     }
 
+    /// <summary>S5, S13.</summary>
+    [Fact]
+    public async Task Register_DeletedAndWrittenAgain_SurvivesARetryOfTheDeletion()
+    {
+        await SendAsync("PUT", "/test/strong/d", """{"value":1}""");
+
+        Assert.Equal(204, (await SendAsync("DELETE", "/test/strong/d", null, "Idempotency-Key: gone")).Status);
+        Assert.Equal("1", (await SendAsync("POST", "/test/strong/d/cas", """{"from":null,"to":2}""")).Text("version"));
+        Assert.Equal(204, (await SendAsync("DELETE", "/test/strong/d", null, "Idempotency-Key: gone")).Status);
+
+        Assert.Equal("2", (await SendAsync("GET", "/test/strong/d")).Text("value"));
+    }
+
     /// <summary>X3.</summary>
     [Fact]
     public async Task Transfer_OfCustomers_ShowsEachTheirOwnCreditAlone()
