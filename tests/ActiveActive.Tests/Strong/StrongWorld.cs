@@ -131,6 +131,9 @@ internal sealed class StrongWorld : IAsyncDisposable
                     () => world.Places.Where(p => p.Site == A).All(p => world.Groups.Any(g => world.ServerOf(g)?.Name == p.Name)));
             // A group can only be handed to a silo that has a session.
             await world.UntilAsync("every silo has a session", () => world.Places.All(world.HasSession));
+            await Until.TrueAsync(
+                "every silo knows the format", () => world.Silos.All(silo => silo.Engine.Format.IsTwo)
+                    || world.Silos.Any(silo => !silo.Engine.Format.IsAllowed));
             return world;
         }
         catch

@@ -207,7 +207,6 @@ public sealed class RollingUpdateTests : IDisposable
     }
 
     /// <summary>As an operator does it: a planned stop, and nothing else until it is back.</summary>
-    /// <returns>The new process.</returns>
     private async Task ReplaceAsync(WorldAccess access, string name, Version version)
     {
         var before = (await FindAsync(access, name)).Pid;

@@ -11,11 +11,17 @@ internal sealed class OwnershipView
     /// <summary>Notes of forced take-overs that a group keeps. Every listing carries all of them.</summary>
     public const int NotesKept = 8;
 
+    /// <summary>By then Orleans has voted out a silo that was frozen.</summary>
+    private static readonly TimeSpan LongestStall = TimeSpan.FromMinutes(1);
+
     private readonly Dictionary<(SiteId Site, string Silo), SeenSession> _sessions = [];
     private readonly Dictionary<GroupId, (GroupRecord Record, ArbiterRevision Revision, MonotonicTime SeenAt)> _groups = [];
     private readonly Dictionary<GroupId, (Epoch Epoch, ForcedTakeOverNote Note)> _notes = [];
     private GroupId[] _ordered = [];
     private ArbiterRevision _takeOversAt;
+
+    /// <summary>Since when listings have come without a long gap. During an outage of the arbiter nobody could renew.</summary>
+    private MonotonicTime _listedSince;
 
     /// <summary>When the last listing was answered.</summary>
     public MonotonicTime ListedAt { get; private set; } = MonotonicTime.Never;
@@ -35,6 +41,9 @@ internal sealed class OwnershipView
 
     public SeenSession? Session(SiteId site, string silo) => _sessions.GetValueOrDefault((site, silo));
 
+    /// <summary>Whether a silo may only have stalled. An ended session says nothing, since a challenger may have ended it.</summary>
+    public bool MayReturn(SeenSession session) => ListedAt - session.SeenAt < LongestStall || ListedAt - _listedSince < LongestStall;
+
     public (GroupRecord Record, ArbiterRevision Revision) Group(GroupId group)
     {
         var (record, revision, _) = _groups[group];
@@ -51,6 +60,7 @@ internal sealed class OwnershipView
 
     public void OnListing(IReadOnlyCollection<ArbiterEntry> entries, ArbiterRevision revision, MonotonicTime answeredAt)
     {
+        if (answeredAt - ListedAt > LongestStall / 2) _listedSince = answeredAt;
         ListedAt = answeredAt;
         foreach (var entry in entries) OnEntry(entry, answeredAt);
         // A session that began after the listing is not in it, but still exists.

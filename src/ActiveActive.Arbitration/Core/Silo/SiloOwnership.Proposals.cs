@@ -31,9 +31,9 @@ public sealed partial class SiloOwnership
     /// <summary>Whether the arbiter says that all silos have agreed to format 2.</summary>
     internal bool IsFormatTwoNoted => _view.IsFormatTwoNoted;
 
-    /// <summary>Whether every live silo agrees to format 2; null if that is so, but a site has none.</summary>
+    /// <summary>Whether every silo that may be running agrees to format 2; null if that is so, but a site has no live one.</summary>
     internal bool? AllTakeFormatTwo(MonotonicTime now) =>
-        _view.Sessions.Any(s => s.IsLive(now, _timings) && !s.Record.TakesFormatTwo) ? false
+        _view.Sessions.Any(s => !s.Record.TakesFormatTwo && (s.IsLive(now, _timings) || _view.MayReturn(s))) ? false
         : _sites.All(site => _view.Sessions.Any(s => s.Site == site && s.IsLive(now, _timings))) ? true : null;
 
     /// <summary>The silo that a handover to a site would choose now; null when none is possible.</summary>
