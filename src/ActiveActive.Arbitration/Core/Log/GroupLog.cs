@@ -16,6 +16,9 @@ public sealed class GroupLog(string storeIncarnation)
     /// <summary>Maximum entries dropped per trim, because a trim blocks the store. Repeat the request to drop more.</summary>
     public const int MaxTrim = 500;
 
+    /// <summary>A trim also ends with the entry that takes it to about so many bytes.</summary>
+    internal const int MaxTrimBytes = 8 << 20;
+
     private readonly List<LogEntry> _entries = [];
     private readonly SortedDictionary<long, LogEntry> _receipt = [];
     private long _joinAttempt;
@@ -90,7 +93,8 @@ public sealed class GroupLog(string storeIncarnation)
     public LogReply Trim(string incarnation, Epoch epoch, string nonce, long upTo)
     {
         if (Refuse(incarnation, epoch, nonce) is { } refusal) return refusal;
-        var place = Math.Min(Math.Min(upTo, Trimmable), Base + MaxTrim);
+        var (place, last) = (Base, Math.Min(Math.Min(upTo, Trimmable), Base + MaxTrim));
+        for (var bytes = 0; place < last && bytes < MaxTrimBytes;) bytes += At(++place).Body.Length;
         if (place <= Base || IsReceiving) return Reply(LogStatus.Accepted, Base);
         (_baseEpoch, _trimmedBy) = (_entries[(int)(place - Base) - 1].Epoch, epoch);
         _entries.RemoveRange(0, (int)(place - Base));

@@ -140,19 +140,39 @@ end
 
 local function is_deleted(cell) return redis.call('HSTRLEN', cell, 's') == 0 and number(redis.call('HGET', cell, 'n')) == 0 end
 
+-- Of a cell's fields and values: the results that have expired, and the time of the oldest other one.
+local function expired_among(values, upto)
+  local expired, oldest = {}, nil
+  for k = 1, #values, 2 do
+    if string.sub(values[k], 1, 1) == 'o' then
+      local stamp = stamp_of(values[k + 1])
+      if stamp <= upto then expired[#expired + 1] = values[k] else oldest = math.min(oldest or stamp, stamp) end
+    end
+  end
+  return expired, oldest
+end
+
+-- A cell of format 1 may have 100,000 results. It is read a page at a time, and its field c says where to go on.
+local function expire_page(name, upto)
+  local page = redis.call('HSCAN', known[name], redis.call('HGET', known[name], 'c') or '0', 'COUNT', 2000)
+  local expired = expired_among(page[2], upto)
+  in_blocks('HDEL', known[name], expired)
+  -- Where a server counts fields, others have moved up into the place of those deleted.
+  if #expired > 0 then return finish(true) end
+  redis.call('HSET', known[name], 'c', page[1])
+  if page[1] == '0' then redis.call('ZADD', current.aging, text(upto + 3600000), name) end
+  return finish(true)
+end
+
 local function expire_in_cells(names, upto)
   if not known[names[1]] then return ask(names) end
   local seen = 0
   for _, name in ipairs(names) do
     if not known[name] or seen > 8000 then break end
-    local values, expired, oldest = redis.call('HGETALL', known[name]), {}, nil
-    for k = 1, #values, 2 do
-      if string.sub(values[k], 1, 1) == 'o' then
-        local stamp = stamp_of(values[k + 1])
-        if stamp <= upto then expired[#expired + 1] = values[k] else oldest = math.min(oldest or stamp, stamp) end
-      end
-      seen = seen + 2 + #values[k + 1] / 256
-    end
+    if redis.call('HLEN', known[name]) - number(redis.call('HGET', known[name], 'n')) > 4000 then return expire_page(name, upto) end
+    local values = redis.call('HGETALL', known[name])
+    local expired, oldest = expired_among(values, upto)
+    for _, value in ipairs(values) do seen = seen + 1 + #value / 256 end
     in_blocks('HDEL', known[name], expired)
     if oldest then
       -- A cell with many results is read whole, so not for each of them.

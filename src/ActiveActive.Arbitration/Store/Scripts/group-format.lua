@@ -2,7 +2,7 @@
 -- A group in format 2 has MARK before the incarnation in its hash, so that scripts of earlier releases take it for another store's, and refuse it.
 -- Further fields of that hash in format 2: ln lineage, lt its last term; hz horizon; ix 'n' and the last name indexed, empty when all are; u '1' if the store has lost data;
 -- the copy being received: sc name, sk '1' if full, ss since, sx cursor, sr reach, st term there; sa name of the last one begun; mg the installed copy being merged.
--- A cell is a hash: p place, s state, n number of patches, d1, d2, … patches, o<operation> results. A generation has seven more keys, see set_at.
+-- A cell is a hash: p place, s state, n number of patches, d1, d2, … patches, o<operation> results, c how far those were looked through. A generation has seven more keys, see set_at.
 local unpack = table.unpack or unpack
 local MARK = 'format 2 '
 local function number(v) return tonumber(v or '0') or 0 end

@@ -132,7 +132,11 @@ if request == 'append' then
 end
 
 if request == 'trim' then
-  local upto = math.min(number(ARGV[5]), t, b + 500)
+  local upto, last, bytes = b, math.min(number(ARGV[5]), t, b + 500), 0
+  while upto < last and bytes < 8388608 do
+    upto = upto + 1
+    bytes = bytes + redis.call('HSTRLEN', key, 'x' .. text(upto))
+  end
   if upto <= b or r or (two and head[14] ~= '') then return finish('ok', b) end
   local found, unknown = survey(entries(b + 1, upto))
   if not found then return redis.error_reply('ERR place ' .. text(b + unknown) .. ' has a format this script does not know') end
