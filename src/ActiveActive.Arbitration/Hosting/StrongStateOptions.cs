@@ -88,6 +88,7 @@ public sealed class StrongStateOptions
     public int MaxUncommittedBytes { get; set; } = 256 << 10;
 
     /// <summary>How often the log is trimmed into the cells beneath it when little is written: 50 ms to 10 min, default 1 s.</summary>
+    /// <remarks>An entry stays in the log for twice as long, so that a backup sees it.</remarks>
     public TimeSpan TrimEvery { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a call waits for a group of this silo that is recovering or being handed over: 0 to 1 min, default 2 s.</summary>

@@ -45,7 +45,8 @@ internal sealed class GroupCopier(ICopyEnds ends, StoreRequest request)
         {
             // The joiner may have trimmed further than the source has been allowed to.
             await ends.AskSourceAsync(ToSource(StoreRequestKind.Append));
-            if (await OpenAsync(joiner) is not { } copy || await SendAsync(copy, copy.Cursor) is not { } last
+            if (await OpenAsync(joiner) is not { } copy
+                || await SendAsync(copy, copy.Cursor, new CopyChase(copy.Cursor)) is not { } last
                 || !await SendLastAsync(copy, last)) return null;
         }
 
@@ -103,12 +104,17 @@ internal sealed class GroupCopier(ICopyEnds ends, StoreRequest request)
     }
 
     /// <summary>Sends what was changed after a position.</summary>
+    /// <param name="copy">The copy.</param>
+    /// <param name="after">The position.</param>
+    /// <param name="chase">May end it before the source's base; null to go all the way.</param>
     /// <returns>The last page, not yet sent.</returns>
-    private async Task<ChangePage?> SendAsync(StagedCopy copy, long after)
+    private async Task<ChangePage?> SendAsync(StagedCopy copy, long after, CopyChase? chase = null)
     {
         while (await ends.ReadChangesAsync(after) is { } page && CopyPlan.KnowsDeletions(page.Source, copy.Since, after))
         {
-            if (page.IsLast) return page;
+            if (page.IsLast || chase?.Gains(page.UpTo, page.Source.Base) == false) return page;
+            // The holder could not put its trims off for so long, and the joining store would buffer entries without end.
+            if (request.Kind == StoreRequestKind.Install && page.Source.Base > request.After + TrimLag.MostEntries) return null;
             if (!await SendAsync(copy, page, isLast: false)) return null;
             after = page.UpTo;
         }

@@ -19,10 +19,11 @@ internal sealed class HeldGroup : IDisposable
     private readonly Dictionary<string, StrongCell> _cells = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CellLoad> _loads = new(StringComparer.Ordinal);
     private readonly Dictionary<SiteId, TrimState> _trims = [];
+    private readonly TrimLag _lag = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _tailBytes;
+    private long _tailBytes;
     private int _pendingBytes;
     private int _pendingLargeBytes;
     private volatile bool _isServing;
@@ -177,12 +178,14 @@ internal sealed class HeldGroup : IDisposable
     public void Trim(MonotonicTime now, StrongStateOptions options)
     {
         if (Holder.Phase is not (HolderPhase.Serving or HolderPhase.Draining)) return;
-        var trimmable = Holder.Trimmable;
+        // An install must catch up with the cells, and each trim would give it the busy ones to send again.
+        _lag.Advance(Holder.Committed, now, Holder.IsInstalling ? TimeSpan.MaxValue : 2 * options.TrimEvery);
+        var trimmable = Math.Min(Holder.Trimmable, _lag.Released);
         foreach (var member in Holder.Required)
         {
             if (!_trims.TryGetValue(member.Site, out var trim)) _trims.Add(member.Site, trim = new());
             var behind = trimmable - trim.Base;
-            var isUrgent = behind >= TrimEntries || (behind > 0 && _tailBytes >= TrimBytes);
+            var isUrgent = behind >= TrimEntries || (behind > 0 && _tailBytes - _lag.Bytes >= TrimBytes);
             if (behind <= 0 || now - trim.SentAt < (isUrgent ? options.Timings.ResendEvery / 2 : options.TrimEvery)) continue;
             trim.SentAt = now;
             Holder.OnCheckpointed(member.Site, Math.Min(trimmable, trim.Base + GroupLog.MaxTrim));
@@ -199,16 +202,21 @@ internal sealed class HeldGroup : IDisposable
         if (site != ownSite) return;
         var count = _tail.FindIndex(e => e.Place > upTo);
         if (count < 0) count = _tail.Count;
-        _tailBytes -= _tail.Take(count).Sum(e => e.Body.State.Length);
+        _tailBytes -= _tail.Take(count).Sum(e => (long)SizeOf(e.Body));
         foreach (var (_, body) in _tail.Take(count)) Results.OnTrimmed(body);
         _tail.RemoveRange(0, count);
     }
+
+    private static int SizeOf(CommitBody body) =>
+        body.State.Length + body.Records.Sum(static record => StoredRecord.KeyBytes + record.Value.Length);
 
     private void Keep(LogEntry entry)
     {
         var body = CommitBody.Decode(entry.Body);
         _tail.Add((entry.Sequence, body));
-        _tailBytes += body.State.Length;
+        var bytes = SizeOf(body);
+        _tailBytes += bytes;
+        _lag.OnCommitted(bytes);
         Results.OnCommitted(body);
         if (body.State.IsEmpty) LastDeletion = entry.Sequence;
     }

@@ -44,7 +44,24 @@ internal static class RejoinBenchmark
         var ratio = Interval.Of([.. times[1].Zip(times[0], (many, few) => many / few)], new Random(options.Seed));
         Console.WriteLine($"time to rejoin, ten times the states: {ratio}");
         await LoseAsync(sites, 50_000);
+        await MissUnderWritesAsync(sites);
         return [];
+    }
+
+    private static async Task MissUnderWritesAsync(StrongSites sites)
+    {
+        var busy = Enumerable.Range(1, 20).Select(n => sites.A.Grains.GetGrain<ILedgerGrain>(-n)).ToArray();
+        foreach (var grain in busy) await grain.Fill(10_000);
+        using var stop = new CancellationTokenSource();
+        var writers = Task.WhenAll(busy.Chunk(10).Select(async grains =>
+        {
+            for (var n = 0; !stop.IsCancellationRequested; n++) await grains[n % grains.Length].Post();
+        }));
+        var times = new double[3];
+        for (var i = 0; i < times.Length; i++) times[i] = await MissAsync(sites);
+        await stop.CancelAsync();
+        await writers;
+        Console.WriteLine(Invariant($"while {busy.Length} states of 1 MB change all the time: {times.Min():0.0} to {times.Max():0.0} s"));
     }
 
     private static async Task LoseAsync(StrongSites sites, int states)

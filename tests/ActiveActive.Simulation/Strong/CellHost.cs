@@ -29,6 +29,8 @@ internal sealed class CellHost
         // Each silo learns of the new format in its own time, and has its own wall clock.
         (_turnsAt, _skew) = (simulation.TurnsAt == 0 ? 0 : simulation.TurnsAt + _world.Between(0, 4_000), _world.Random.Next(500));
         Every(20, 120, () => Held.Trim(Silo.MachineNow, _options));
+        // So few writes never fill a log, which is then trimmed at once, even during an install.
+        if (_world.Chance(0.5)) Every(50, 600, () => Held.Holder.OnCheckpointed(Silo.Site, Held.Holder.Committed));
         Every(20, 400, WriteSome);
         Every(200, 1_200, Tidy);
     }

@@ -241,7 +241,66 @@ public sealed class GroupHolderTests
         Assert.Equal(5, _holder.Trimmable);
     }
 
+    /// <summary>F14.</summary>
+    [Fact]
+    public void Join_WritesNeverPauseForARoundTrip_IsStillWantedInTheSet()
+    {
+        JoinAndTrail();
+
+        Assert.Equal([new(A, "a0"), new(B, "b0")], _holder.WantedSet(_now));
+        Assert.Equal(_logs[B].Last, _holder.Committed);
+    }
+
+    [Fact]
+    public void Join_StoreThatWritesWaitForFallsSilent_TheyGoOnWithoutIt()
+    {
+        JoinAndTrail();
+
+        for (var waited = TimeSpan.Zero; waited <= Timings.PeerSilence; waited += Tick) Pass(Tick);
+
+        Assert.Equal(_holder.Last, _holder.Committed);
+        Assert.Null(_holder.WantedSet(_now));
+    }
+
+    [Fact]
+    public void Join_StoreLagsByHundredsOfMegabytes_IsGivenUp()
+    {
+        var (install, state) = (BeginInstall(), new byte[4 << 20]);
+        for (var i = 0; i < 65; i++)
+        {
+            _holder.Submit(default, state, _now);
+            Answer(A);
+        }
+
+        Pass(Tick);
+
+        Assert.False(_holder.OnCopyAdvanced(B, install.Attempt, _now));
+    }
+
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(25);
+
+    private StoreRequest BeginInstall()
+    {
+        _holder.OnSet([new(A, "a0")], [], _now);
+        Pass(Timings.RejoinEvery);
+        Answer(A, _sent[A].Count);
+        Answer(B);
+        return Assert.Single(_sent[B]);
+    }
+
+    /// <summary>The other store joins, and from then on answers each write only after the next.</summary>
+    private void JoinAndTrail()
+    {
+        BeginInstall();
+        Answer(B);
+        for (var i = 0; i < 40; i++)
+        {
+            Submit();
+            Answer(A);
+            Answer(B, _sent[B].Count - 1);
+            Pass(Tick);
+        }
+    }
 
     private void Pass(TimeSpan time)
     {

@@ -22,6 +22,9 @@ internal sealed class CellRejoin(CellSide source, CellSide joiner, long attempt)
 
     public List<string> Begun { get; } = [];
 
+    /// <summary>Whether the store receives entries by now. The holder then puts off its trims.</summary>
+    public bool IsInstalling { get; private set; }
+
     public int CellsSent { get; private set; }
 
     public int LargestCall { get; private set; }
@@ -37,6 +40,7 @@ internal sealed class CellRejoin(CellSide source, CellSide joiner, long attempt)
         };
         if (await new GroupCopier(this, begin).RunAsync() is not { Status: LogStatus.Accepted } begun) return false;
         joiner.Holder = source.Holder with { Incarnation = begun.StoreIncarnation };
+        IsInstalling = true;
         var install = begin with { Kind = StoreRequestKind.Install, StoreIncarnation = begun.StoreIncarnation, After = source.Last };
         if (await new GroupCopier(this, install).RunAsync() is not { Status: LogStatus.Accepted } installed) return false;
         joiner.Last = installed.Confirmed;

@@ -172,6 +172,60 @@ public abstract class CellStoreConformance : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Rejoin_CellsChangeFasterThanTheyAreCopied_StillEnds()
+    {
+        await InSyncAsync(cells: 10);
+        var (rejoin, rounds) = (default(CellRejoin), 0);
+        rejoin = new(_source, _joiner, 1)
+        {
+            Meanwhile = () =>
+            {
+                if (rejoin!.IsInstalling) return Task.CompletedTask;
+                Assert.True(++rounds < 30, "the copy still chases the writes");
+                for (var i = 0; i < 20; i++) _history.Write($"hot{i}", [.. new byte[20_000], (byte)rounds]);
+                return _source.FollowAsync(_history);
+            },
+        };
+
+        await RejoinAsync(rejoin);
+    }
+
+    [Fact]
+    public async Task Trim_OfLargeEntries_EndsAfterSomeMegabytes()
+    {
+        for (var i = 0; i < 12; i++)
+        {
+            _history.Write($"large{i}", new byte[900_000]);
+            await _source.FollowAsync(_history, untrimmed: i + 1);
+        }
+
+        await _source.FollowAsync(_history);
+
+        Assert.Equal(10, (await _source.TidyAsync(TidyCells.Nothing)).Base);
+        await _source.AssertHoldsAsync(_history);
+    }
+
+    [Fact]
+    public async Task Tidy_CellOfFormatOneWithThousandsOfResults_DropsExactlyTheExpired()
+    {
+        _history.Term = null;
+        for (var i = 0; i < 20; i++)
+        {
+            _history.Now = 1_000 + (i % 2);
+            _history.Write("busy", [(byte)i], results: 500);
+        }
+
+        await _source.FollowAsync(_history);
+
+        foreach (var upTo in (long[])[1_000, 4_000_000])
+        {
+            await _source.TidyAsync(new(upTo, 0, 100));
+            _history.Expire(upTo);
+            await _source.AssertHoldsAsync(_history);
+        }
+    }
+
+    [Fact]
     public async Task Rejoin_CellOfFormatOneWithMoreResultsThanACallTakes_ComesInParts()
     {
         _history.Term = null;

@@ -3,6 +3,9 @@ namespace ActiveActive.Protocol.Ownership;
 /// <content>How a returning store rejoins the in-sync set.</content>
 public sealed partial class GroupHolder
 {
+    /// <summary>The most that is kept in memory for a store that lags.</summary>
+    private const long MostKeptBytes = 256 << 20;
+
     /// <summary>Whether a returning store is being copied to, or asked to be.</summary>
     public bool IsCopying
     {
@@ -13,6 +16,9 @@ public sealed partial class GroupHolder
             return false;
         }
     }
+
+    /// <summary>Whether a returning store receives entries, and waits for the cells beneath them.</summary>
+    internal bool IsInstalling => _members.Values.Any(member => member.Stage == JoinStage.Copying);
 
     /// <summary>Whether a returning store has answered in its current attempt.</summary>
     internal bool IsCopyAdvancing => _members.Values.Any(member => member.HasAdvanced);
@@ -72,6 +78,7 @@ public sealed partial class GroupHolder
         }
 
         member.Stage = JoinStage.Joined;
+        member.StageSince = now;
         member.WatermarkVoidUpTo = _nextRequest;
         member.Confirm(reply.Confirmed, now);
         // Its watermark dates from the start of the copy. A holder taking over from it would have to recommit all the rest at once.
@@ -100,12 +107,21 @@ public sealed partial class GroupHolder
         }
     }
 
+    /// <summary>
+    /// While writes follow each other within a round trip, a store that has joined is always just behind what is committed, and would
+    /// never be recorded. So once it lacks only what is in flight, commits wait for it.
+    /// </summary>
+    private void AwaitIfTrailing(HolderMember member, MonotonicTime now) =>
+        member.IsAwaited |= member.Stage == JoinStage.Joined && now - member.StageSince >= _timings.ResendEvery
+            && !IsComplete(member) && member.Sent >= Committed;
+
     private bool HasStalled(HolderMember member, MonotonicTime now) => member.Stage switch
     {
         JoinStage.Beginning => now - member.StageSince >= (member.HasAdvanced ? _timings.JoinTimeout : _timings.PeerSilence),
         JoinStage.Copying when now - member.StageSince >= _timings.JoinTimeout => true,
         // It cannot keep up with the writes: waiting for it would use ever more memory.
-        JoinStage.Copying or JoinStage.Joined when Last - member.Confirmed > _limits.MaxJoinerLag => true,
+        JoinStage.Copying or JoinStage.Joined when Last - member.Confirmed > _limits.MaxJoinerLag
+            || _kept.Sum(entry => (long)entry.Body.Length) > MostKeptBytes => true,
         _ => member.WaitingSince is { } since && now - since >= _timings.PeerSilence,
     };
 }

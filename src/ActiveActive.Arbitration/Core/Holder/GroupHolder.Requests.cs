@@ -25,6 +25,7 @@ public sealed partial class GroupHolder
         {
             if (member == own || !IsSentTo(member)) continue;
             while (member.Sent < reach && member.UnderWay < MostUnderWay(member)) SendAppend(member, AppendTo(member, reach), now);
+            AwaitIfTrailing(member, now);
         }
 
         // Last, because it is the closest, and so appends triggered by its answer cannot overtake earlier ones on the way out.

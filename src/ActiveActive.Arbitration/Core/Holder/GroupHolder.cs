@@ -163,6 +163,7 @@ public sealed partial class GroupHolder
                 member.Leave(now, _timings.RejoinEvery, _nextRequest);
         }
 
+        Advance(); // a store that commits waited for may have been given up
         if (mayBeginCopy) BeginJoins(now);
         Pump(now);
     }
@@ -344,6 +345,8 @@ public sealed partial class GroupHolder
     {
         if (Phase is HolderPhase.Fencing or HolderPhase.Closed) return;
         var reach = LeastOfRequired(static member => member.Confirmed);
+        foreach (var member in _members.Values)
+            if (member.IsAwaited && member.Confirmed < reach) reach = member.Confirmed;
         if (reach > Committed)
         {
             var committed = _kept.GetRange((int)(Committed - _base), (int)(reach - Committed));

@@ -50,6 +50,9 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>Whether the store has answered in this attempt. In format 2 the copy is made before the join begins.</summary>
     public bool HasAdvanced { get; set; }
 
+    /// <summary>Whether commits wait for it, although it is in no set yet.</summary>
+    public bool IsAwaited { get; set; }
+
     /// <summary>When it entered that stage.</summary>
     public MonotonicTime StageSince { get; set; }
 
@@ -101,7 +104,7 @@ internal sealed class HolderMember(SiteId site)
     }
 
     /// <summary>It is in the recorded set.</summary>
-    public void OnRecorded() => (Stage, HasAdvanced, _failedCopies) = (JoinStage.None, false, 0);
+    public void OnRecorded() => (Stage, HasAdvanced, IsAwaited, _failedCopies) = (JoinStage.None, false, false, 0);
 
     /// <summary>
     /// Treats appends in flight as lost: the next one follows the last confirmed position. The store still owes an answer.
@@ -131,6 +134,7 @@ internal sealed class HolderMember(SiteId site)
         if (Stage == JoinStage.Copying && _failedCopies < MostDoublings) _failedCopies++;
         VoidUpTo = lastRequest;
         (Stage, HasAdvanced) = (JoinStage.None, false);
+        IsAwaited = false;
         Incarnation = string.Empty;
         _underWay.Clear();
         WaitingSince = null;
