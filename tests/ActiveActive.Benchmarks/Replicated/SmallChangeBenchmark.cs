@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActiveActive.Benchmarks.Method;
+using ActiveActive.Replication;
 using Orleans.Concurrency;
 
 namespace ActiveActive.Benchmarks.Replicated;
@@ -19,53 +20,62 @@ internal static class SmallChangeBenchmark
 
     public static async Task<IReadOnlyList<Comparison>> RunAsync(Action<string> progress)
     {
-        await using var sites = await ReplicatedSites.StartAsync();
-        await BenchmarkRedis.MakeDurableAsync(sites.Services.StoreA, sites.Services.StoreB);
-        await sites.Services.StoreA.SetAsync("auto-aof-rewrite-percentage", "0");
-        sites.Quota.Lift();
-        var small = await MeasureAsync(sites, 1 << 10, progress);
-        var large = await MeasureAsync(sites, 1 << 20, progress);
+        using var services = await ReplicatedServices.StartAsync();
+        await using var sites = await RepairSites.StartAsync(services, compare => compare.Period = TimeSpan.FromDays(1));
+        await ComparedAsync(sites);
+        await BenchmarkRedis.MakeDurableAsync(services.StoreA, services.StoreB);
+        await services.StoreA.SetAsync("auto-aof-rewrite-percentage", "0");
+        var small = await MeasureAsync(sites.Runtimes[0], services, 1 << 10, progress);
+        var large = await MeasureAsync(sites.Runtimes[0], services, 1 << 20, progress);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"1 MB / 1 KB: to the hub {large[0] / small[0]:0.00}, to the store {large[1] / small[1]:0.00}, "
             + $"logged {large[2] / small[2]:0.00}"));
         return [];
     }
 
-    private static async Task<double[]> MeasureAsync(ReplicatedSites sites, int bytes, Action<string> progress)
+    private static async Task<double[]> MeasureAsync(
+        ReplicationRuntime home, ReplicatedServices services, int bytes, Action<string> progress)
     {
-        var record = sites.Grains.GetGrain<IRecordGrain>(bytes);
+        var record = home.Grains.GetGrain<IRecordGrain>(bytes);
         await record.Fill(Fields, Value(0, FieldBytes));
-        // In steps that the hub takes: these sites have no site link.
         for (var filler = 1; filler <= bytes / FillerBytes; filler++)
         {
             await record.Change(filler % 2 == 0 ? Fields + filler : -filler, Value(filler, FillerBytes));
-            await ShippedAsync(sites);
+            await ShippedAsync(home);
         }
 
-        var before = await CountAsync(sites);
+        var before = await CountAsync(home, services);
         for (var i = 0; i < Changes; i++)
         {
             await record.Change(i % Fields, Value(1 + i, FieldBytes));
             // One by one, so that no two travel together.
-            await ShippedAsync(sites);
+            await ShippedAsync(home);
         }
 
-        double[] each = [.. (await CountAsync(sites)).Zip(before, (after, earlier) => (double)(after - earlier) / Changes)];
+        double[] each = [.. (await CountAsync(home, services)).Zip(before, (after, earlier) => (double)(after - earlier) / Changes)];
         progress(string.Create(CultureInfo.InvariantCulture,
             $"a change of {FieldBytes} of {bytes} bytes: {each[0]:0} to the hub, {each[1]:0} to the store, {each[2]:0} logged"));
         return each;
     }
 
-    private static async Task ShippedAsync(ReplicatedSites sites)
+    /// <summary>New stores are compared once, which must not be counted.</summary>
+    private static async Task ComparedAsync(RepairSites sites)
     {
-        while (sites.Runtime.Relay.Owned.Any(relay => relay.Depth > 0)) await Task.Delay(1);
+        foreach (var runtime in sites.Runtimes)
+            for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
+                while (!(await runtime.Store.Inbox.ReadAsync(partition, runtime.Peers.Single())).IsWhole) await Task.Delay(20);
     }
 
-    private static async Task<long[]> CountAsync(ReplicatedSites sites) =>
+    private static async Task ShippedAsync(ReplicationRuntime home)
+    {
+        while (home.Relay.Owned.Any(relay => relay.Depth > 0)) await Task.Delay(1);
+    }
+
+    private static async Task<long[]> CountAsync(ReplicationRuntime home, ReplicatedServices services) =>
     [
-        sites.Runtime.Shipped.Read().Sum(type => type.Bytes),
-        await sites.Services.StoreA.ReadAsync("total_net_input_bytes"),
-        await sites.Services.StoreA.ReadAsync("aof_current_size"),
+        home.Shipped.Read().Sum(type => type.Bytes),
+        await services.StoreA.ReadAsync("total_net_input_bytes"),
+        await services.StoreA.ReadAsync("aof_current_size"),
     ];
 
     private static Immutable<byte[]> Value(int seed, int length)
