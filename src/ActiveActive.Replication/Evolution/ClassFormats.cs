@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,9 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// <summary>Grain property by which a silo tells the others in its cluster which format it allows.</summary>
     public const string GrainProperty = "aa.class-format";
 
+    /// <summary>More than a message of the site link needs besides its state.</summary>
+    private const int LinkOverhead = 16 << 10;
+
     private const int EarlierDefaultBytes = 512 << 10;
     private const string FormatNote = "format";
 
@@ -31,6 +35,8 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     private volatile ClassFormat _format = ClassFormat.One;
     private bool _isNew;
     private bool _isSettled;
+    private StateSizes? _sizesInOne;
+    private StateSizes? _sizesInTwo;
 
     /// <inheritdoc/>
     public ClassFormat Format => _format;
@@ -39,9 +45,8 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// What format 2 allows every kind of state: patches, and sizes that no earlier release could be set to. In format 1 such a setting
     /// gives way to the default of those releases.
     /// </summary>
-    public (bool WritesPatches, int MaxGrownBytes) LargeStates => _format == ClassFormat.Two
-        ? (true, int.MaxValue)
-        : (false, runtime.Options.MaxStateBytes > HubRoom.MostDelta ? EarlierDefaultBytes : int.MaxValue);
+    public (bool WritesPatches, StateSizes Sizes) LargeStates =>
+        _format == ClassFormat.Two ? (true, _sizesInTwo ??= SizesInTwo()) : (false, _sizesInOne ??= SizesInOne());
 
     public bool HasAsked => _asked.Task.IsCompleted;
 
@@ -105,6 +110,27 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
                 // A silo sets the property on all its grain types, or on none.
                 : manifest.Grains.Values.First().Properties.ContainsKey(GrainProperty) ? FormatVote.Yes : FormatVote.No);
         return votes.Append(runtime.Options.StateClassFormat >= (int)ClassFormat.Two ? FormatVote.Yes : FormatVote.No).Min();
+    }
+
+    /// <summary>A state must fit the hub or the site link, or its writes would be acknowledged and never replicate.</summary>
+    private StateSizes SizesInTwo()
+    {
+        if (!runtime.Peers.Any()) return StateSizes.Any;
+        var room = services.GetRequiredService<IOptions<SiteLinkOptions>>().Value.MaxPayloadBytes - LinkOverhead;
+        SizeLimit carried = runtime.Link.IsEnabled
+            ? new(Math.Max(HubRoom.MostDelta, room), "raise SiteLink:MaxPayloadBytes in every site to the state's size plus 16 KiB")
+            : new(HubRoom.MostDelta, "turn on the site link (SiteLink:ListenUrl), which carries what is too large for the hub");
+        return new StateSizes { Grown = carried, Carried = carried, HubBytes = HubRoom.MostDelta };
+    }
+
+    private StateSizes SizesInOne()
+    {
+        const string Remedy = "run this release with Replication:StateClassFormat=2 in every silo of every site: until all have said so, "
+            + "a Replication:MaxStateBytes above 900,000 does not apply";
+        return runtime.Options.MaxStateBytes <= HubRoom.MostDelta ? SizesInTwo() : SizesInTwo() with
+        {
+            Grown = new(EarlierDefaultBytes, Remedy),
+        };
     }
 
     private async Task<FormatVote[]> AskAsync(CancellationToken stopping)

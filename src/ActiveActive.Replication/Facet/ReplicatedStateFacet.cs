@@ -124,7 +124,8 @@ internal sealed partial class ReplicatedStateFacet<T>
             throw;
         }
 
-        DataLimit.ReplicatedState.Report(_context, _replica.StoredBytes, Math.Min(_runtime.Limits.MaxStateBytes, _replica.MaxGrownBytes));
+        DataLimit.ReplicatedState.Report(
+            _context, _replica.StoredBytes, Math.Min(_runtime.Limits.MaxStateBytes, _replica.Sizes.Grown.Bytes));
         if (write.Ack == Ack.Remote)
             await _runtime.ConfirmRemotelyAsync(_context.GrainId, Name, _schema, _replica.State, cancellationToken);
         return outcome == ChangeOutcome.Applied;
@@ -275,7 +276,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         while (true)
         {
             TakeNotes();
-            (_replica.WritesPatches, _replica.MaxGrownBytes) = _runtime.Formats.LargeStates;
+            (_replica.WritesPatches, _replica.Sizes) = _runtime.Formats.LargeStates;
             ReplicaStep step = default;
             var (began, confirmations) = (_runtime.Time.GetTimestamp(), _replica.Confirmations);
             try

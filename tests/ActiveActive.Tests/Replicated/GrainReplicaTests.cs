@@ -37,6 +37,21 @@ public sealed class GrainReplicaTests
         Assert.Null(replica.UnusedLife);
     }
 
+    /// <summary>G2: merges may grow a state beyond what the site link carries.</summary>
+    [Theory]
+    [InlineData(100, true), InlineData(1_500, false)]
+    public void Change_OfAStateBeyondTheLink_IsWrittenOnlyIfItFitsTheHub(int letters, bool isWritten)
+    {
+        var (gone, link) = (new string('x', 2_000), new SizeLimit(1_000, "widen the link"));
+        var state = Of("b", gone, new string('y', 2_000)).Encode();
+        var replica = Load(new GrainRecord { Version = 1, Schema = 1, State = state, Life = Life.ToString() }, "a0");
+        replica.Sizes = new StateSizes { Grown = link, Carried = link, HubBytes = 900 };
+
+        replica.TryEnqueue(new Local((words, m) => words.Remove(m, gone).Add(m, new string('z', letters))));
+
+        Assert.Equal(isWritten, Next(replica).Write is not null);
+    }
+
     /// <summary>S5: told "not applied", the caller would repeat it under a new id, or give up.</summary>
     [Theory]
     [InlineData(Ending.NoLife)]

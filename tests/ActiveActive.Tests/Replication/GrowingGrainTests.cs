@@ -1,5 +1,6 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
+using ActiveActive.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
 using static ActiveActive.Tests.Replication.ReplicatedSite;
@@ -129,7 +130,25 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
         var error = await Assert.ThrowsAsync<StateTooLargeException>(() => words.Add(new string('y', 50_000), default, Ack.Local));
 
         Assert.Equal(512 << 10, error.Limit);
+        Assert.Contains("Replication:StateClassFormat=2", error.Message, StringComparison.Ordinal);
         Assert.Equal(default, (await (await sites.A.ReaderAsync()).ReadAsync(KeyOf("old"))).Patches);
+    }
+
+    [Theory]
+    [InlineData(false, 900_000, "SiteLink:ListenUrl"), InlineData(true, 1_032_192, "SiteLink:MaxPayloadBytes")]
+    public async Task Change_ThatNeitherHubNorLinkCarries_IsRefusedWithTheSetting(bool hasLink, int limit, string setting)
+    {
+        await using var sites = await TwoSites.StartAsync(
+            silo => NarrowLink.Use(silo, 1 << 20), cancellationToken: TestContext.Current.CancellationToken);
+        ((NarrowLink)sites.A.Services.GetRequiredService<ReplicationRuntime>().Link).IsEnabled = hasLink;
+        var (here, there) = (sites.A.Grains.GetGrain<IWordsGrain>("wide"), sites.B.Grains.GetGrain<IWordsGrain>("wide"));
+
+        var error = await Assert.ThrowsAsync<StateTooLargeException>(() => here.Add(new string('x', 1_100_000), default, Ack.Local));
+
+        Assert.Equal(limit, error.Limit);
+        Assert.Contains(setting, error.Message, StringComparison.Ordinal);
+        await here.Add(new string('x', limit - 200), default, Ack.Local);
+        await Until.AnswerAsync("the largest state to arrive", async () => (await there.Read()).Length, count => count == 1);
     }
 
     private static string KeyOf(string name) => new ReplicatedKeys("shop").Grain($"test.words/{name}", "words").ToString();

@@ -11,7 +11,7 @@ internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : 
 {
     public SiteId Site => link.Site;
 
-    public bool IsEnabled => link.IsEnabled;
+    public bool IsEnabled { get; set; } = true;
 
     public IReadOnlyList<ISiteLinkPeer> Peers => link.Peers;
 

@@ -13,8 +13,8 @@ public sealed partial class GrainReplica<T>
     /// <summary>Whether a small change of a large state may be stored as a <see cref="StatePatch"/>. Default false.</summary>
     internal bool WritesPatches { get; set; }
 
-    /// <summary>Limits what local writes may grow the state to, further than <see cref="ReplicaLimits.MaxStateBytes"/>.</summary>
-    internal int MaxGrownBytes { get; set; } = int.MaxValue;
+    /// <summary>The limits that the format in force and the site link set.</summary>
+    internal StateSizes Sizes { get; set; } = StateSizes.Any;
 
     /// <summary>Builds the next write from the waiting changes, and completes those that need none.</summary>
     private ReplicaStep Begin(DateTimeOffset now)
@@ -194,10 +194,8 @@ public sealed partial class GrainReplica<T>
             unwritable = error;
         }
 
-        var largest = Math.Max(state.Length, pending?.Delta.Length ?? 0);
-        var limit = batch.Delta is null ? _limits.MaxStateBytes : Math.Min(_limits.MaxStateBytes, MaxGrownBytes);
-        // A state written under a higher limit may still shrink and forget retired lives.
-        if (unwritable is null && largest <= Math.Max(limit, _size))
+        unwritable ??= TooLarge(batch, state.Length, pending?.Delta.Length ?? 0);
+        if (unwritable is null)
         {
             // A tombstone has no digest that would show a missing patch.
             (var patch, batch.Patches) =
@@ -229,9 +227,18 @@ public sealed partial class GrainReplica<T>
             return false;
         }
 
-        batch.Changes[0] = new Made(
-            batch.Changes[0].Change, ChangeOutcome.NotApplied, unwritable ?? new StateTooLargeException(largest, limit));
+        batch.Changes[0] = new Made(batch.Changes[0].Change, ChangeOutcome.NotApplied, unwritable);
         return true;
+    }
+
+    private StateTooLargeException? TooLarge(Batch batch, int state, int pending)
+    {
+        var limit = SizeLimit.Configured(_limits.MaxStateBytes).Min(batch.Delta is null ? SizeLimit.None : Sizes.Grown);
+        // A state written under a higher limit may still shrink and forget retired lives.
+        if (state > Math.Max(limit.Bytes, _size)) return new(state, limit);
+        // Merges may have grown it beyond the site link. Then its changes must fit the hub.
+        return batch.Delta is not null && state > Sizes.Carried.Bytes
+            && pending > Math.Max(Sizes.HubBytes, _shipment?.Delta.Delta.Length ?? 0) ? new(state, Sizes.Carried) : null;
     }
 
     private void FailQueue(Exception error)

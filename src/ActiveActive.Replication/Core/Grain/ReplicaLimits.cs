@@ -99,20 +99,26 @@ public sealed class SchemaTooNewException(string grain, int found, int known) : 
     $"{grain} has schema {found}, this code knows {known}: run the newer version here too.");
 
 /// <summary>A write exceeds the configured size. Nothing changed.</summary>
-/// <param name="actual">Its size in bytes.</param>
-/// <param name="limit">The limit in bytes.</param>
 [GenerateSerializer, Alias("aa.StateTooLarge")]
-public sealed class StateTooLargeException(int actual, int limit) : ActiveActiveException(
-    ErrorSlugs.InvalidRequest, CallOutcome.NotApplied,
-    $"the write is {actual} bytes and at most {limit} are allowed: split the state over several grains, or raise "
-    + "Replication:MaxStateBytes in every site. A value above 900,000 counts only once every silo of every site allows format 2 "
-    + "(Replication:StateClassFormat).")
+public sealed class StateTooLargeException : ActiveActiveException
 {
+    /// <summary>A write exceeds <see cref="ReplicaLimits.MaxStateBytes"/>.</summary>
+    /// <param name="actual">Its size in bytes.</param>
+    /// <param name="limit">The limit in bytes.</param>
+    public StateTooLargeException(int actual, int limit) : this(actual, SizeLimit.Configured(limit))
+    {
+    }
+
+    internal StateTooLargeException(int actual, SizeLimit limit) : base(
+        ErrorSlugs.InvalidRequest, CallOutcome.NotApplied,
+        $"the write is {actual} bytes and at most {limit.Bytes} are allowed: split the state over several grains, or {limit.Remedy}.") =>
+        (Actual, Limit) = (actual, limit.Bytes);
+
     /// <summary>Size of the write in bytes.</summary>
     [Id(0)]
-    public int Actual { get; } = actual;
+    public int Actual { get; }
 
     /// <summary>The limit in bytes.</summary>
     [Id(1)]
-    public int Limit { get; } = limit;
+    public int Limit { get; }
 }
