@@ -20,6 +20,9 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// <summary>Grain property by which a silo tells the others in its cluster which format it allows.</summary>
     public const string GrainProperty = "aa.class-format";
 
+    /// <summary>The largest state that releases with format 1 decode.</summary>
+    public const int EarlierReadableBytes = 1 << 20;
+
     /// <summary>More than a message of the site link needs besides its state.</summary>
     private const int LinkOverhead = 16 << 10;
 
@@ -130,6 +133,8 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
         return runtime.Options.MaxStateBytes <= HubRoom.MostDelta ? SizesInTwo() : SizesInTwo() with
         {
             Grown = new(EarlierDefaultBytes, Remedy),
+            // Only where the way back is asked for. A vote may be open for a moment, and a refused merge is parked.
+            Merged = runtime.Options.StateClassFormat < (int)ClassFormat.Two ? new(EarlierReadableBytes, Remedy) : SizeLimit.None,
         };
     }
 

@@ -1,6 +1,7 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Testing;
+using ActiveActive.Tests.Replicated;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
 using static ActiveActive.Tests.Replication.ReplicatedSite;
@@ -149,6 +150,29 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
         Assert.Contains(setting, error.Message, StringComparison.Ordinal);
         await here.Add(new string('x', limit - 200), default, Ack.Local);
         await Until.AnswerAsync("the largest state to arrive", async () => (await there.Read()).Length, count => count == 1);
+    }
+
+    [Theory]
+    [InlineData(1, MergeAnswer.TooLarge), InlineData(2, MergeAnswer.Applied)]
+    public async Task Merge_BeyondWhatEarlierReleasesDecode_IsRefusedOnlyIfFormatOneIsConfigured(int configured, MergeAnswer answer)
+    {
+        await using var sites = await TwoSites.StartAsync(
+            silo =>
+            {
+                NarrowLink.Use(silo, 16 << 20, ClassFormatHandler.Name);
+                silo.Services.PostConfigure<ReplicationOptions>(options => options.StateClassFormat = configured);
+            },
+            cancellationToken: TestContext.Current.CancellationToken);
+        var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
+        await Until.TrueAsync("format 1", () => runtime.Formats is { HasAsked: true, Format: ClassFormat.One });
+
+        Assert.Equal(MergeAnswer.Applied, await MergeAsync("grown", 'b', 500_000));
+        Assert.Equal(MergeAnswer.Applied, await MergeAsync("grown", 'c', 500_000));
+        Assert.Equal(answer, await MergeAsync("grown", 'd', 100_000));
+        Assert.Equal(MergeAnswer.Applied, await MergeAsync("refilled", 'b', 1_100_000));
+
+        async Task<MergeAnswer> MergeAsync(string key, char site, int letters) => (await runtime.Merging.MergeAsync(
+            $"test.words/{key}", "words", [new(1, ReplicaBench.Of($"{site}", new string(site, letters)).Encode())]))[0];
     }
 
     private static string KeyOf(string name) => new ReplicatedKeys("shop").Grain($"test.words/{name}", "words").ToString();

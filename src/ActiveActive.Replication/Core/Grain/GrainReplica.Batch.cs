@@ -233,7 +233,9 @@ public sealed partial class GrainReplica<T>
 
     private StateTooLargeException? TooLarge(Batch batch, int state, int pending)
     {
-        var limit = SizeLimit.Configured(_limits.MaxStateBytes).Min(batch.Delta is null ? SizeLimit.None : Sizes.Grown);
+        // A lost or damaged state is taken back whatever the format: it would be shown as empty otherwise.
+        var limit = SizeLimit.Configured(_limits.MaxStateBytes)
+            .Min(batch.Delta is not null ? Sizes.Grown : State.IsEmpty ? SizeLimit.None : Sizes.Merged);
         // A state written under a higher limit may still shrink and forget retired lives.
         if (state > Math.Max(limit.Bytes, _size)) return new(state, limit);
         // Merges may have grown it beyond the site link. Then its changes must fit the hub.

@@ -8,6 +8,9 @@ internal sealed record StateSizes
     /// <summary>What local writes may grow a state to.</summary>
     public SizeLimit Grown { get; init; } = SizeLimit.None;
 
+    /// <summary>What merges may grow a state to.</summary>
+    public SizeLimit Merged { get; init; } = SizeLimit.None;
+
     /// <summary>The largest state that reaches the other sites whole.</summary>
     public SizeLimit Carried { get; init; } = SizeLimit.None;
 
