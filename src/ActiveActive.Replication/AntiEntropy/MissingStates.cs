@@ -15,7 +15,10 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     private const string ComesWithRequest = "aa.state";
     private const int MostAttempts = 3;
 
-    /// <summary>Callers wait this long on the first attempt, and twice as long on each further one: the state may be large.</summary>
+    /// <summary>A state may be large, and queued behind others. The link notices a dead site much sooner, by itself.</summary>
+    private static readonly TimeSpan Transfer = TimeSpan.FromSeconds(20);
+
+    /// <summary>How long to wait for a connection to a site that was away, and to keep asking one whose store fails.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The first wait for a connection: newly started silos are still connecting, and a lost store comes back with them.</summary>
@@ -24,7 +27,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     /// <summary>How long to skip a site that did not come back while a caller waited.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a connected site may fail to answer (e.g. its store is down) before it counts as down.</summary>
+    /// <summary>How long a connected site may fail to read (its store is down) before it counts as down.</summary>
     private static readonly TimeSpan LongestRefusal = TimeSpan.FromSeconds(10);
 
     /// <summary>Incarnation of the store under which a partition was received whole.</summary>
@@ -52,8 +55,8 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     /// everything, unnoticed.</param>
     /// <param name="incarnation">The store's last known incarnation.</param>
     /// <exception cref="Store.StoreException">The store did not say whether it lacks something.</exception>
-    /// <exception cref="SiteUnavailableException">It may, and a connected site did not answer. The local state would be misleading, and
-    /// that site will soon answer or count as down.</exception>
+    /// <exception cref="SiteUnavailableException">It may, and a connected site did not send its copy. The local state would be
+    /// misleading.</exception>
     public async ValueTask<IReadOnlyList<EncodedDelta>> FetchAsync(int partition, string state, bool isThere, string incarnation)
     {
         // Without the site link, missing data arrives only through the hubs.
@@ -109,33 +112,43 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
 
     private async Task<EncodedDelta?> AskUntilAnsweredAsync(SiteId peer, int partition, string state)
     {
-        var link = runtime.Link.GetPeer(peer);
+        var (link, began) = (runtime.Link.GetPeer(peer), runtime.Time.GetTimestamp());
         for (var attempt = 1; link.Status.IsConnected || await IsBackAsync(link); attempt++)
         {
             try
             {
                 var answer = new ArrayBufferWriter<byte>();
-                var patience = Patience * (1 << (attempt - 1));
-                await link.CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [state]), answer, patience, runtime.Stopping);
+                await link.CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [state]), answer, Transfer, runtime.Stopping);
                 _failing.TryRemove(peer, out _);
                 return PullHandler.ReadAnswer(answer.WrittenMemory) is [var theirs] ? theirs : default;
             }
-            catch (ActiveActiveException) when (attempt < MostAttempts)
+            catch (SiteLinkException error) when (IsSlowOrTooLarge(error) && link.Status.IsConnected)
+            {
+                throw NotSent(peer, error);
+            }
+            catch (ActiveActiveException error) when (attempt < MostAttempts && (runtime.Time.GetElapsedTime(began) < Patience
+                || error is not SiteLinkException { Error: SiteLinkError.HandlerFailed }))
             {
                 // A connection that has just broken is reopened, most likely to another silo.
             }
             catch (ActiveActiveException error)
             {
                 if (HasFailedForLong(peer)) break;
-                throw new SiteUnavailableException(
-                    $"the store of site {runtime.Site} is still incomplete, and site {peer} did not send its copy of this grain: "
-                    + $"{error.Message}", error);
+                throw NotSent(peer, error);
             }
         }
 
         LogNotFetched(logger, state, peer);
         return null;
     }
+
+    /// <summary>None of these says that the site is down, however long it lasts.</summary>
+    private static bool IsSlowOrTooLarge(SiteLinkException error) => error.Error
+        is SiteLinkError.DeadlineExceeded or SiteLinkError.Overloaded or SiteLinkError.PeerOverloaded or SiteLinkError.ResponseTooLarge;
+
+    private SiteUnavailableException NotSent(SiteId peer, ActiveActiveException error) => new(
+        $"the store of site {runtime.Site} is still incomplete, and site {peer} did not send its copy of this grain: {error.Message}",
+        error);
 
     private bool HasFailedForLong(SiteId peer)
     {

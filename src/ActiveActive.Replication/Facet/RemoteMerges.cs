@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
+using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
 
@@ -27,6 +28,11 @@ internal static partial class RemoteMerges
             // The stored state is damaged. Other grains must not wait for this one.
             LogUndecodable(facet.Logger, facet.Context.GrainId, facet.Name, error.Message);
             return MergeAnswer.Undecodable;
+        }
+        catch (SiteUnavailableException error) when (error.InnerException is SiteLinkException { Error: SiteLinkError.ResponseTooLarge })
+        {
+            // Nor for a missing state that does not fit the site link.
+            return MergeAnswer.TooLarge;
         }
 
         Observe(facet, decoded);

@@ -89,6 +89,38 @@ public sealed class LargeDataTests
     }
 
     [Fact]
+    public async Task Refill_OfAStateTooLargeForTheLink_NeverShowsItEmptyAndParksItsEvents()
+    {
+        await using var sites = await TwoSites.StartAsync(silo => NarrowLink.Use(silo, 16 << 10), cancellationToken: Token);
+        await PlantAsync(sites.A, Crowd[..1], new string('x', 20_000));
+        await sites.B.KillAsync();
+        sites.B.LoseStore();
+        await sites.B.StartAsync(Token);
+
+        for (var seconds = 0; seconds <= 12; seconds += 3)
+        {
+            await Assert.ThrowsAsync<SiteUnavailableException>(sites.B.Grains.GetGrain<IWordsGrain>(Crowd[0]).Read);
+            sites.B.Clock.Advance(TimeSpan.FromSeconds(3));
+        }
+
+        Assert.Equal(
+            [MergeAnswer.TooLarge],
+            await Runtime(sites.B).Merging.MergeAsync($"test.words/{Crowd[0]}", "words", [new(1, Encode("word"))]));
+    }
+
+    [Fact]
+    public async Task MissingState_TakesTenSecondsToArrive_IsWaitedFor()
+    {
+        await using var sites = await TwoSites.StartAsync(silo => NarrowLink.Use(silo, 16 << 20), cancellationToken: Token);
+        await PlantAsync(sites.A, Crowd[..1], new string('x', 1_000_000));
+        ((NarrowLink)Runtime(sites.B).Link).BytesPerSecond = 100_000;
+
+        var (states, silent) = await Runtime(sites.B).Missing.FetchAllAsync(Partition, KeyOf(sites.B, Crowd[0]));
+
+        Assert.Equal((1, 0), (states.Count, silent.Count));
+    }
+
+    [Fact]
     public async Task Pull_OfStatesOfFourMegabytes_SendsOneAtATime()
     {
         await using var sites = await TwoSites.StartAsync(cancellationToken: Token);

@@ -9,6 +9,9 @@ namespace ActiveActive.Tests.Replication;
 /// <summary>The link in memory, which has no limit, with the real link's limit on the payloads of replication.</summary>
 internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : ISiteLink
 {
+    /// <summary>An answer that would miss its deadline at this rate fails at once.</summary>
+    public double BytesPerSecond { get; set; } = double.PositiveInfinity;
+
     public SiteId Site => link.Site;
 
     public bool IsEnabled { get; set; } = true;
@@ -22,9 +25,9 @@ internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : 
         .PostConfigure<SiteLinkOptions>(options => options.MaxPayloadBytes = bytes)
         .Replace(ServiceDescriptor.Singleton<ISiteLink>(all => new NarrowLink(all.GetRequiredService<VolatileLink>(), bytes, unknown)));
 
-    public ISiteLinkPeer GetPeer(SiteId site) => new Peer(link.GetPeer(site), bytes, unknown);
+    public ISiteLinkPeer GetPeer(SiteId site) => new Peer(this, link.GetPeer(site), bytes, unknown);
 
-    private sealed class Peer(ISiteLinkPeer peer, int bytes, string[] unknown) : ISiteLinkPeer
+    private sealed class Peer(NarrowLink link, ISiteLinkPeer peer, int bytes, string[] unknown) : ISiteLinkPeer
     {
         public SiteId Site => peer.Site;
 
@@ -39,6 +42,8 @@ internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : 
             if (request.Length > most) throw new SiteLinkException(SiteLinkError.PayloadTooLarge, CallOutcome.NotApplied, Site, handler);
             var answer = await peer.CallAsync(handler, request, deadline, cancellationToken);
             if (answer.Length > most) throw new SiteLinkException(SiteLinkError.ResponseTooLarge, CallOutcome.Applied, Site, handler);
+            if (answer.Length / link.BytesPerSecond > deadline.TotalSeconds)
+                throw new SiteLinkException(SiteLinkError.DeadlineExceeded, CallOutcome.Unknown, Site, handler);
             response.Write(answer.Span);
         }
 
