@@ -55,6 +55,7 @@ public sealed class Causal<T> where T : class, IDotStore<T>
     /// <remarks>Every write that changes something, even a removal, gets at least one dot, so dots can track what was shipped and
     /// applied.</remarks>
     /// <exception cref="OverflowException">The life has run out of counters, or a counter overflowed.</exception>
+    /// <exception cref="CausalGapException">The state itself would have too many gaps.</exception>
     public Mutation<T> Mutate(GrainLife life, Func<T, MutationContext, T> mutate, HlcTimestamp stamp = default)
     {
         if (life == default) throw new ArgumentException("a write needs a life.", nameof(life));
@@ -63,7 +64,26 @@ public sealed class Causal<T> where T : class, IDotStore<T>
         if (mutation.IsEmpty) return new Mutation<T>(this, Empty);
         if (!mutation.HasMinted) mutation.Mint();
         var delta = new Causal<T>(value, mutation.Context);
-        return new Mutation<T>(Merge(delta), delta) { Findings = mutation.Findings };
+        if (IsEmpty) _ = delta.Context.Bounded();
+        var state = Merge(delta);
+        // A state is a delta too, and has also seen the dots between those that were removed.
+        return new Mutation<T>(state, delta.Context.Intervals > CausalContext.MaxIntervals ? state : delta)
+        {
+            Findings = mutation.Findings,
+        };
+    }
+
+    /// <summary>A delta that covers this one and the next mutation: the whole state, if they have too many gaps together.</summary>
+    internal Causal<T> FollowedBy(Mutation<T> next)
+    {
+        try
+        {
+            return Merge(next.Delta);
+        }
+        catch (CausalGapException)
+        {
+            return next.State;
+        }
     }
 
     /// <summary>The state without the given ended lives: their values and their dots are dropped.</summary>
@@ -122,7 +142,7 @@ public sealed record Mutation<T>(Causal<T> State, Causal<T> Delta) where T : cla
     public Mutation<T> Then(GrainLife life, Func<T, MutationContext, T> mutate)
     {
         var next = State.Mutate(life, mutate);
-        return new Mutation<T>(next.State, Delta.Merge(next.Delta));
+        return new Mutation<T>(next.State, Delta.FollowedBy(next));
     }
 }
 

@@ -24,9 +24,6 @@ public sealed class CausalContext
     {
         (_lives, _bounds) = (lives, bounds);
         foreach (var bound in bounds) Intervals += bound.Length / 2;
-        if (Intervals > MaxIntervals)
-            throw new CausalGapException(
-                $"{Intervals} intervals of dots exceed the {MaxIntervals} a context may hold: ask the origin for its whole state.");
     }
 
     /// <summary>The context that has seen nothing.</summary>
@@ -98,8 +95,13 @@ public sealed class CausalContext
             if (order >= 0) j++;
         }
 
-        return new CausalContext([.. lives], [.. bounds]);
+        return new CausalContext([.. lives], [.. bounds]).Bounded();
     }
+
+    /// <summary>This context, if it may be stored and sent.</summary>
+    /// <exception cref="CausalGapException">It exceeds <see cref="MaxIntervals"/>.</exception>
+    internal CausalContext Bounded() => Intervals <= MaxIntervals ? this : throw new CausalGapException(
+        $"{Intervals} intervals of dots exceed the {MaxIntervals} a context may hold: ask the origin for its whole state.");
 
     /// <summary>This context without the given lives.</summary>
     public CausalContext Without(LifeSet lives)
@@ -115,6 +117,7 @@ public sealed class CausalContext
         return kept.Length == 0 ? Empty : new CausalContext([.. kept.Select(i => _lives[i])], [.. kept.Select(i => _bounds[i])]);
     }
 
+    /// <summary>The given dots, which need not be <see cref="Bounded"/>.</summary>
     internal static CausalContext Of(List<Dot> dots)
     {
         dots.Sort();

@@ -33,8 +33,8 @@ public sealed class Observation
         var mutation = new MutationContext(default, 0, default);
         store.Replace(mutation);
         var dots = mutation.Context;
-        if (dots.Count > MaxDots) throw new InvalidOperationException($"{dots.Count} dots are held; an observation has at most {MaxDots}.");
-        return new Observation(dots);
+        return dots.Count <= MaxDots ? new Observation(dots) : throw new InvalidOperationException(
+            $"{dots.Count} dots are held; an observation has at most {MaxDots} (Observation.MaxDots): observe a part of the value.");
     }
 
     /// <summary>The canonical encoding: equal observations give equal bytes.</summary>

@@ -116,6 +116,12 @@ public sealed partial class GrainReplica<T>
                     _ => throw new InvalidOperationException($"{change.GetType()} is not a replica change."),
                 }));
             }
+            catch (CausalGapException) when (change is LocalChange<T>)
+            {
+                batch.Changes.Add(new Made(change, ChangeOutcome.NotApplied, new ConflictException(
+                    $"the state would have more than {CausalContext.MaxIntervals} gaps in the writes it has seen "
+                    + "(CausalContext.MaxIntervals): try again once the other site's writes have arrived, or run 'client repair'.")));
+            }
             catch (Exception error)
             {
                 // The change itself failed. Its caller gets the error once that is certain; the others continue.
@@ -148,7 +154,7 @@ public sealed partial class GrainReplica<T>
         if (mutation.Delta.IsEmpty) return ChangeOutcome.Applied;
         foreach (var conflict in mutation.Findings?.Conflicts ?? []) FindingsOf(batch).Add(conflict);
         batch.State = mutation.State;
-        batch.Delta = batch.Delta is null ? mutation.Delta : batch.Delta.Merge(mutation.Delta);
+        batch.Delta = batch.Delta is null ? mutation.Delta : batch.Delta.FollowedBy(mutation);
         return ChangeOutcome.Applied;
     }
 
@@ -183,14 +189,13 @@ public sealed partial class GrainReplica<T>
         Exception? unwritable = null;
         try
         {
-            if (batch.Delta is { } delta) batch.Pending = _pending.Add(delta, last, now.ToUnixTimeMilliseconds(), _underWay);
             state = batch.Ends == Ending.Grain ? [] : batch.State.Encode();
             pending = batch.Ends == Ending.Grain || (batch.Delta is null && !_isPendingOlder)
-                ? null : batch.Pending.ToPending(batch.State, state);
+                ? null : AddPending(batch, state, last, now.ToUnixTimeMilliseconds());
         }
         catch (Exception error)
         {
-            // An unwritable value, e.g. an unpaired surrogate, or too many pending gaps: only the offending change is rejected.
+            // An unwritable value, e.g. an unpaired surrogate: only the offending change is rejected.
             unwritable = error;
         }
 
@@ -229,6 +234,22 @@ public sealed partial class GrainReplica<T>
 
         batch.Changes[0] = new Made(batch.Changes[0].Change, ChangeOutcome.NotApplied, unwritable);
         return true;
+    }
+
+    private PendingDelta? AddPending(Batch batch, byte[] state, long last, long now)
+    {
+        var before = _pending;
+        try
+        {
+            if (batch.Delta is { } delta) batch.Pending = before.Add(delta, last, now, _underWay);
+            return batch.Pending.ToPending(batch.State, state);
+        }
+        catch (CausalGapException)
+        {
+            // The deltas have too many gaps together. The state covers them all.
+            batch.Pending = PendingParts<T>.Of(before.Shipped, batch.State, last, before.Since ?? now);
+            return batch.Pending.ToPending(batch.State, state);
+        }
     }
 
     private StateTooLargeException? TooLarge(Batch batch, int state, int pending)

@@ -22,6 +22,9 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
 
     public long To => _parts.Length == 0 ? Shipped : _parts[^1].To;
 
+    /// <summary>When the oldest was made; null if there is none.</summary>
+    public long? Since => _parts.Length == 0 ? null : _parts[0].Since;
+
     public static PendingParts<T> Of(long shipped, Causal<T>? delta, long to, long since) =>
         new(shipped, delta is null || delta.IsEmpty ? [] : [new Part(delta, to, since)]);
 
