@@ -106,7 +106,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
                 Key = _store.Keys.FromShortName(partition, record.Name), Incarnation = _store.Incarnation.Value, ExpectedVersion = version,
                 Name = grain.WriteName, Schema = grain.Schema, State = grain.State, Life = "", LastDot = 0, Digest = grain.Digest,
                 DigestBefore = version == 0 ? GrainDigest.Absent : grain.Digest, IsTombstone = grain.Digest == GrainDigest.Absent,
-                Operations = portions[version], OperationCount = grain.OperationCount,
+                Operations = portions[version], OperationCount = grain.OperationCount, Lost = grain.Lost,
                 Eviction = grain.Archived == default ? null : new Eviction([], grain.Archived),
                 Conflicts = version == 0 && grain.Conflicts.Count > 0
                     ? new ConflictEntries([.. grain.Conflicts.Select(AtItsTime)], grain.ConflictCount, 0, []) : null,

@@ -232,7 +232,6 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             Shipped = 0,
             Delta = ships ? whole.Encode() : default,
             // A retry of a lost operation must be applied again.
-            Operations = lost == 0 ? record.Operations : [.. record.Operations.Where(o => o.At < record.Since)],
             LostSince = lost == 0 ? 0 : record.Since,
             Patches = StoredPatches.Closed(record.Patches.Count),
         };

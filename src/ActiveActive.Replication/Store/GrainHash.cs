@@ -12,7 +12,7 @@ namespace ActiveActive.Replication;
 /// current state or <c>+</c> for the delta in <c>d</c>. <c>l</c> and <c>h</c>: the life and its highest dot in the hub, written when it
 /// begins and when it is recorded. <c>on</c>: operations ever remembered; <c>o0</c>, <c>o1</c>, …: the operations. <c>kn</c>: conflicts
 /// ever recorded; <c>k0</c>, <c>k1</c>, …: their records. <c>oa</c>: the <see cref="ArchiveMark"/>. <c>sn</c>, <c>s1</c>, <c>s2</c>, …:
-/// see <see cref="PatchFields"/>.
+/// see <see cref="PatchFields"/>. <c>ol</c>: the <see cref="LostOperations"/>.
 /// </summary>
 internal static class GrainHash
 {
@@ -65,6 +65,7 @@ internal static class GrainHash
         if (TouchesPatches(write)) (arguments[at++], arguments[at++]) = (PatchFields.Head, PatchFields.HeadOf(write));
         if (write.Eviction is { Mark: var mark })
             (arguments[at++], arguments[at++]) = ("oa", string.Create(CultureInfo.InvariantCulture, $"{mark.Count} {mark.Newest}"));
+        if (write.Lost is { } lost) (arguments[at++], arguments[at++]) = ("ol", lost.Encode());
         if (write.Pending is not null && !write.ShipsState) (arguments[at++], arguments[at++]) = ("d", write.Pending.Delta);
         // Dots restart in a new life: none of it is in the hub.
         if (write.BeginsLife) (arguments[at++], arguments[at++], arguments[at++], arguments[at++]) = ("l", write.Life, "h", 0);
@@ -105,6 +106,7 @@ internal static class GrainHash
                 case PatchFields.Head: head = value; break;
                 case ['s', ..] name when PatchFields.TryNumber(name, out var number): (patches ??= [])[number] = Bytes(value); break;
                 case "oa": archived = value; break;
+                case "ol": record = record with { Lost = LostOperations.Decode(value.ToString()) }; break;
                 case "p": pending = value; break;
                 case "d": delta = value; break;
                 case "l": record = record with { Life = value.ToString() }; break;
@@ -198,7 +200,7 @@ internal static class GrainHash
     private static int FurtherOf(GrainWrite write) =>
         (write.Pending is null || write.ShipsState ? 0 : 2) + (write.BeginsLife ? 4 : 0) + (write.EndsLife ? LifeFields.Length : 0)
         + (write.Operations.Count == 0 ? 0 : 2 + 2 * write.Operations.Count)
-        + (TouchesPatches(write) ? 2 : 0) + (write.Eviction is null ? 0 : 2)
+        + (TouchesPatches(write) ? 2 : 0) + (write.Eviction is null ? 0 : 2) + (write.Lost is null ? 0 : 2)
         + (write.Conflicts is { Slots.Count: > 0 } conflicts ? 2 + 2 * conflicts.Slots.Count : 0);
 
     private static GrainRecord WithVersion(GrainRecord record, RedisValue value) =>

@@ -15,7 +15,7 @@ internal sealed class OperationStore(PartitionedStore store)
     private static readonly StoreScript Archive = CountedScript("operations-archive");
     private static readonly StoreScript ExpirePage = Script("operations-expire");
     private static readonly StoreScript ExpireSlots = Script("grain-expire");
-    private static readonly RedisValue[] RingHead = ["on", "oa"];
+    private static readonly RedisValue[] RingHead = ["on", "oa", "ol"];
 
     public static StoreScript[] Scripts => [Archive, ExpirePage, ExpireSlots];
 

@@ -45,6 +45,7 @@ internal static class ReplicatedTargets
         new("grain-hash-patched", [PatchedHash()], ReadHash, typeof(StoreException)),
         Codec("archive-page", SamplesOf("archive-page"), b => ArchivePage.Decode(Encoding.Latin1.GetString(b)),
             page => Encoding.Latin1.GetBytes(page!.Encode())),
+        new("lost-operations", Utf8("1700000000000-1700000000500"), b => LostOperations.Decode(Encoding.Latin1.GetString(b))),
         new("archive-value", Utf8("1700000000000 88"), b => ArchivePage.Read(77, b)),
         Codec("archive-backup", SamplesOf("archive-backup"), b => ArchiveBackup.Decode(b),
             page => ArchiveBackup.Encode(page.Grain, page.Mark, page.Operations), typeof(BackupException)),

@@ -129,6 +129,42 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
         Assert.DoesNotContain(parked.Items, p => p.Grain == $"test.words/{key}");
     }
 
+    /// <summary>S5: with both the state and the pending delta gone, nothing has an unshipped write.</summary>
+    [Fact]
+    public async Task Retry_OfAWriteLostInAMend_IsAppliedOnceByALaterActivation()
+    {
+        var (words, kept) = (Words(Sites.A, "lost"), OperationId.Parse("kept"));
+        OperationId[] lost = [OperationId.Parse("first"), OperationId.Parse("second")];
+        await words.Add("word", kept, Ack.Local);
+        await UntilSameAsync("lost");
+        Sites.A.Clock.Advance(TimeSpan.FromMilliseconds(1));
+        await Sites.A.KillHubAsync();
+        try
+        {
+            foreach (var id in lost)
+            {
+                await words.Add("gone", id, Ack.Local);
+                await Sites.A.RestAsync("test.words/lost");
+                await DamageAsync(Sites.A, "lost", "s", "damaged");
+                await DamageAsync(Sites.A, "lost", "d", "");
+                Assert.Equal(["word"], await ReplicatedSites.AnswerAsync(words.Read));
+            }
+
+            foreach (var isNew in new[] { true, false })
+            {
+                await Sites.A.RestAsync("test.words/lost");
+                foreach (var id in lost) Assert.Equal(isNew, await words.Add("gone", id, Ack.Local));
+                Assert.False(await words.Add("word", kept, Ack.Local));
+            }
+        }
+        finally
+        {
+            await Sites.A.StartHubAsync();
+        }
+
+        await UntilSameAsync("lost");
+    }
+
     private async Task WriteAsync(string key, bool rests = true)
     {
         await Words(Sites.A, key).Add("word", default, Ack.Local);

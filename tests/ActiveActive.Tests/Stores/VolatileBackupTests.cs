@@ -41,6 +41,34 @@ public sealed class VolatileBackupTests() : ReplicatedStoreTests(new VolatileSto
         Assert.Equal((0, 1, 2_501), (await again.CountAsync(0, 2_500), await again.CountAsync(2_500, 1), again.Count));
     }
 
+    /// <summary>The clock stands still after the loss, so the retries have the time of the lost operations.</summary>
+    [Fact]
+    public async Task Restore_AfterAMendThatLostWrites_AppliesTheirRetriesOnce()
+    {
+        List<BackupRecord> records;
+        await using (var store = await ConnectAsync())
+        {
+            var (grain, mending) = (new StoredGrain(store, "mended"), new StoredGrain(store, "mended", activation: 2));
+            grain.Now -= TimeSpan.FromSeconds(1);
+            await grain.CountAsync(0, 100);
+            grain.Now = mending.Now;
+            await grain.CountAsync(100, 1_400);
+            mending.Replica.Load();
+            mending.Replica.Next(mending.Now);
+            mending.Replica.OnRead(
+                await store.ReadAsync(grain.Key, Cancelled) with { LostSince = grain.Now.ToUnixTimeMilliseconds() },
+                store.Incarnation.Value);
+            await mending.AddAsync("mended");
+            records = await SaveAsync();
+        }
+
+        await RestoreAsync(records);
+
+        await using var restored = await ConnectAsync();
+        Assert.Equal(1_400, await new StoredGrain(restored, "mended").CountAsync(0, 1_500));
+        Assert.Equal(0, await new StoredGrain(restored, "mended", activation: 2).CountAsync(0, 1_500));
+    }
+
     private async Task<List<BackupRecord>> SaveAsync()
     {
         using var file = new MemoryStream();

@@ -51,7 +51,10 @@ public sealed record GrainRecord
     /// <summary>The patches that <see cref="State"/> was put together from; none if it is stored whole.</summary>
     internal StoredPatches Patches { get; init; }
 
-    /// <summary>Archived operations since this time were lost with a damaged state; 0 if none were.</summary>
+    /// <summary>The losses that the store has on record; null if none.</summary>
+    internal LostOperations? Lost { get; init; }
+
+    /// <summary>Operations since this time were lost with a damaged state, which is not on record yet; 0 if none were.</summary>
     internal long LostSince { get; init; }
 
     /// <summary>The conflicts on record, as <see cref="ConflictMemory"/> places them.</summary>
@@ -126,6 +129,9 @@ public sealed record GrainWrite
 
     /// <summary>What its operations push out of the ring; null if nothing.</summary>
     internal Eviction? Eviction { get; init; }
+
+    /// <summary>The losses to put on record; null to leave those as they are.</summary>
+    internal LostOperations? Lost { get; init; }
 
     /// <summary>What the store adds to its patches in place of writing <see cref="State"/>; null to write that whole.</summary>
     internal StatePatch? Patch { get; init; }

@@ -62,11 +62,17 @@ public sealed partial class GrainReplica<T>
     private void TakeOperations(GrainRecord record)
     {
         _lookedUp = null;
-        _operations = record.OperationCount == 0 ? null
-            : new OperationMemory(record.Operations, record.OperationCount, record.Archived, _limits.RingSlots)
-            {
-                Lost = record.LostSince == 0 ? default : (record.LostSince, record.Archived.Newest + 1),
-            };
+        _operations = null;
+        if (record is { OperationCount: 0, Lost: null }) return;
+        var lost = record.Lost ?? LostOperations.None;
+        if (record.LostSince > 0)
+            lost = lost.With(record.LostSince, record.Operations.Select(slot => slot.At).Append(record.Archived.Newest).Max() + 1);
+        var ring = lost == LostOperations.None ? record.Operations : [.. record.Operations.Where(slot => !lost.Contains(slot.At))];
+        _operations = new OperationMemory(ring, record.OperationCount, record.Archived, _limits.RingSlots)
+        {
+            Lost = lost,
+            Unrecorded = record.LostSince > 0 ? lost : null,
+        };
     }
 
     private void KeepOperations(GrainWrite write)

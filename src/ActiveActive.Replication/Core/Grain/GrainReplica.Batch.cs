@@ -218,6 +218,7 @@ public sealed partial class GrainReplica<T>
                 DigestBefore = _digest, Digest = batch.State.Value.IsEmpty ? GrainDigest.Absent : GrainDigest.Of(_digestKey, state),
                 Pending = pending, Operations = batch.Operations, OperationCount = (_operations?.Count ?? 0) + batch.Operations.Count,
                 Eviction = _limits.ArchivesOperations ? _operations?.Evict(batch.Operations.Count, now) : null,
+                Lost = _operations?.Unrecorded,
                 Patch = patch, ReplacedPatches = patch is null ? _stored?.Patches.Count ?? 0 : 0,
                 Conflicts = batch.Findings is { Count: > 0 } found
                 ? (_conflicts ?? new ConflictMemory(_key, [], 0)).Place(found.Conflicts, _schema, T.FieldCount == 1, _rules, now) : null,

@@ -47,8 +47,11 @@ public sealed class OperationMemory
     /// <summary>What the archive has of this grain.</summary>
     internal ArchiveMark Archived { get; set; }
 
-    /// <summary>When archived operations were applied whose writes the store has lost; the end is exclusive.</summary>
-    internal (long From, long To) Lost { get; init; }
+    /// <summary>Which operations' writes the store has lost.</summary>
+    internal LostOperations Lost { get; init; } = LostOperations.None;
+
+    /// <summary>The same, until a write has put it on record; null otherwise.</summary>
+    internal LostOperations? Unrecorded { get; set; }
 
     /// <summary>How many operations were ever remembered.</summary>
     public long Count { get; private set; }
@@ -77,7 +80,7 @@ public sealed class OperationMemory
     /// <param name="fingerprint">Digest of its content.</param>
     /// <param name="now">Wall time now.</param>
     public OperationSlot Place(int ahead, UInt128 operation, ulong fingerprint, DateTimeOffset now) =>
-        new((int)((Count + ahead) % _slots), operation, fingerprint, now.ToUnixTimeMilliseconds());
+        new((int)((Count + ahead) % _slots), operation, fingerprint, Lost.FirstOutside(now.ToUnixTimeMilliseconds()));
 
     /// <summary>Remembers what was stored.</summary>
     public void Keep(IReadOnlyList<OperationSlot> stored)
@@ -85,11 +88,12 @@ public sealed class OperationMemory
         ArgumentNullException.ThrowIfNull(stored);
         foreach (var slot in stored) Put(slot);
         Count += stored.Count;
+        Unrecorded = null;
     }
 
     internal static bool HasExpired(long at, DateTimeOffset now) => now.ToUnixTimeMilliseconds() - at > (long)Retention.TotalMilliseconds;
 
-    internal bool WasLost(OperationSlot archived) => archived.At >= Lost.From && archived.At < Lost.To;
+    internal bool WasLost(OperationSlot archived) => Lost.Contains(archived.At);
 
     /// <summary>Whether an operation that is not in the ring may be in the archive.</summary>
     internal bool HasArchive(DateTimeOffset now) => Archived.Newest > 0 && !HasExpired(Archived.Newest, now);
