@@ -20,6 +20,9 @@ internal interface IReplica
     /// <summary>Schema of its bytes.</summary>
     int Schema { get; }
 
+    /// <summary>Bytes of the state as it was last read or written. Any thread.</summary>
+    int StoredBytes { get; }
+
     /// <summary>The next shipment; null when there is none. Any thread.</summary>
     PendingShipment? Pending { get; }
 

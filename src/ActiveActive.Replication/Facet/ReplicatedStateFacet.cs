@@ -76,6 +76,8 @@ internal sealed partial class ReplicatedStateFacet<T>
     /// <summary>Whether the write in flight has applied a merge, so <see cref="Merged"/> is due.</summary>
     public bool HasMerged { get; set; }
 
+    public int StoredBytes => _replica.StoredBytes;
+
     public PendingShipment? Pending => _replica.Pending;
 
     public T Value => Visible().Value;
@@ -124,8 +126,7 @@ internal sealed partial class ReplicatedStateFacet<T>
             throw;
         }
 
-        DataLimit.ReplicatedState.Report(
-            _context, _replica.StoredBytes, Math.Min(_runtime.Limits.MaxStateBytes, _replica.Sizes.Grown.Bytes));
+        DataLimit.ReplicatedState.Report(_context, StoredBytes, Math.Min(_runtime.Limits.MaxStateBytes, _replica.Sizes.Grown.Bytes));
         if (write.Ack == Ack.Remote)
             await _runtime.ConfirmRemotelyAsync(_context.GrainId, Name, _schema, _replica.State, cancellationToken);
         return outcome == ChangeOutcome.Applied;

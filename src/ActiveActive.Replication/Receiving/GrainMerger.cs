@@ -105,7 +105,9 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
             var standIn = runtime.StandIns.Get(id, grain, state, kind);
             try
             {
-                if (await standIn.TryAskAsync(ask) is (true, var answer)) return answer;
+                if (await standIn.TryAskAsync(ask) is not (true, var answer)) continue;
+                runtime.StandIns.Weigh(grain, state, standIn);
+                return answer;
             }
             catch
             {

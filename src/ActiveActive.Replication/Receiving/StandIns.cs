@@ -7,12 +7,15 @@ namespace ActiveActive.Replication;
 
 /// <summary>
 /// This silo's <see cref="StandIn"/>s. Frequently used ones stay, so they need not reread their state; the others are dropped after 15 to
-/// 30 s, or earlier if there are many. Thread-safe.
+/// 30 s, or earlier if they are many or large. Thread-safe.
 /// </summary>
 internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider services)
 {
     /// <summary>Maximum in each of the two generations.</summary>
     private const int Most = 5_000;
+
+    /// <summary>Maximum encoded bytes that a generation takes on. Decoded, states need several times as much.</summary>
+    private const int MostBytes = 16 << 20;
 
     private static readonly TimeSpan Generation = TimeSpan.FromSeconds(15);
 
@@ -21,6 +24,7 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
     private Dictionary<(string Grain, string State), StandIn> _young = [];
     private Dictionary<(string Grain, string State), StandIn> _old = [];
     private long _since = runtime.Time.GetTimestamp();
+    private int _youngBytes;
     private ReplicatedStateMapper? _mapper;
     private GrainClassMap? _classes;
 
@@ -63,7 +67,19 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
             if (!_old.Remove((grain, state), out found)) found = new StandIn(id, kind.Make);
             if (_young.Count >= Most) Age();
             _young[(grain, state)] = found;
+            found.CountedBytes = 0;
             return found;
+        }
+    }
+
+    /// <summary>After a request, when the size of its state is known: drops one for which there is no room.</summary>
+    public void Weigh(string grain, string state, StandIn standIn)
+    {
+        lock (_gate)
+        {
+            var grown = Math.Max(0, standIn.StoredBytes - standIn.CountedBytes);
+            if (_youngBytes + grown > MostBytes) Drop(grain, state, standIn);
+            else (_youngBytes, standIn.CountedBytes) = (_youngBytes + grown, standIn.CountedBytes + grown);
         }
     }
 
@@ -90,10 +106,10 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
     public void Tidy()
     {
         lock (_gate)
-            if (_young.Count + _old.Count > 0 && runtime.Time.GetElapsedTime(_since) > Generation) Age();
+            if ((Count > 0 || _youngBytes > 0) && runtime.Time.GetElapsedTime(_since) > Generation) Age();
     }
 
-    private void Age() => (_old, _young, _since) = (_young, [], runtime.Time.GetTimestamp());
+    private void Age() => (_old, _young, _youngBytes, _since) = (_young, [], 0, runtime.Time.GetTimestamp());
 
     private bool IsPlaced(GrainType type) =>
         services.GetRequiredService<GrainPropertiesResolver>().GetGrainProperties(type).Properties
@@ -139,6 +155,11 @@ internal sealed class StandIn
         _context = new IdleContext(grain);
         _replica = make(_context);
     }
+
+    public int StoredBytes => _replica.StoredBytes;
+
+    /// <summary>How much of that its generation has counted. Under the lock of <see cref="StandIns"/>.</summary>
+    public int CountedBytes { get; set; }
 
     /// <summary>Runs a request on the state.</summary>
     /// <returns>Whether it ran. If not, the grain has been activated meanwhile.</returns>

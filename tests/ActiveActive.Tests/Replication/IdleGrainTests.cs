@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
+using ActiveActive.Tests.Replicated;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Tests.Replication;
@@ -21,6 +22,20 @@ public sealed class IdleGrainTests
         Assert.DoesNotContain(
             MoodyGrain.Activated.Keys, grain => grain.Site == sites.B.Id && grain.Key.StartsWith("idle/", StringComparison.Ordinal));
         Assert.Equal(["one"], await Moody(sites.B, "idle/7").Read());
+    }
+
+    [Fact]
+    public async Task Merge_IntoManyLargeIdleGrains_KeepsFewOfThemInMemory()
+    {
+        await using var sites = await ReplicatedSites.StartAsync(settings: new() { ["Replication:ComparePeriod"] = "01:00:00" });
+        var runtime = sites.B.Services.GetRequiredService<ReplicationRuntime>();
+        EncodedDelta[] large = [new(1, ReplicaBench.Of("a", new string('x', 4_000_000)).Encode())];
+
+        for (var i = 0; i < 10; i++)
+            Assert.Equal([MergeAnswer.Applied], await runtime.Merging.MergeAsync($"test.moody/large/{i}", "words", large));
+
+        Assert.InRange(runtime.StandIns.Count, 0, 8);
+        Assert.Single(await Moody(sites.B, "large/9").Read());
     }
 
     [Fact]

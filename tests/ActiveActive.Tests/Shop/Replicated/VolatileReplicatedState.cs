@@ -43,6 +43,8 @@ internal sealed class VolatileReplicatedState<T>
 
     public PendingShipment? Pending => _replica.Pending;
 
+    public int StoredBytes => _replica.StoredBytes;
+
     public T Value
     {
         get
