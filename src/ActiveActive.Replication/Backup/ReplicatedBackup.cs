@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
 using StackExchange.Redis;
@@ -84,6 +85,7 @@ public static class ReplicatedBackup
                     continue;
                 }
 
+                if (!IsReadByEarlierReleases(grain)) await backup.RequireVersionTwoAsync(cancellationToken).ConfigureAwait(false);
                 if (grain.Archived.Newest > 0) marks[ArchivePage.DigestOf(page[i])] = grain.Archived.Count;
                 var fields = Whole(grain, hashes[i]).Where(f => !NotKept.Contains((string?)f.Name));
                 await backup.WriteAsync(
@@ -94,6 +96,9 @@ public static class ReplicatedBackup
         while (page.Count == PageSize);
         return marks;
     }
+
+    private static bool IsReadByEarlierReleases(GrainRecord grain) =>
+        grain.State.Length <= ClassFormats.EarlierReadableBytes && grain.State.Span is not [MergedEncoding.Format, ..];
 
     private static HashEntry[] Whole(GrainRecord grain, HashEntry[] fields) => grain.Patches.Count == 0 ? fields :
     [

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
@@ -69,7 +70,27 @@ public sealed class VolatileBackupTests() : ReplicatedStoreTests(new VolatileSto
         Assert.Equal(0, await new StoredGrain(restored, "mended", activation: 2).CountAsync(0, 1_500));
     }
 
-    private async Task<List<BackupRecord>> SaveAsync()
+    [Theory]
+    [InlineData(1, 1_000_000, 1), InlineData(1, 1_100_000, 2), InlineData(2, 10, 2)]
+    public async Task Backup_OfAState_HasVersionTwoOnlyIfEarlierReleasesCannotLoadIt(int format, int letters, int version)
+    {
+        var pages = new MergedClass(new StateCodec()).Of<Dictionary<int, string>>();
+        var state = Causal<MergedValue>.Empty.Mutate(
+            new GrainLife(SiteId.Parse("a"), "a0", 1),
+            (now, m) => pages.Change(now, _ => new() { [1] = new string('x', letters) }, m, (ClassFormat)format),
+            new(1, 0)).State.Encode();
+        await using var store = await ConnectAsync();
+        var key = store.Keys.Grain("book", "pages").ToString();
+        await store.WriteAsync(ReplicatedKeys.PartitionOf("book"), new GrainWrite
+        {
+            Key = key, Name = "planted", Incarnation = store.Incarnation.Value, ExpectedVersion = 0, Schema = 1, State = state,
+            Life = "", LastDot = 0, Digest = GrainDigest.Of(GrainDigest.KeyOf(key), state),
+        });
+
+        Assert.Equal(state, Assert.Single(await SaveAsync(version)).Find("s")!.Value.ToArray());
+    }
+
+    private async Task<List<BackupRecord>> SaveAsync(int version = 1)
     {
         using var file = new MemoryStream();
         await using var redis = await ScriptedStore.ConnectAsync(
@@ -79,6 +100,7 @@ public sealed class VolatileBackupTests() : ReplicatedStoreTests(new VolatileSto
             file, new BackupHeader { Id = "b", ServiceId = "test", Site = "a", BeganAt = DateTimeOffset.UnixEpoch }, Cancelled);
         Assert.Empty(await ReplicatedBackup.SaveAsync(redis, "test", writer, Cancelled));
         await writer.CompleteAsync(DateTimeOffset.UnixEpoch, Cancelled);
+        Assert.Equal(version, BinaryPrimitives.ReadInt32LittleEndian(file.GetBuffer().AsSpan(8)));
         file.Position = 0;
         using var reader = await BackupReader.OpenAsync(file, Cancelled);
         return await reader.ReadAsync(Cancelled).ToListAsync(Cancelled);
