@@ -52,6 +52,18 @@ public sealed class GrainReplicaTests
         Assert.Equal(isWritten, Next(replica).Write is not null);
     }
 
+    /// <summary>G5: the lost writes may be in the hub after all, or count as shipped.</summary>
+    [Fact]
+    public void Write_ToAMendedStateThatLacksDotsOfItsLife_BeginsAnother()
+    {
+        var mended = Of("a", "x").Encode();
+        var replica = Load(new GrainRecord { Version = 3, Schema = 1, State = mended, Life = Life.ToString(), To = 2, Shipped = 2 }, "a0");
+
+        replica.TryEnqueue(new Local((words, m) => words.Add(m, "y")));
+
+        Assert.Equal(ReplicaStepKind.ReserveLife, Next(replica).Kind);
+    }
+
     /// <summary>S5: told "not applied", the caller would repeat it under a new id, or give up.</summary>
     [Theory]
     [InlineData(Ending.NoLife)]

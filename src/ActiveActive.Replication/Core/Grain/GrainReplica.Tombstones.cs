@@ -63,7 +63,7 @@ public sealed partial class GrainReplica<T>
     }
 
     /// <summary>A site that the others left behind writes under lives they have since retired; it must begin new ones.</summary>
-    private void SeeWhetherLifeIsOver() => _isLifeOver = _life is { } life && _retired.Lives.Contains(life);
+    private void SeeWhetherLifeIsOver() => _isLifeOver |= _life is { } life && _retired.Lives.Contains(life);
 
     /// <summary>Updates memory after a write that ended a life or the grain.</summary>
     private void End(Ending ends)

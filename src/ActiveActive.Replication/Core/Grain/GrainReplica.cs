@@ -335,6 +335,8 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         (_digest, _size, _madeBy) = (record.Digest, record.State.Length, NameOf(record.WriteName));
         _incarnation = incarnation;
         (_life, _lifeName, _storedLife) = (life, record.Life, record.Life);
+        // A mended state may lack its life's last dots, which must not be minted again (G5).
+        _isLifeOver = life is { } own && (long)state.Context.Highest(own) < record.To;
         SeeWhetherLifeIsOver();
         _underWay = 0;
         _pending = PendingParts<T>.Of(record.Shipped, delta, record.To, record.Since);
