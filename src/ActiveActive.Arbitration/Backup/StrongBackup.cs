@@ -45,6 +45,9 @@ public sealed class StrongBackup
     private int _bytesOfLook = FirstBytesOfLook;
     private int _pauses;
 
+    /// <summary>Whether any group has shown format 2. The file's version does not tell: replicated state raises it too.</summary>
+    private bool _isFormatTwo;
+
     private StrongBackup(
         ScriptedStore store, string serviceId, SiteId site, IArbiter arbiter, BackupWriter backup, TimeProvider time, int groups)
     {
@@ -139,7 +142,7 @@ public sealed class StrongBackup
         }
 
         // An entry may have shown format 2 before the group's hash does.
-        copy.Begin(look with { IsFormatTwo = _backup.IsVersionTwo });
+        copy.Begin(look with { IsFormatTwo = _isFormatTwo });
         if (copy.IsFormatTwo) await _backup.WriteAsync(StrongRecords.Beginning(group, look.Base), cancellationToken).ConfigureAwait(false);
         var pages = new GroupPages(_store, _keys, new(group), look.Generation);
         var reading = copy.IsFormatTwo ? pages.LivingAsync(look.Base, cancellationToken) : pages.CellsAsync(cancellationToken);
@@ -168,7 +171,8 @@ public sealed class StrongBackup
         for (var group = 0; group < looks.Length; group++)
         {
             looks[group] ??= (await ReadLogsAsync(group, 1, cancellationToken).ConfigureAwait(false))[0];
-            if (looks[group].IsFormatTwo) await _backup.RequireVersionTwoAsync(cancellationToken).ConfigureAwait(false);
+            _isFormatTwo |= looks[group].IsFormatTwo;
+            if (_isFormatTwo) await _backup.RequireVersionTwoAsync(cancellationToken).ConfigureAwait(false);
             await WriteAsync(group, _copies[group].Take(looks[group]), cancellationToken).ConfigureAwait(false);
         }
 

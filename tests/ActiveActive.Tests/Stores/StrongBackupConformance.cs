@@ -107,6 +107,15 @@ public abstract class StrongBackupConformance
     }
 
     [Fact]
+    public async Task Backup_OfFormatOneBesideNewerReplicatedState_RestoresIntoFormatOne()
+    {
+        await using var group = await BackedUpGroup.CreateAsync(ConnectionString, isFormatTwo: false);
+        await group.WriteAsync(group.Put(0, 100));
+
+        await RequireRestoredAsync(group, await BackUpAsync(group, isVersionTwo: true));
+    }
+
+    [Fact]
     public async Task Backup_UncommittedEntriesOfManyMegabytes_HasThem()
     {
         await using var group = await BackedUpGroup.CreateAsync(ConnectionString, isFormatTwo: true);
@@ -151,7 +160,8 @@ public abstract class StrongBackupConformance
     }
 
     /// <summary>Backs up, and does something each of the first times that a block of records is written.</summary>
-    private async Task<byte[]> BackUpAsync(BackedUpGroup group, int times = 0, Func<Task>? meanwhile = null, TimeProvider? time = null)
+    private async Task<byte[]> BackUpAsync(
+        BackedUpGroup group, int times = 0, Func<Task>? meanwhile = null, TimeProvider? time = null, bool isVersionTwo = false)
     {
         await using var store = await ScriptedStore.ConnectAsync(
             new() { ConnectionString = ConnectionString, CallTimeout = LastResort.Limit, Needed = StoreDurability.None },
@@ -159,6 +169,7 @@ public abstract class StrongBackupConformance
         using var stream = new WatchedStream(() => times-- > 0 ? meanwhile!() : Task.CompletedTask);
         var header = new BackupHeader { Id = "1f", ServiceId = group.Service, Site = "a", BeganAt = default, Groups = 1, Epoch = 1 };
         using var writer = await BackupWriter.CreateAsync(stream, header, Cancelled);
+        if (isVersionTwo) await writer.RequireVersionTwoAsync(Cancelled);
         await StrongBackup.SaveAsync(
             store, group.Service, BackedUpGroup.Site, group.Arbiter, writer, time ?? TimeProvider.System, Cancelled);
         Assert.True(times <= 0, $"{times} of the writes were not made during the backup");
