@@ -10,12 +10,14 @@ namespace ActiveActive.WorldTests.Alerts;
 /// <remarks>Runs in parallel although it has its own world: it mostly waits for Prometheus, and measures nothing.</remarks>
 public sealed class AlertTests
 {
-    /// <summary>The partition of site b's hub that is stalled from the first fault on.</summary>
+    /// <summary>The partition of site b's hub that is stalled from the stranger's visit on.</summary>
     private const int Stuck = 7;
 
     /// <summary>In this order: some build on the earlier ones.</summary>
     private static readonly Trouble[] Troubles =
     [
+        new("transactions near their limit", (world, stop) => world.CallAsync(1, "a", WriteFourRegisters, stop), "LimitNearlyReached")
+        { Findings = ["NearLimit"] },
         new("a stranger", MeetStrangerAsync,
             "SiteLinkRefused", "ReplicationEventsRefused", "ReplicationEventsParked", "ReplicationParkedNearlyFull", "OperatorsRefused")
         { Findings = ["LinkRefused", "EventsRefused", "EventsParked", "ParkedFull", "OperatorsRefused"] },
@@ -90,6 +92,9 @@ public sealed class AlertTests
             exported += await world.Access.Http.GetStringAsync($"{process.OperationsUrl}/metrics", TestContext.Current.CancellationToken);
         Assert.All(HurriedAlerts.Counters, counter => Assert.Contains($"\n{counter}{{", exported, StringComparison.Ordinal));
     }
+
+    private static (HttpMethod, string, JsonObject) WriteFourRegisters(int n) =>
+        (HttpMethod.Post, "/test/transaction", new() { ["writes"] = new JsonObject { ["w"] = n, ["x"] = n, ["y"] = n, ["z"] = n } });
 
     private static async Task MeetStrangerAsync(WatchedWorld world, CancellationToken stop)
     {

@@ -15,7 +15,7 @@ internal sealed class WatchedWorld : IAsyncDisposable
     private static readonly string[] Settings =
     [
         "Replication:MaxDirtyGrains=2", "Replication:MaxParked=2", "Replication:ConflictsPerGrain=1", "Replication:TombstoneAge=00:00:01",
-        "Replication:ComparePeriod=00:00:05",
+        "Replication:ComparePeriod=00:00:05", "Strong:MaxTransactionStates=5",
     ];
 
     private readonly string _folder = TestFolder.CreateForWorld();
