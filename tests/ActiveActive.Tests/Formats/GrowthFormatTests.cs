@@ -61,6 +61,13 @@ public sealed class GrowthFormatTests(PrivateRedis redis) : IClassFixture<Privat
         (Operation.At, (UInt128)5, 100L, Operation.Operation));
 
     [Fact]
+    public void OperationsLostInAMend() => Capture.Holds(
+        "lost-operations", 1, System.Text.Encoding.ASCII.GetBytes(LostOperations.None.With(10, 20).With(30, 40).Encode()),
+        bytes => LostOperations.Decode(System.Text.Encoding.ASCII.GetString(bytes)) is var lost
+            ? (lost.FirstOutside(10), lost.FirstOutside(25), lost.FirstOutside(39)) : default,
+        (20L, 25L, 40L));
+
+    [Fact]
     public void PageInABackup() => Capture.Holds(
         "archive-backup", 1, ArchiveBackup.Encode(5, 100, [Operation]),
         bytes => ArchiveBackup.Decode(bytes) is var page ? (page.Grain, page.Mark, page.Operations.Single()) : default,
