@@ -156,8 +156,8 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         if (_expiry.TryFree(needed - most)) return null;
         IsOutOfRoom = true;
         return new OverloadedException(
-            $"{cell.Name} remembers {results.Count} results (Strong:MaxResultsPerState). There is no limit without that setting, once "
-            + "every silo of every site has Strong:Format=2.",
+            $"{cell.Name} remembers {results.Count + _new.Count} results (Strong:MaxResultsPerState). There is no limit without that "
+            + "setting, once every silo of every site has Strong:Format=2.",
             TimeSpan.FromMinutes(1));
     }
 }
