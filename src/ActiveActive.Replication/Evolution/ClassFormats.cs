@@ -130,7 +130,8 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     {
         const string Remedy = "run this release with Replication:StateClassFormat=2 in every silo of every site: until all have said so, "
             + "a Replication:MaxStateBytes above 900,000 does not apply";
-        return runtime.Options.MaxStateBytes <= HubRoom.MostDelta ? SizesInTwo() : SizesInTwo() with
+        if (runtime.Options.MaxStateBytes <= HubRoom.MostDelta) return SizesInTwo() with { Merged = new(EarlierReadableBytes, Remedy) };
+        return SizesInTwo() with
         {
             Grown = new(EarlierDefaultBytes, Remedy),
             // Only where the way back is asked for. A vote may be open for a moment, and a refused merge is parked.

@@ -31,7 +31,7 @@ public sealed class ReplicationOptions
     /// <summary>
     /// Largest encoded state of a grain, in bytes. Default 4 MiB; 1 KiB to 8 MiB. After the limit is lowered, larger states can
     /// still be read and may shrink. Until format 2 is in force (<see cref="StateClassFormat"/>), a value above 900,000 counts as 512 KiB.
-    /// Above 900,000 bytes, a state must also fit one message of the site link.
+    /// Above 900,000 bytes, a state must also fit one message of the site link. Merging the other site's writes may grow it to 8 MiB.
     /// </summary>
     public int MaxStateBytes { get; set; } = 4 << 20;
 

@@ -73,7 +73,8 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
             var answer = PushHandler.ReadAnswer(await runtime.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping))
                 .Single().Answer;
             if (answer > MergeAnswer.AlreadyApplied)
-                return $"site {site} answered {answer}. Give both sites the same code and the same Replication:MaxStateBytes.";
+                return $"site {site} answered {answer}. "
+                    + (answer == MergeAnswer.TooLarge ? "Shrink the state in one site." : "Give both sites the same code.");
         }
 
         return null;

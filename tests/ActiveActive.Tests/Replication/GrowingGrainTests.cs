@@ -75,6 +75,26 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
         await ReplicatedSites.UntilAsync("it is there", async () => (await Words(Sites.B, "cut").Read()).Length == 1);
     }
 
+    /// <summary>G2, F6: through the hub, and over the site link.</summary>
+    [Theory]
+    [InlineData(100_000), InlineData(4 << 20)]
+    public async Task Changes_OfBothSitesThatPassTheLimitTogether_AreMergedAndOnlyGrowthIsRefused(int limit)
+    {
+        await using var sites = await TwoSites.StartAsync(
+            null, new() { Settings = { ["Replication:MaxStateBytes"] = $"{limit}" } }, TestContext.Current.CancellationToken);
+        IPagesGrain[] both = [sites.A.Grains.GetGrain<IPagesGrain>("full"), sites.B.Grains.GetGrain<IPagesGrain>("full")];
+        var letters = limit - 1_000;
+        sites.Cut();
+        await Task.WhenAll(both.Select((pages, page) => pages.Write(page, 1, letters)));
+
+        sites.Heal();
+
+        foreach (var pages in both) await Until.AnswerAsync("both pages", pages.Letters, count => count == 2 * letters);
+        await Assert.ThrowsAsync<ConflictException>(() => both[0].Write(2, 1, 10));
+        await both[0].Write(1, 1, 5_000);
+        await Until.AnswerAsync("the shorter page", both[1].Letters, count => count == letters + 5_000);
+    }
+
     [Fact]
     public async Task StateClass_OfMegabytes_ShipsAndStoresASmallChangeAsASmallOne()
     {

@@ -255,9 +255,11 @@ public sealed partial class GrainReplica<T>
 
     private StateTooLargeException? TooLarge(Batch batch, int state, int pending)
     {
-        // A lost or damaged state is taken back whatever the format: it would be shown as empty otherwise.
-        var limit = SizeLimit.Configured(_limits.MaxStateBytes)
-            .Min(batch.Delta is not null ? Sizes.Grown : State.IsEmpty ? SizeLimit.None : Sizes.Merged);
+        // What is merged was acknowledged elsewhere, so it may take all the room that can be read again (G2). A lost or damaged state
+        // is taken back whatever the format: it would be shown as empty otherwise.
+        var limit = batch.Delta is not null
+            ? SizeLimit.Configured(_limits.MaxStateBytes).Min(Sizes.Grown)
+            : new SizeLimit(_limits.ReadableBytes, "shrink it in one site").Min(State.IsEmpty ? SizeLimit.None : Sizes.Merged);
         // A state written under a higher limit may still shrink and forget retired lives.
         if (state > Math.Max(limit.Bytes, _size)) return new(state, limit);
         // Merges may have grown it beyond the site link. Then its changes must fit the hub.

@@ -12,8 +12,8 @@ public sealed record ReplicaLimits
     public static ReplicaLimits Default { get; } = new();
 
     /// <summary>
-    /// Largest encoded state, and largest delta, in bytes; a state already larger cannot grow. Default 4 MiB. With overhead, twice this
-    /// must fit in one store write.
+    /// What local writes may grow the encoded state to, in bytes; merges may go further. Default 4 MiB. With overhead, twice this must fit
+    /// in one store write.
     /// </summary>
     public int MaxStateBytes { get; init; } = 4 << 20;
 
@@ -53,7 +53,10 @@ public sealed record ReplicaLimits
     /// Decoding limits. Never below what may have been written, so a grain stays readable if <see cref="MaxStateBytes"/> is lowered, or is
     /// lower here than in the site that wrote it.
     /// </summary>
-    public CrdtLimits Decoding => CrdtLimits.Default with { MaxBytes = Math.Max(MostStateBytes, MaxStateBytes) };
+    public CrdtLimits Decoding => CrdtLimits.Default with { MaxBytes = ReadableBytes };
+
+    /// <summary>The largest state that is decoded.</summary>
+    internal int ReadableBytes => Math.Max(MostStateBytes, MaxStateBytes);
 }
 
 /// <summary>
