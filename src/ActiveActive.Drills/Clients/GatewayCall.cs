@@ -48,7 +48,7 @@ internal sealed record GatewayCall
     public HttpRequestMessage ToRequest(string gateway)
     {
         var request = new HttpRequestMessage(Method, gateway + Path);
-        if (Body is not null) request.Content = JsonContent.Create(Body);
+        request.Content = Body is null ? EmptyBody.For(Method) : JsonContent.Create(Body);
         if (IdempotencyKey is not null) request.Headers.Add("Idempotency-Key", IdempotencyKey);
         if (PreferSite is not null) request.Headers.Add("Prefer-Site", PreferSite);
         if (IsPinned) request.Headers.Add("Allow-Duplicate", "false");

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ActiveActive.Drills.Clients;
 using ActiveActive.Drills.Runs;
 using ActiveActive.World;
 
@@ -67,7 +68,7 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
     {
         using var request = new HttpRequestMessage(method, path)
         {
-            Content = body is null ? null : JsonContent.Create(body, WorldJson.Default.FaultRequest),
+            Content = body is null ? EmptyBody.For(method) : JsonContent.Create(body, WorldJson.Default.FaultRequest),
             Headers = { Authorization = new AuthenticationHeaderValue("Bearer", key()) },
         };
         try

@@ -7,6 +7,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ActiveActive.Client.Shop;
+using ActiveActive.Drills.Clients;
 using ActiveActive.World;
 
 namespace ActiveActive.Client.Admin;
@@ -250,7 +251,7 @@ public sealed class AdminClient : IDisposable
         for (var i = 0; i < _admins.Count || (failures[^1].InnerException is TaskCanceledException && IsTimeLeft()); i++)
         {
             var admin = _admins[i % _admins.Count];
-            using var request = new HttpRequestMessage(method, new Uri(admin, path)) { Content = content?.Invoke() };
+            using var request = new HttpRequestMessage(method, new Uri(admin, path)) { Content = content?.Invoke() ?? EmptyBody.For(method) };
             request.Headers.Authorization = CurrentKey is null ? _key : new AuthenticationHeaderValue("Bearer", CurrentKey());
             try
             {

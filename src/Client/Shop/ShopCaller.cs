@@ -5,6 +5,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ActiveActive.Drills.Clients;
 
 namespace ActiveActive.Client.Shop;
 
@@ -131,7 +132,7 @@ internal sealed class ShopCaller : IDisposable
         ShopCallOptions wishes)
     {
         var request = new HttpRequestMessage(call.Method, new Uri(gateway.Url.AbsoluteUri + call.Path, AsWritten));
-        if (bodyType is not null) request.Content = JsonContent.Create(body!, bodyType);
+        request.Content = bodyType is null ? EmptyBody.For(call.Method) : JsonContent.Create(body!, bodyType);
         if (!key.IsNone) Add(request, IdempotencyKey, key.Value);
         if (_options.Token is { } token) Add(request, "Authorization", $"Bearer {token()}");
         if (prefer is not null) Add(request, "Prefer-Site", prefer);
