@@ -251,7 +251,8 @@ public sealed class AdminClient : IDisposable
         for (var i = 0; i < _admins.Count || (failures[^1].InnerException is TaskCanceledException && IsTimeLeft()); i++)
         {
             var admin = _admins[i % _admins.Count];
-            using var request = new HttpRequestMessage(method, new Uri(admin, path)) { Content = content?.Invoke() ?? EmptyBody.For(method) };
+            using var request = new HttpRequestMessage(method, new Uri(admin, path));
+            request.Content = content?.Invoke() ?? EmptyBody.For(method);
             request.Headers.Authorization = CurrentKey is null ? _key : new AuthenticationHeaderValue("Bearer", CurrentKey());
             try
             {
