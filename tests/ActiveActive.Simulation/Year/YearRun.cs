@@ -19,6 +19,12 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
 
     private static readonly TimeSpan MonthLength = TimeSpan.FromDays(365) / 12;
 
+    /// <summary>
+    /// Expired ids of replicated grains are removed in rounds of this length. A silo that gets a partition just after a jump of the clock
+    /// takes the skipped rounds for done, so a month ends with one in which no silo is replaced.
+    /// </summary>
+    private static readonly TimeSpan ExpiryRound = TimeSpan.FromHours(12);
+
     /// <summary>While waiting, the clock runs faster, in steps that no lease minds.</summary>
     private static readonly TimeSpan Nudge = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(40);
@@ -59,7 +65,9 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
         while (_months.Count < options.Months)
         {
             var writeTime = await RunMonthAsync(cancellationToken);
-            var census = await TidiedAsync(writeTime, cancellationToken);
+            await TidiedAsync(writeTime, isLast: false, cancellationToken);
+            await JumpAsync(ExpiryRound);
+            var census = await TidiedAsync(writeTime, isLast: _months.Count + 1 == options.Months, cancellationToken);
             _months.Add(new(census, GC.GetTotalMemory(forceFullCollection: options.CollectsGarbage), writeTime));
             onMonth?.Invoke(_months[^1]);
         }
@@ -83,11 +91,16 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
             await Task.WhenAll(
                 new[] { sites.A, sites.B }.Select(site => site.ReplaceSiloAsync(1, $"{site.Id}-pod{number:d5}", cancellationToken)));
             await UntilEndsAreSeenAsync(number, cancellationToken);
-            sites.Advance(MonthLength / options.Rounds);
-            await _churn.UntilServedAsync();
+            await JumpAsync((MonthLength - ExpiryRound) / options.Rounds);
         }
 
         return spent / (_churn.Writes - writes);
+    }
+
+    private Task JumpAsync(TimeSpan time)
+    {
+        sites.Advance(time);
+        return _churn.UntilServedAsync();
     }
 
     /// <summary>The first silo removes a session an hour after it saw it end, so it must see that before the jump.</summary>
@@ -108,9 +121,9 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
     }
 
     /// <summary>Waits, while patience lasts, until what has ended is gone, nothing changes any more, and nothing grows.</summary>
-    private async Task<Census> TidiedAsync(TimeSpan writeTime, CancellationToken cancellationToken)
+    private async Task<Census> TidiedAsync(TimeSpan writeTime, bool isLast, CancellationToken cancellationToken)
     {
-        var (watch, isLast) = (Stopwatch.StartNew(), _months.Count + 1 == options.Months);
+        var watch = Stopwatch.StartNew();
         for (Census? before = null; ;)
         {
             var census = await Census.TakeAsync(sites, stores, _churn.NamesCleared);
