@@ -45,7 +45,10 @@ internal static class ReplicatedTargets
         new("grain-hash-patched", [PatchedHash()], ReadHash, typeof(StoreException)),
         Codec("archive-page", SamplesOf("archive-page"), b => ArchivePage.Decode(Encoding.Latin1.GetString(b)),
             page => Encoding.Latin1.GetBytes(page!.Encode())),
-        new("lost-operations", Utf8("1700000000000-1700000000500"), b => LostOperations.Decode(Encoding.Latin1.GetString(b))),
+        // It skips what is damaged, so its refusal is to read nothing.
+        Codec("lost-operations", SamplesOf("lost-operations"),
+            b => LostOperations.Decode(Encoding.Latin1.GetString(b)) is var lost && lost.Encode().Length > 0 ? lost : null,
+            lost => Encoding.Latin1.GetBytes(lost!.Encode())),
         new("archive-value", Utf8("1700000000000 88"), b => ArchivePage.Read(77, b)),
         Codec("archive-backup", SamplesOf("archive-backup"), b => ArchiveBackup.Decode(b),
             page => ArchiveBackup.Encode(page.Grain, page.Mark, page.Operations), typeof(BackupException)),
