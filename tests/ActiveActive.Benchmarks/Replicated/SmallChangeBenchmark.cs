@@ -61,14 +61,16 @@ internal static class SmallChangeBenchmark
     /// <summary>New stores are compared once, which must not be counted.</summary>
     private static async Task ComparedAsync(RepairSites sites)
     {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2), TimeProvider.System);
         foreach (var runtime in sites.Runtimes)
             for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
-                while (!(await runtime.Store.Inbox.ReadAsync(partition, runtime.Peers.Single())).IsWhole) await Task.Delay(20);
+                while (!(await runtime.Store.Inbox.ReadAsync(partition, runtime.Peers.Single())).IsWhole) await Task.Delay(20, deadline.Token);
     }
 
     private static async Task ShippedAsync(ReplicationRuntime home)
     {
-        while (home.Relay.Owned.Any(relay => relay.Depth > 0)) await Task.Delay(1);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2), TimeProvider.System);
+        while (home.Relay.Owned.Any(relay => relay.Depth > 0)) await Task.Delay(1, deadline.Token);
     }
 
     private static async Task<long[]> CountAsync(ReplicationRuntime home, ReplicatedServices services) =>
