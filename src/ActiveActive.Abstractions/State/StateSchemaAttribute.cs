@@ -52,6 +52,6 @@ public sealed class OneValueAttribute : Attribute;
 /// independent state. A silo warns about such state at startup unless this attribute is on the grain class or the state's constructor
 /// parameter.
 /// </summary>
-/// <remarks>It only suppresses the warning. Data that all sites share belongs in replicated or strong state.</remarks>
+/// <remarks>It also exempts the class or the state from <see cref="SharingOptions"/>.</remarks>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Parameter)]
 public sealed class SiteLocalAttribute : Attribute;

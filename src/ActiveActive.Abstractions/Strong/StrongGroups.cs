@@ -25,6 +25,16 @@ public static class StrongGroups
     internal static bool IsNotForwarded(GrainId called) =>
         RequestContext.Get(NotForwarded) is { } meant && (meant is not GrainId grain || grain == called);
 
+    /// <summary>The key of the grain of a type that stands for a group: the first that hashes to it.</summary>
+    internal static string KeyIn(string type, GroupId group, int groups)
+    {
+        for (var number = 0; ; number++)
+        {
+            var key = FormattableString.Invariant($"{group.Value}.{number}");
+            if (Of(GrainId.Create(type, key), groups) == group) return key;
+        }
+    }
+
     /// <summary>The group of a grain.</summary>
     /// <param name="grain">The grain, by type and key.</param>
     /// <param name="groups">Number of groups: 1 to <see cref="Max"/>.</param>

@@ -20,11 +20,16 @@ internal sealed class StrongIncomingFilter(
     {
         if (activations.Of(context.TargetContext) is not { } activation) return context.Invoke();
         activation.HasStarted = true;
-        // Timer ticks are not requests. The state itself refuses their operations if needed; refusing a tick here would stop the timer,
-        // because Orleans rearms it only after the tick has run.
-        if (context.Request is not IRequest request) return RunAsync(context, activation, isAwaited: false);
+        if (context.Request is not IRequest request) return TickAsync(context, activation);
         if (request.GetTarget() is ISiteExtension) return context.Invoke();
         return AdmitAsync(context, activation, request);
+    }
+
+    /// <summary>A timer's tick waits for the lease. A refusal would stop the timer: Orleans rearms it only after a tick has run.</summary>
+    private static async Task TickAsync(IIncomingGrainCallContext context, StrongActivation activation)
+    {
+        if (activation.Lease is not { } lease || await lease.WhenValidAsync()) await RunAsync(context, activation, isAwaited: false);
+        else context.Result = null;
     }
 
     /// <summary>Such a call waits for locks or releases them. Other calls start once no state is in doubt.</summary>
@@ -48,7 +53,9 @@ internal sealed class StrongIncomingFilter(
             if (isCalledBack && activation.Cycles is { } cycles && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
                 && !await cycles.MustEnterAsync(runtime.Engine, cycleLog))
                 throw runtime.Engine.Locator.Redirect(activation.Group.Id);
-            if (!IsOfTransaction(request)) await activation.WhenCertainAsync();
+            var isInDoubt = activation.IsInDoubt && !IsOfTransaction(request);
+            if (isInDoubt) await activation.WhenCertainAsync();
+            if (isInDoubt || isCalledBack) await activation.ReadyAsync(); // the lease may have ended during those waits
         }
         catch (ActiveActiveException refusal)
         {

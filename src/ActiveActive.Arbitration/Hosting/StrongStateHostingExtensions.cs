@@ -32,6 +32,7 @@ public static class StrongStateHostingExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<StrongStateOptions>, StrongStateOptionsValidator>());
         services.AddMetrics();
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<SharedGrains>();
         services.TryAddSingleton<StrongMetrics>();
         services.TryAddSingleton<StrongDiagnostics>();
         services.TryAddSingleton<IStrongStateCodec, JsonStrongStateCodec>();
@@ -82,6 +83,8 @@ public static class StrongStateHostingExtensions
         builder.Services.AddSingleton<IAttributeToFactoryMapper<StrongStateAttribute>>(new RefusedStrongState(reason));
         builder.Services.AddSingleton<IStrongReminders>(new RefusedStrongState(reason));
         builder.Services.TryAddSingleton<IReminderRegistry>(new RefusedReminders(reason));
+        builder.Services.AddSingleton<IConfigureGrainTypeComponents>(
+            provider => new RefusedSingleInstances(reason, provider.GetRequiredService<GrainClassMap>()));
         builder.Services.AddSingleton<IStrongTransactions>(new RefusedStrongState(reason));
         return builder.AddTransactionAgent().AddCallOutcomes();
     }

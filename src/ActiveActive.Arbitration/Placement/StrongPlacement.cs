@@ -13,16 +13,18 @@ namespace ActiveActive.Arbitration;
 internal sealed class StrongPlacement : PlacementStrategy;
 
 /// <summary>
-/// Marks grain classes with strong state in the cluster's manifest, places them on their holder, and lets their calls interleave unless
-/// they are written for Orleans' turns. Also validates them at silo startup.
+/// Marks grain classes with one activation across the sites in the cluster's manifest, and places them on their holder. Also validates them
+/// at silo startup.
 /// </summary>
-internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<StrongStateOptions> options) : IGrainPropertiesProvider
+internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<StrongStateOptions> options, SharedGrains grains)
+    : IGrainPropertiesProvider
 {
     /// <inheritdoc/>
     public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
     {
-        if (StrongGrainClass.Read(grainClass).Count == 0) return;
+        if (grains.Of(grainClass).Activations != GrainActivations.Single) return;
         new StrongPlacement().PopulateGrainProperties(services, grainClass, grainType, properties);
+        new ImmovableAttribute().Populate(services, grainClass, grainType, properties);
         if (!StrongGrainClass.KeepsTurns(grainClass)) properties[WellKnownGrainTypeProperties.Reentrant] = "true";
         properties[StrongGroups.GrainProperty] = options.Value.Groups.ToString(CultureInfo.InvariantCulture);
     }

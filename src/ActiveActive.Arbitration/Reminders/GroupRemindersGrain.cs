@@ -1,4 +1,3 @@
-using System.Globalization;
 using Orleans;
 using Orleans.Runtime;
 
@@ -39,14 +38,7 @@ internal sealed class GroupRemindersGrain(
     private const string Type = "aa.strong-reminders";
 
     /// <summary>The key of a group's grain: the first key that hashes to the group, since its id is hashed like any other.</summary>
-    public static string KeyOf(GroupId group, int groups)
-    {
-        for (var number = 0; ; number++)
-        {
-            var key = string.Create(CultureInfo.InvariantCulture, $"{group.Value}.{number}");
-            if (StrongGroups.Of(GrainId.Create(Type, key), groups) == group) return key;
-        }
-    }
+    public static string KeyOf(GroupId group, int groups) => StrongGroups.KeyIn(Type, group, groups);
 
     /// <inheritdoc/>
     public Task SetAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string home) =>

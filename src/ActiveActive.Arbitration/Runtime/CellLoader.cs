@@ -46,7 +46,9 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         }
     }
 
-    private async Task<StrongCell<T>> FindCellAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
+    /// <summary>This silo's hold of a group, once it is served.</summary>
+    /// <exception cref="ActiveActiveException">It is not; not applied.</exception>
+    public async ValueTask<HeldGroup> WhenServedAsync(GroupId group)
     {
         var found = engine.FindHeld(group);
         if (found is null && (await engine.Locator.LocateAsync(group)).Whereabouts == GroupWhereabouts.Here)
@@ -60,6 +62,12 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
                 throw new NotOwnerException(group, engine.Site, engine.Silo, held.Token.Epoch).BeforeCall();
         }
 
+        return held;
+    }
+
+    private async Task<StrongCell<T>> FindCellAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
+    {
+        var held = await WhenServedAsync(group).ConfigureAwait(false);
         await engine.Format.WhenKnownAsync().ConfigureAwait(false);
         while (true)
             if (await LoadAsync<T>(held, name, codec).ConfigureAwait(false) is { } cell) return cell;

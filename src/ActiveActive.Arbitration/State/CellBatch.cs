@@ -78,9 +78,18 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         };
     }
 
-    private StrongStateTooLargeException? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id)
+    private Exception? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id)
     {
-        var next = store(Encoded());
+        ReadOnlyMemory<byte> next;
+        try
+        {
+            next = store(Encoded());
+        }
+        catch (Orleans.Storage.InconsistentStateException stale)
+        {
+            return stale;
+        }
+
         if (TooLarge(next) is { } refusal) return refusal;
         (_encoded, Shared, _hasChanged, _isDue) = (next, null, true, true);
         if (!id.IsNone) Remember(id, codec.Encode(true));

@@ -13,19 +13,21 @@ internal sealed class JsonStrongStateCodec(IServiceProvider? services = null) : 
 {
     private readonly StateCodec _states = new(services is null ? null : services.GetRequiredService<IGrainFactory>);
 
+    /// <summary>Reads what a grain stored through a provider before its state got the attribute.</summary>
+    private readonly StorageForms? _stored = services is null ? null : new(services, serializer: null);
+
     /// <summary>
     /// The stored form of a cleared imported state: a new object and a space, which no other state ends with. Every release reads it; an
     /// empty form would be taken for a state that has yet to be imported.
     /// </summary>
     public static byte[] AsCleared(byte[] blank) => [.. blank, (byte)' '];
 
-    public static bool IsCleared(ReadOnlySpan<byte> stored) => stored is [.., (byte)' '];
-
     /// <inheritdoc/>
     public byte[] Encode<T>(T value) => _states.Write(value);
 
     /// <inheritdoc/>
-    public T Decode<T>(ReadOnlyMemory<byte> bytes) => _states.Read<T>(bytes.Span)!;
+    public T Decode<T>(ReadOnlyMemory<byte> bytes) =>
+        bytes.Span is [StorageForms.Format, ..] && _stored is not null ? _stored.Decode<T>(bytes) : _states.Read<T>(bytes.Span)!;
 
     /// <inheritdoc/>
     public T DecodeResult<T>(ReadOnlyMemory<byte> bytes) =>

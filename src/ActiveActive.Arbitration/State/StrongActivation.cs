@@ -27,7 +27,16 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Whether there is no grain but a <see cref="StrongRelay"/>.</summary>
     public bool IsRelay { get; set; }
 
-    /// <summary>Null if its calls interleave anyway.</summary>
+    /// <summary>Null for a relay.</summary>
+    public ActivationLease? Lease { get; set; }
+
+    /// <summary>The states that it keeps through storage providers; null until it uses one.</summary>
+    public HeldRecords? Records { get; set; }
+
+    /// <summary>The provider of each of those, by the state's name.</summary>
+    public Dictionary<string, string> Providers => field ??= [];
+
+    /// <summary>Null if its calls interleave anyway, or deadlock as in Orleans.</summary>
     public CallCycles? Cycles { get; set; }
 
     /// <summary>Whether a call or a timer has reached it, so that <c>OnActivateAsync</c> is over.</summary>
@@ -36,18 +45,20 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>How many of its calls may yet lead to a call back, which a deactivating grain would not take.</summary>
     public int Running { get; set; }
 
-    /// <summary>Whether its states are ready at this instant.</summary>
+    /// <summary>Whether it has the lease and its states are ready, at this instant.</summary>
     public bool IsReady
     {
         get
         {
             foreach (var facet in _facets)
                 if (!facet.IsReady) return false;
-            return true;
+            return Lease is { IsValid: true };
         }
     }
 
-    public bool IsWriting => _facets.Exists(static facet => facet.IsWriting);
+    public bool IsInDoubt => _facets.Exists(static facet => facet.IsInDoubt);
+
+    public bool IsWriting => Records is { IsWriting: true } || _facets.Exists(static facet => facet.IsWriting);
 
     /// <summary>Whether it waits for another grain's answer, or had a transaction's lock when a handover last looked. Any thread.</summary>
     public bool WaitsForOthers => _isLocked || Volatile.Read(ref _calling) > 0;
@@ -70,6 +81,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Makes them ready for a call; throws, known not applied, when they are not owned here.</summary>
     public async ValueTask ReadyAsync()
     {
+        await Lease!.RequireAsync();
         foreach (var facet in _facets) await facet.ReadyAsync();
     }
 

@@ -11,6 +11,10 @@ namespace ActiveActive.Arbitration;
 internal sealed class StrongGrainActivator(
     IGrainActivator grains, Type grainClass, bool takesTurns, StrongStateRuntime runtime, IServiceProvider services) : IGrainActivator
 {
+    /// <summary>Grains with <c>[StrongState]</c> were released as reentrant, so their call cycles keep working.</summary>
+    private readonly bool _breaksCycles = takesTurns && StrongGrainClass.Read(grainClass).Count > 0;
+
+    private readonly bool _sharesStorage = services.GetRequiredService<SharedGrains>().Of(grainClass).SharesStorage;
     private readonly Lazy<object> _relay = new(() => StrongRelay.Of(grainClass));
     private readonly Lazy<Action<IGrainContext>> _interleave = new(() => StrongRelay.Interleaving(services));
 
@@ -18,7 +22,7 @@ internal sealed class StrongGrainActivator(
     /// A grain's other states live here too: replicated state merges the other site's writes, wherever the strong state is owned.
     /// </summary>
     private readonly Lazy<GrainConstructorArgumentFactory?> _otherStates = new(
-        () => StrongGrainClass.HasOtherStates(grainClass) ? new GrainConstructorArgumentFactory(services, grainClass) : null);
+        () => StrongGrainClass.HasReplicatedState(grainClass) ? new GrainConstructorArgumentFactory(services, grainClass) : null);
 
     /// <inheritdoc/>
     public object CreateInstance(IGrainContext context)
@@ -45,6 +49,7 @@ internal sealed class StrongGrainActivator(
         }
         finally
         {
+            activation.Records?.Dispose();
             activation.Group.Remove(activation);
         }
     }
@@ -53,8 +58,13 @@ internal sealed class StrongGrainActivator(
     {
         try
         {
-            if (takesTurns) activation.Cycles = new(activation);
-            return grains.CreateInstance(activation.Context);
+            var context = activation.Context;
+            var lease = activation.Lease = new(runtime.Engine, context, activation.Group.Id);
+            context.SetComponent<IGrainLease>(lease);
+            context.ObservableLifecycle.Subscribe(nameof(ActivationLease), GrainLifecycleStage.First, lease);
+            if (_sharesStorage) context.ObservableLifecycle.AddMigrationParticipant(lease);
+            if (_breaksCycles) activation.Cycles = new(activation);
+            return grains.CreateInstance(context);
         }
         catch
         {

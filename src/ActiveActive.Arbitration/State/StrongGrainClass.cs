@@ -44,12 +44,13 @@ internal static class StrongGrainClass
     /// Whether its calls interleave only as its own attributes say. All calls share the one object of an <see cref="IPersistentState{T}"/>,
     /// so any other call would see what is not committed yet.
     /// </summary>
-    public static bool KeepsTurns(Type grainClass) => Read(grainClass).Any(s => FormOf(s.Parameter) == StrongStateForm.Persistent);
+    public static bool KeepsTurns(Type grainClass) =>
+        Read(grainClass) is var states && (states.Count == 0 || states.Any(s => FormOf(s.Parameter) == StrongStateForm.Persistent));
 
-    /// <summary>Whether the class has states of other kinds as well, such as replicated ones.</summary>
-    public static bool HasOtherStates(Type grainClass) =>
+    /// <summary>Whether the class has a replicated state, whose attribute this assembly does not know.</summary>
+    public static bool HasReplicatedState(Type grainClass) =>
         grainClass.GetConstructors().SelectMany(c => c.GetParameters())
-            .Any(p => p.GetCustomAttributes().Any(a => a is IFacetMetadata and not StrongStateAttribute));
+            .Any(p => p.GetCustomAttributes().Any(a => a is IImportedState and not StrongStateAttribute));
 
     /// <summary>The state's type.</summary>
     /// <exception cref="StrongStateSetupException">The parameter is no strong state.</exception>

@@ -1,7 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Runtime.ExceptionServices;
-using System.Security.Cryptography;
 using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
@@ -20,7 +18,6 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
     private T? _stored;
 
     private ExceptionDispatchInfo? _failure;
-    private (ReadOnlyMemory<byte> State, string Text) _digest;
 
     /// <inheritdoc/>
     public T State
@@ -34,12 +31,8 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
         set => _copy = value ?? throw new StateNotKeptException("a state cannot be null. Clear it, or set a new one.");
     }
 
-    /// <summary>
-    /// The log index of the last write, which is the same at every owner, and a digest: after a forced takeover an index may be used again.
-    /// </summary>
-    public string? Etag => state.Readable().LastWrite is var (index, bytes) && Exists(bytes)
-        ? string.Create(CultureInfo.InvariantCulture, $"{index}-{DigestOf(bytes)}")
-        : null;
+    /// <inheritdoc/>
+    public string? Etag => state.Readable().LastWrite is var (index, bytes) && Exists(bytes) ? StateRecord.ETagOf(index, bytes.Span) : null;
 
     /// <inheritdoc/>
     public bool RecordExists => Exists(state.Readable().Committed);
@@ -80,14 +73,7 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
         _failure = null;
     }
 
-    private string DigestOf(ReadOnlyMemory<byte> bytes)
-    {
-        if (!bytes.Equals(_digest.State)) _digest = (bytes, Convert.ToHexStringLower(SHA256.HashData(bytes.Span).AsSpan(0, 4)));
-        return _digest.Text;
-    }
-
-    private bool Exists(ReadOnlyMemory<byte> bytes) =>
-        !bytes.IsEmpty && !(codec is JsonStrongStateCodec && JsonStrongStateCodec.IsCleared(bytes.Span));
+    private bool Exists(ReadOnlyMemory<byte> bytes) => codec is JsonStrongStateCodec ? StorageForms.HasState(bytes.Span) : !bytes.IsEmpty;
 
     private T Read(StrongCell<T> cell) => _stored = cell.Committed is var bytes && Exists(bytes) ? cell.Decode(bytes) : new T();
 }

@@ -47,7 +47,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     private readonly GroupId _group;
     private StrongCell<T>? _cell;
     private Task? _attaching;
-    private CancellationTokenRegistration _leaving;
     private TransactionalAccess<T>? _access;
     private bool _isOver;
 
@@ -167,7 +166,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         if (_cell is { } cell)
         {
             if (_engine.Serves(cell.Held) || await _engine.WaitAsync(cell.Held)) return;
-            if (cell.Held.IsClosed) Leave(_context); // the next call needs another activation, whatever became of the notice below
             throw _engine.Locator.Refusal(_group);
         }
 
@@ -197,14 +195,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
         catch (ActiveActiveException refusal)
         {
-            IRefusalLog.Tell(_context, refusal);
-            // An activation failure takes seconds to reach callers; a deactivation does not. Waiters get the reason given here, or are
-            // forwarded to another activation if there is none.
-            _context.Deactivate(
-                new DeactivationReason(
-                    DeactivationReasonCode.ApplicationRequested, StrongRefusals.RejectionFor(refusal),
-                    "its strong state is not available here"),
-                CancellationToken.None);
+            ActivationLease.Abandon(_context, refusal);
             cancellationToken.ThrowIfCancellationRequested();
             throw;
         }
@@ -214,7 +205,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     public Task OnStop(CancellationToken cancellationToken = default)
     {
         _isOver = true;
-        _leaving.Unregister(); // the hold outlives most activations, and would keep all of them
         if (_cell is { } cell) _engine.Cells.Detach(cell);
         _cell = null;
         return Task.CompletedTask;
@@ -223,7 +213,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     private async Task AttachAsync()
     {
         Kinds?.Require(_context.GrainId, Name);
-        var cell = await _engine.Cells.AttachAsync<T>(_group, $"{_context.GrainId}|{_state.Name}", _codec);
+        var cell = await _engine.Cells.AttachAsync<T>(_group, StateRecord.CellOf(_context.GrainId, Name), _codec);
         try
         {
             if (_state.ImportFrom is not null && cell.IsNew) await ImportAsync(cell);
@@ -236,8 +226,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
 
         _cell = cell;
-        // The next call must find the new owner, not an activation that can only refuse.
-        _leaving = cell.Held.OwnershipLost.UnsafeRegister(static state => Leave((IGrainContext)state!), _context);
     }
 
     /// <summary>Initializes a never-written grain with the state a site had before the application migrated.</summary>
@@ -255,9 +243,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 
     private OwnerUnreachableException Ended() =>
         new($"the activation of {_context.GrainId} that received this request has ended: call the grain again.");
-
-    private static void Leave(IGrainContext context) =>
-        context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost"));
 
     private Task<TResult> RunAsync<TResult>(
         Func<T, (T, TResult)> operation, OperationId id, bool changesInPlace, CancellationToken cancellationToken) =>

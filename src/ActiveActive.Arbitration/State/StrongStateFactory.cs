@@ -7,23 +7,24 @@ namespace ActiveActive.Arbitration;
 /// <summary>Makes the facets of activations.</summary>
 internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongStateAttribute>
 {
-    private static readonly MethodInfo Make = typeof(StrongStateFactory).GetMethod(
-        nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;
+    private static readonly MethodInfo Make = typeof(StrongStateFactory).GetMethod(nameof(Create))!;
 
     /// <inheritdoc/>
     public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, StrongStateAttribute metadata)
     {
         var make = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter))
-            .CreateDelegate<Func<IGrainContext, StrongStateAttribute, StrongStateForm, object>>();
+            .CreateDelegate<Func<IGrainContext, StrongStateAttribute, StrongStateForm, IStrongStateCodec?, object>>();
         var form = StrongGrainClass.FormOf(parameter)!.Value;
-        return context => make(context, metadata, form);
+        return context => make(context, metadata, form, null);
     }
 
-    private static object Create<T>(IGrainContext context, StrongStateAttribute metadata, StrongStateForm form) where T : class, new()
+    /// <summary>Makes a state in one of its forms, with the silo's codec unless another is given.</summary>
+    public static object Create<T>(IGrainContext context, StrongStateAttribute metadata, StrongStateForm form, IStrongStateCodec? codec)
+        where T : class, new()
     {
         var services = context.ActivationServices;
         var engine = services.GetRequiredService<StrongStateRuntime>().Engine;
-        var codec = services.GetRequiredService<IStrongStateCodec>();
+        codec ??= services.GetRequiredService<IStrongStateCodec>();
         var facet = new StrongStateFacet<T>(engine, codec, context, metadata) { Form = form, Kinds = services.GetService<IStateKinds>() };
         object state = form switch
         {

@@ -29,6 +29,9 @@ public sealed record SiloSettings(
     /// <summary>Section <c>Streams</c>.</summary>
     public StreamsSection Streams { get; init; } = new();
 
+    /// <summary>Section <c>Sharing</c>.</summary>
+    internal SharingOptions Sharing { get; init; } = new();
+
     /// <summary>The other sites, as section <c>SiteLink</c> names them.</summary>
     public IReadOnlyCollection<SiteId> Peers { get; init; } = [];
 
@@ -57,6 +60,7 @@ public sealed record SiloSettings(
     public static HostHelp Help { get; } = new("silo", "one Orleans silo of one site.",
     [
         .. OptionsSection.Describe<SiloOptions>("Silo"),
+        .. OptionsSection.Describe<SharingOptions>("Sharing"),
         .. OptionsSection.Describe<MembershipOptions>("Membership"),
         .. OptionsSection.Describe<StoreOptions>("Store"),
         .. OptionsSection.Describe<ArbiterOptions>("Arbiter"),
@@ -113,6 +117,7 @@ public sealed record SiloSettings(
         var strong = OptionsSection.Bind<StrongSection>(configuration, "Strong", problems);
         var replication = OptionsSection.Bind<ReplicationSection>(configuration, "Replication", problems);
         var streams = OptionsSection.Bind<StreamsSection>(configuration, "Streams", problems);
+        var sharing = OptionsSection.BindIfOurs<SharingOptions>(configuration, "Sharing", problems);
         var faults = OptionsSection.Bind<FaultOptions>(configuration, "Faults", problems);
         var tls = TlsSettings.Read(configuration, ServiceRoles.Silo, problems);
 
@@ -143,6 +148,7 @@ public sealed record SiloSettings(
         var settings = new SiloSettings(silo, membership, store, arbiter, strong, replication, faults, site, address!, url!)
         {
             Streams = streams,
+            Sharing = sharing,
             Peers = memory?.Others ?? [.. link.Peers.Keys.Select(SiteId.Parse)],
             Memory = memory,
         };

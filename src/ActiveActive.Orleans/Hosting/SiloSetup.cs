@@ -41,9 +41,9 @@ internal static class SiloSetup
             Configure(silo, settings);
             if (OperationsTelemetry.AreTraced(builder.Configuration)) silo.AddActivityPropagation();
         });
-        // Last, because the application may add Orleans' tracing too. A third-party container is filled by then, so also now.
-        CallTraces.Restrict(services);
-        builder.Host.ConfigureContainer<object>((_, _) => CallTraces.Restrict(services));
+        // Last, because the application may register more. A third-party container is filled by then, so also now.
+        Cover(services);
+        builder.Host.ConfigureContainer<object>((_, _) => Cover(services));
         return key;
     }
 
@@ -52,9 +52,16 @@ internal static class SiloSetup
     {
         if (configure is null) return;
         builder.UseOrleans(configure);
-        CallTraces.Restrict(builder.Services);
+        Cover(builder.Services);
         StrongTransactionAgent.Install(builder.Services); // an application that had transactions before says UseTransactions()
         StartupTasks.Postpone(builder.Services);
+    }
+
+    /// <summary>Adapts what has been registered with Orleans so far. Safe to call again.</summary>
+    private static void Cover(IServiceCollection services)
+    {
+        CallTraces.Restrict(services);
+        StandIns.Install(services);
     }
 
     private static OperationsKey? ReadKey(SiloOptions options)
@@ -111,7 +118,7 @@ internal static class SiloSetup
         silo.UseSiteMembership(settings.Membership, settings.Memory);
         silo.AddSiteStore(settings.Store).AddStateClasses(settings.Store);
         silo.AddReplication(settings);
-        silo.AddStrong(settings);
+        silo.AddStrong(settings).AddSharing(settings.Sharing);
         silo.AddImport();
         silo.AddFaults(settings.Faults);
         silo.AddWatchedDashboard();

@@ -74,7 +74,7 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
         var (given, before) = (held.State, PictureOf(held.State));
         try
         {
-            await storage.ReadStateAsync(from.ImportState ?? from.Name, grain, held).WaitAsync(Patience);
+            await StandInStorage.Behind(storage).ReadStateAsync(from.ImportState ?? from.Name, grain, held).WaitAsync(Patience);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {

@@ -111,7 +111,8 @@ internal sealed class ImportDesk(
                 $"{found.Name} is generic: call each of its grains once, which also imports it.") : found;
     }
 
-    private IGrainStorage? StorageOf(string? name) => services.GetKeyedService<IGrainStorage>(name);
+    private IGrainStorage? StorageOf(string? name) =>
+        services.GetKeyedService<IGrainStorage>(name) is { } storage ? StandInStorage.Behind(storage) : null;
 
     /// <summary>Database rows record the state name, but not the grain type.</summary>
     private void RequireAlone(Type grain, string storage, string state)

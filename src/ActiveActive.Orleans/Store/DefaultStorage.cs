@@ -47,9 +47,10 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     public bool IsOwn => _hasEarlier || LastNamed != _named || LastUnnamed != _unnamed;
 
     private ServiceDescriptor? LastNamed =>
-        _services.LastOrDefault(s => s.ServiceType == typeof(IGrainStorage) && Name.Equals(s.ServiceKey));
+        StandIns.OriginalOf(_services.LastOrDefault(s => s.ServiceType == typeof(IGrainStorage) && Name.Equals(s.ServiceKey)), _services);
 
-    private ServiceDescriptor? LastUnnamed => _services.LastOrDefault(s => s.ServiceType == typeof(IGrainStorage) && !s.IsKeyedService);
+    private ServiceDescriptor? LastUnnamed =>
+        StandIns.OriginalOf(_services.LastOrDefault(s => s.ServiceType == typeof(IGrainStorage) && !s.IsKeyedService), _services);
 
     /// <summary>Registers both defaults. <see cref="SiteStore"/> and <see cref="Deleting"/> must be registered too.</summary>
     public static void AddTo(IServiceCollection services)
@@ -80,9 +81,9 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     private IGrainStorage Choose(IServiceProvider services)
     {
         var site = services.GetRequiredKeyedService<IGrainStorage>(SiteStore);
-        return (LastNamed != _named ? Name : _hasEarlier ? Earlier : null) is { } theirs
-            ? ActivatorUtilities.CreateInstance<MovingStorage>(services, new MovingStorage.Places(
-                services.GetRequiredKeyedService<IGrainStorage>(theirs), site, services.GetRequiredKeyedService<IGrainStorage>(Deleting)))
-            : site;
+        if ((LastNamed != _named ? Name : _hasEarlier ? Earlier : null) is not { } theirs) return site;
+        var own = StandInStorage.Behind(services.GetRequiredKeyedService<IGrainStorage>(theirs));
+        return own is Arbitration.StrongGrainStorage ? own : ActivatorUtilities.CreateInstance<MovingStorage>(
+            services, new MovingStorage.Places(own, site, services.GetRequiredKeyedService<IGrainStorage>(Deleting)));
     }
 }

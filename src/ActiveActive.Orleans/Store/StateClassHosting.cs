@@ -31,12 +31,22 @@ internal static class StateClassHosting
         return silo;
     }
 
+    /// <summary>A provider's serializer as the application has configured it; null if that is ours.</summary>
+    public static IGrainStorageSerializer? AsConfigured(IGrainStorageSerializer serializer) => serializer switch
+    {
+        StateSerializer ours => ours.Replaced,
+        OwnSerializer both => both.Own,
+        _ => serializer,
+    };
+
     private sealed class RedisSerializers(IServiceProvider services, StoreOptions store) : IPostConfigureOptions<RedisStorageOptions>
     {
         public void PostConfigure(string? name, RedisStorageOptions options)
         {
             var ours = new StateSerializer(store.MaxStateBytes, services.GetRequiredService<StateCodec>())
             {
+                Replaced = options.GrainStorageSerializer is StateSerializer or JsonGrainStorageSerializer
+                    ? null : options.GrainStorageSerializer,
                 Former = new(() => (
                     ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services),
                     ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services))),
@@ -49,6 +59,8 @@ internal static class StateClassHosting
     /// <summary>The serializer of an application's default Redis provider, in which earlier releases wrote our format.</summary>
     private sealed class OwnSerializer(IGrainStorageSerializer own, StateSerializer ours) : IGrainStorageSerializer
     {
+        public IGrainStorageSerializer Own => own;
+
         public BinaryData Serialize<T>(T? input) => own.Serialize(input);
 
         public T? Deserialize<T>(BinaryData input) =>
@@ -57,13 +69,15 @@ internal static class StateClassHosting
 }
 
 /// <summary>Fails silo start-up if a grain state would not round-trip through the site's store (G9).</summary>
-internal sealed class StateClassCheck(IOptions<GrainTypeOptions> grains, StateCodec states, DefaultStorage? storage = null)
+internal sealed class StateClassCheck(
+    IOptions<GrainTypeOptions> grains, StateCodec states, DefaultStorage? storage = null, Arbitration.SharedGrains? shared = null)
     : IConfigurationValidator
 {
     public void ValidateConfiguration()
     {
         if (storage is { IsOwn: true }) return;
-        var problems = grains.Value.Classes.Where(c => !c.IsAbstract).SelectMany(c => Problems(c, states)).ToArray();
+        var problems = grains.Value.Classes.Where(c => !c.IsAbstract && shared?.Of(c).SharesStorage != true)
+            .SelectMany(c => Problems(c, states)).ToArray();
         if (problems.Length > 0) throw new OrleansConfigurationException(string.Join(Environment.NewLine, problems));
     }
 

@@ -36,6 +36,9 @@ public sealed class StateSerializer : IGrainStorageSerializer
         (_maxBytes, _states) = (maxBytes, states);
     }
 
+    /// <summary>The serializer that the application chose for its provider; null if it chose none.</summary>
+    internal IGrainStorageSerializer? Replaced { get; init; }
+
     /// <summary>Reads pre-migration state in Orleans' JSON and binary formats; if null, such state is rejected.</summary>
     internal Lazy<(IGrainStorageSerializer Json, IGrainStorageSerializer Binary)>? Former { get; init; }
 

@@ -58,7 +58,8 @@ internal static class StoreHosting
             });
             silo.AddRedisGrainStorage(name);
             silo.Services.AddKeyedSingleton<IGrainStorage>(key, (services, _) => new GuardedGrainStorage(
-                services.GetRequiredKeyedService<IGrainStorage>(name), services.GetRequiredService<IConnectionMultiplexer>(), connections,
+                StandInStorage.Behind(services.GetRequiredKeyedService<IGrainStorage>(name)),
+                services.GetRequiredService<IConnectionMultiplexer>(), connections,
                 services.GetRequiredService<ILogger<GuardedGrainStorage>>()));
         }
     }

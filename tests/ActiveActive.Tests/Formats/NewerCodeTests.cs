@@ -43,7 +43,7 @@ public sealed class NewerCodeTests
 
         Assert.Equal("\u0001\0\u0001{\"count\":0} ", System.Text.Encoding.UTF8.GetString(cleared));
         Assert.Equal(new Plain(0), Codec.Decode<Plain>(cleared));
-        Assert.False(JsonStrongStateCodec.IsCleared(Codec.Encode(new Extended(0, " "))));
+        Assert.True(StorageForms.HasState(Codec.Encode(new Extended(0, " "))));
     }
 
     [Fact]

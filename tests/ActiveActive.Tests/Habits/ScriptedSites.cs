@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Testing;
 
 namespace ActiveActive.Tests.Habits;
@@ -14,6 +15,8 @@ public sealed class ScriptedSites : IAsyncLifetime
         },
     };
 
+    private Action<ISiloBuilder>? _configure;
+
     internal TwoSites Sites { get; private set; } = null!;
 
     internal TestSite A => Sites.A;
@@ -22,9 +25,18 @@ public sealed class ScriptedSites : IAsyncLifetime
 
     internal static string NewKey() => Guid.NewGuid().ToString("N");
 
-    internal static async Task<ScriptedSites> StartAsync(int silos = 1, params (string Key, string Value)[] settings)
+    internal static Task<ScriptedSites> StartAsync(int silos = 1, params (string Key, string Value)[] settings) =>
+        StartAsync(configure: null, silos, settings);
+
+    /// <summary>With <c>Sharing:Default=Strong</c>.</summary>
+    internal static Task<ScriptedSites> StartSharedAsync(
+        Action<ISiloBuilder>? configure = null, params (string Key, string Value)[] settings) =>
+        StartAsync(configure, silos: 1, [("Sharing:Default", "Strong"), .. settings]);
+
+    internal static async Task<ScriptedSites> StartAsync(
+        Action<ISiloBuilder>? configure, int silos, params (string Key, string Value)[] settings)
     {
-        var sites = new ScriptedSites();
+        var sites = new ScriptedSites { _configure = configure };
         sites._options.Silos = silos;
         foreach (var (key, value) in settings) sites._options.Settings[key] = value;
         await sites.InitializeAsync();
@@ -33,7 +45,7 @@ public sealed class ScriptedSites : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Sites = await TwoSites.StartAsync(options: _options);
+        Sites = await TwoSites.StartAsync(_configure, _options);
         if (await OwnerAsync() != A) await HandOverAsync();
     }
 
@@ -48,6 +60,19 @@ public sealed class ScriptedSites : IAsyncLifetime
             seen => seen[0].Groups.Count > 0 && seen[0].Groups.Select(g => g.Epoch).SequenceEqual(seen[1].Groups.Select(g => g.Epoch))
                 && seen.SelectMany(site => site.Groups).All(group => group is { IsOwnerLive: true, InSync.Count: 2 }));
         return known[0].Groups[0].OwnerSite == A.Id ? A : B;
+    }
+
+    /// <summary>Kills site a, and runs site b's clock fast until it serves the first group.</summary>
+    internal async Task LoseAAsync()
+    {
+        await OwnerAsync();
+        await A.KillAsync();
+        await Until.TrueAsync("site b to take over", () =>
+        {
+            var isServed = B.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { IsServedHere: true };
+            if (!isServed) B.Clock.Advance(TimeSpan.FromSeconds(2));
+            return isServed;
+        });
     }
 
     /// <summary>Hands the group to the site that does not own it.</summary>

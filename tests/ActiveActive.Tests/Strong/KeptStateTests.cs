@@ -63,7 +63,7 @@ public sealed class KeptStateTests
         await using var world = await StrongWorld.StartAsync(silosAtA: 1);
         var (silo, grain) = (world["a-1"], GrainOf(world["a-1"], world.KeyAt("a-1")));
         var newer = new StrongStateFacet<Tally>(
-            silo.Engine, new NewerCodec(), (IGrainContext)(object)StrongStateFacetTests.Context.Of(grain.GetGrainId()), new("tally"));
+            silo.Engine, new NewerCodec(), (IGrainContext)(object)ActivationLeaseTests.Context.Of(grain.GetGrainId()), new("tally"));
         await newer.UpdateAsync(t => t.Value = 5, cancellationToken: TestContext.Current.CancellationToken).WaitAsync(Limit);
         await newer.OnStop(TestContext.Current.CancellationToken);
 

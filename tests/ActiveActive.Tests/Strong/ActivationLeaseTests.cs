@@ -4,8 +4,8 @@ using static ActiveActive.Tests.Strong.StrongWorld;
 
 namespace ActiveActive.Tests.Strong;
 
-/// <summary>The strong state of one activation, whose life is shorter than that of its group's hold.</summary>
-public sealed class StrongStateFacetTests
+/// <summary>The lease of one activation, whose life is shorter than that of its group's hold.</summary>
+public sealed class ActivationLeaseTests
 {
     /// <summary>A hold keeps everything in memory that subscribes to its end.</summary>
     [Fact]
@@ -17,9 +17,9 @@ public sealed class StrongStateFacetTests
         var (alive, ended) = (Context.Of(grain), Context.Of(grain));
         foreach (var context in new[] { alive, ended })
         {
-            var facet = new StrongStateFacet<Tally>(silo.Engine, new JsonStrongStateCodec(), (IGrainContext)(object)context, new("tally"));
-            await facet.ReadyAsync();
-            if (context == ended) await facet.OnStop(TestContext.Current.CancellationToken);
+            var lease = new ActivationLease(silo.Engine, (IGrainContext)(object)context, StrongGroups.Of(grain, world.Options.Groups));
+            await lease.OnStart(TestContext.Current.CancellationToken);
+            if (context == ended) await lease.OnStop(TestContext.Current.CancellationToken);
         }
 
         await silo.Grains.GetGrain<IStrongGroupGrain>(StrongGroups.Of(grain, world.Options.Groups).Value).HandOverAsync(B).WaitAsync(Limit);
@@ -28,7 +28,7 @@ public sealed class StrongStateFacetTests
         Assert.False(ended.Told.Task.IsCompleted);
     }
 
-    /// <summary>The context of an activation, as far as a facet needs it.</summary>
+    /// <summary>The context of an activation, as far as a lease needs it.</summary>
     public class Context : DispatchProxy
     {
         private GrainId _grain;

@@ -1,0 +1,71 @@
+using Orleans.Concurrency;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>A group's <see cref="IStateRecords"/> for code outside its grains: a stateless worker, or a library.</summary>
+[Alias("aa.IGroupRecordsGrain")]
+internal interface IGroupRecordsGrain : IGrainWithStringKey
+{
+    [Alias("Read"), ReadOnly]
+    Task<StateRecord> ReadAsync(string cell);
+
+    [Alias("Write")]
+    Task<string?> WriteAsync(string cell, [Immutable] byte[] bytes, string? eTag);
+
+    [Alias("Seed")]
+    Task<StateRecord> SeedAsync(string cell, [Immutable] byte[] bytes);
+}
+
+/// <inheritdoc cref="IGroupRecordsGrain"/>
+[GrainType(Type), GlobalSingleInstance, Reentrant]
+internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGroupRecordsGrain
+{
+    private const string Type = "aa.strong-records";
+
+    /// <summary>The records of a group, wherever it is held.</summary>
+    public static IStateRecords Of(IGrainFactory grains, GroupId group, int groups) =>
+        new Remote(grains.GetGrain<IGroupRecordsGrain>(StrongGroups.KeyIn(Type, group, groups)));
+
+    /// <inheritdoc/>
+    public Task<StateRecord> ReadAsync(string cell) => UseAsync(records => records.ReadAsync(cell));
+
+    /// <inheritdoc/>
+    public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag) => UseAsync(records => records.WriteAsync(cell, bytes, eTag));
+
+    /// <inheritdoc/>
+    public Task<StateRecord> SeedAsync(string cell, byte[] bytes) => UseAsync(records => records.SeedAsync(cell, bytes));
+
+    private async Task<T> UseAsync<T>(Func<HeldRecords, Task<T>> use)
+    {
+        using var records = new HeldRecords(runtime.Engine, GrainContext.GetComponent<StrongActivation>()!.Lease!);
+        try
+        {
+            return await use(records);
+        }
+        catch (Orleans.Storage.InconsistentStateException conflict)
+        {
+            // Orleans deactivates the first grain that lets this escape, which has to be the one with the stale state.
+            throw new ConflictException(conflict.StoredEtag ?? "");
+        }
+    }
+
+    private sealed class Remote(IGroupRecordsGrain group) : IStateRecords
+    {
+        public Task<StateRecord> ReadAsync(string cell) => group.ReadAsync(cell);
+
+        public Task<StateRecord> SeedAsync(string cell, byte[] bytes) => group.SeedAsync(cell, bytes);
+
+        public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag)
+        {
+            try
+            {
+                return await group.WriteAsync(cell, bytes, eTag);
+            }
+            catch (ConflictException stored)
+            {
+                throw new Orleans.Storage.InconsistentStateException(
+                    $"the state {cell} has changed since it was read.", stored.Message, eTag);
+            }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using Orleans.Storage;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>The records of a group under one lease, kept in memory until this is disposed of. Used in one activation's turns.</summary>
+internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease) : IStateRecords, IDisposable
+{
+    private readonly Dictionary<string, StrongCell<Opaque>> _cells = [];
+    private int _writes;
+    private bool _isOver;
+
+    public bool IsWriting => _writes > 0;
+
+    /// <inheritdoc/>
+    public async Task<StateRecord> ReadAsync(string cell) => RecordOf(await OpenAsync(cell));
+
+    /// <inheritdoc/>
+    public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag)
+    {
+        var written = await StoreAsync(cell, (committed, pending) =>
+            // Nobody can know the ETag of an earlier write in the same batch.
+            eTag == StateRecord.AnyETag || (pending.Equals(committed.Bytes) && committed.ETag == (eTag is "" ? null : eTag))
+                ? bytes
+                : throw new InconsistentStateException($"the state {cell} has changed since it was read.", committed.ETag, eTag));
+        return (written with { Bytes = bytes }).ETag;
+    }
+
+    /// <inheritdoc/>
+    public async Task<StateRecord> SeedAsync(string cell, byte[] bytes)
+    {
+        try
+        {
+            return await StoreAsync(cell, (_, pending) => pending.IsEmpty ? bytes : throw new InconsistentStateException());
+        }
+        catch (InconsistentStateException)
+        {
+            return await ReadAsync(cell);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _isOver = true;
+        foreach (var cell in _cells.Values) engine.Cells.Detach(cell);
+        _cells.Clear();
+    }
+
+    private static StateRecord RecordOf(StrongCell<Opaque> cell)
+    {
+        var (index, bytes) = cell.LastWrite;
+        return new(index, bytes);
+    }
+
+    private async Task<StateRecord> StoreAsync(string name, Func<StateRecord, ReadOnlyMemory<byte>, byte[]> next)
+    {
+        _writes++;
+        try
+        {
+            var cell = await OpenAsync(name);
+            RequireActive(name);
+            await cell.RunAsync(StrongOperation<Opaque>.Storing(pending => next(RecordOf(cell), pending)), CancellationToken.None);
+            return RecordOf(cell);
+        }
+        finally
+        {
+            _writes--;
+        }
+    }
+
+    private async ValueTask<StrongCell<Opaque>> OpenAsync(string name)
+    {
+        if (!_cells.TryGetValue(name, out var cell))
+        {
+            cell = await engine.Cells.AttachAsync<Opaque>(lease.Held.Group, name, Opaque.Codec);
+            if (_isOver || !_cells.TryAdd(name, cell)) engine.Cells.Detach(cell);
+        }
+
+        // It may have been transactional in the application's previous version.
+        if (cell.IsInDoubt) await cell.Participant.WhenCertainAsync();
+        await lease.RequireAsync();
+        RequireActive(name);
+        return cell;
+    }
+
+    private void RequireActive(string name)
+    {
+        if (_isOver) throw new OwnerUnreachableException($"the activation that had {name} has ended: call the grain again.");
+    }
+
+    /// <summary>The value of a cell whose bytes only a provider's serializer understands.</summary>
+    private sealed class Opaque : IStrongStateCodec
+    {
+        public static Opaque Codec { get; } = new();
+
+        public byte[] Encode<T>(T value) => throw new NotSupportedException("such a cell is only given its stored form.");
+
+        public T Decode<T>(ReadOnlyMemory<byte> bytes) => (T)(object)this;
+    }
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+using System.Security.Cryptography;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>A committed strong state, as a storage provider sees it.</summary>
+/// <param name="Index">The log index of its last write.</param>
+/// <param name="Bytes">Its stored form; empty if it was never written, or was deleted.</param>
+[GenerateSerializer, Immutable, Alias("aa.StateRecord")]
+internal sealed record StateRecord([property: Id(0)] long Index, [property: Id(1)] ReadOnlyMemory<byte> Bytes)
+{
+    /// <summary>The ETag that matches any record, as with Orleans' memory and Azure providers.</summary>
+    public const string AnyETag = "*";
+
+    /// <summary>Null if there is no state.</summary>
+    public string? ETag => StorageForms.HasState(Bytes.Span) ? ETagOf(Index, Bytes.Span) : null;
+
+    /// <summary>The index, which is the same at every owner, and a digest: after a forced takeover an index may be used again.</summary>
+    public static string ETagOf(long index, ReadOnlySpan<byte> bytes) =>
+        string.Create(CultureInfo.InvariantCulture, $"{index}-{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 4))}");
+
+    /// <summary>A grain's key may contain the separator, so the state's name must not.</summary>
+    public static string CellOf(GrainId grain, string state) =>
+        $"{grain}|{state.Replace("%", "%25", StringComparison.Ordinal).Replace("|", "%7C", StringComparison.Ordinal)}";
+}
+
+/// <summary>Reads and writes the strong states of one group, by the names of their cells.</summary>
+internal interface IStateRecords
+{
+    Task<StateRecord> ReadAsync(string cell);
+
+    /// <summary>Commits a stored form; an empty one deletes the state.</summary>
+    /// <returns>The new ETag.</returns>
+    /// <exception cref="Orleans.Storage.InconsistentStateException">The state has another ETag.</exception>
+    Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag);
+
+    /// <summary>Commits a stored form unless there is one.</summary>
+    /// <returns>The one that there is now.</returns>
+    Task<StateRecord> SeedAsync(string cell, byte[] bytes);
+}

@@ -1,0 +1,96 @@
+using ActiveActive.Store;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// The stored forms of a state that a grain gives to a provider: that of <see cref="StateCodec"/>, or <see cref="Format"/>, one byte that
+/// names a serializer, and what that serializer wrote. Any form can be read, so a state survives a change of provider or attribute.
+/// </summary>
+/// <param name="services">The silo's.</param>
+/// <param name="serializer">The provider's, so that exactly the same members are kept; null if it is not known.</param>
+internal sealed class StorageForms(IServiceProvider services, IGrainStorageSerializer? serializer) : IStrongStateCodec
+{
+    public const byte Format = 2;
+
+    private const byte Nothing = 0;
+    private const byte OrleansJson = 1;
+    private const byte OrleansBinary = 2;
+    private const byte OwnSerializer = 3;
+
+    private readonly StateCodec _states = new(services.GetRequiredService<IGrainFactory>);
+
+    /// <summary>The form of a state that was cleared and must not be imported again.</summary>
+    public static byte[] Cleared => [Format, Nothing];
+
+    // Resolved late: serializers need grain references, which need much of the silo.
+    private IGrainStorageSerializer Own => field ??= serializer ?? services.GetRequiredService<IGrainStorageSerializer>();
+
+    private IGrainStorageSerializer Json =>
+        field ??= Own as JsonGrainStorageSerializer ?? ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
+
+    private IGrainStorageSerializer Binary =>
+        field ??= Own as OrleansGrainStorageSerializer ?? ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services);
+
+    /// <summary>Whether a stored form is a state, and not the mark of a cleared one.</summary>
+    public static bool HasState(ReadOnlySpan<byte> stored) => stored is not ([] or [Format, Nothing] or [StateCodec.Format, .., (byte)' ']);
+
+    /// <inheritdoc/>
+    public byte[] Encode<T>(T value)
+    {
+        try
+        {
+            return serializer is null ? WriteChecked(value) : Write(value);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            throw new StateNotKeptException($"{typeof(T)} cannot be stored: {error.Message}");
+        }
+    }
+
+    /// <inheritdoc/>
+    public T Decode<T>(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Span is not [Format, var form, ..]) return _states.Read<T>(bytes.Span)!;
+        try
+        {
+            return form switch
+            {
+                Nothing => Activator.CreateInstance<T>(),
+                OrleansJson => Json.Deserialize<T>(new(bytes[2..]))!,
+                OrleansBinary => Binary.Deserialize<T>(new(bytes[2..]))!,
+                // Orleans' JSON would read many a foreign one, and leave out what it does not recognise.
+                OwnSerializer when FormOf(Own) != OwnSerializer => throw new FormatException(
+                    "a serializer of the application wrote it: give the provider that GrainStorageSerializer again."),
+                OwnSerializer => Own.Deserialize<T>(new(bytes[2..]))!,
+                _ => throw new FormatException($"serializer {form} is unknown to this version: run the version that wrote it."),
+            };
+        }
+        catch (Exception error) when (error is not (OutOfMemoryException or FormatException))
+        {
+            throw new FormatException($"it is not a {typeof(T)}: {error.Message}", error);
+        }
+    }
+
+    private static byte FormOf(IGrainStorageSerializer serializer) =>
+        serializer.GetType() == typeof(JsonGrainStorageSerializer) ? OrleansJson
+        : serializer.GetType() == typeof(OrleansGrainStorageSerializer) ? OrleansBinary : OwnSerializer;
+
+    private byte[] Write<T>(T value) => [Format, FormOf(Own), .. Own.Serialize(value).ToMemory().Span];
+
+    /// <summary>Nobody has seen this class survive the silo's serializer, so the codec that keeps all or refuses comes first.</summary>
+    private byte[] WriteChecked<T>(T value)
+    {
+        try
+        {
+            return _states.Write(value);
+        }
+        catch (StateNotKeptException refusal)
+        {
+            var bytes = Write(value);
+            return Write(Decode<T>(bytes)).Length == bytes.Length ? bytes : throw new FormatException(
+                $"{Own.GetType().Name} does not read back all that it writes. {refusal.Message}");
+        }
+    }
+}

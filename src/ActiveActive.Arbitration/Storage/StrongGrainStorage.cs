@@ -1,0 +1,147 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization.Serializers;
+using Orleans.Storage;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Strong state as an Orleans storage provider (S15). A grain with one activation reaches its own states in its silo; any other code goes
+/// through the holder of the grain's group. Thread-safe.
+/// </summary>
+/// <param name="provider">Its name. That is no part of a state's identity, so it can change.</param>
+/// <param name="forms">Writes and reads the states.</param>
+/// <param name="former">Has the states from before; null if there are none.</param>
+/// <param name="services">The silo's.</param>
+internal sealed class StrongGrainStorage(string provider, StorageForms forms, IFormerStorage? former, IServiceProvider services)
+    : IGrainStorage
+{
+    // Resolved late: much of the silo may depend on its storage.
+    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+
+    private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
+
+    private IStateRecords?[] Groups => field ??= new IStateRecords?[Runtime.Groups];
+
+    /// <inheritdoc/>
+    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        var own = OwnActivation(grainId);
+        // A relay has the grain's constructor arguments only for its replicated states.
+        if (own is { IsRelay: true }) return;
+        try
+        {
+            var record = await ReadAsync<T>(own, stateName, grainId);
+            var eTag = record.ETag;
+            Set(grainState, (eTag is null ? New<T>() : Decode<T>(record, stateName, grainId)) ?? New<T>(), eTag);
+        }
+        catch (ActiveActiveException refusal) when (own is { HasStarted: false })
+        {
+            ActivationLease.Abandon(own.Context, refusal);
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        grainState.ETag = await StoreAsync<T>(stateName, grainId, forms.Encode(grainState.State), grainState.ETag);
+        grainState.RecordExists = true;
+    }
+
+    /// <inheritdoc/>
+    public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        var mark = await MayBeImportedAsync<T>(stateName, grainId) ? StorageForms.Cleared : [];
+        await StoreAsync<T>(stateName, grainId, mark, grainState.ETag);
+        Set(grainState, New<T>(), eTag: null);
+    }
+
+    private static void Set<T>(IGrainState<T> holder, T state, string? eTag)
+    {
+        holder.State = state;
+        holder.ETag = eTag;
+        holder.RecordExists = eTag is not null;
+    }
+
+    private async Task<StateRecord> ReadAsync<T>(StrongActivation? own, string state, GrainId grain)
+    {
+        services.GetService<IStateKinds>()?.Require(grain, state);
+        var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
+        var record = await records.ReadAsync(cell);
+        return record.Bytes.IsEmpty && former is not null && await former.ReadAsync<T>(state, grain) is { } found
+            ? await records.SeedAsync(cell, forms.Encode(found.State)) : record;
+    }
+
+    private async Task<string?> StoreAsync<T>(string state, GrainId grain, byte[] bytes, string? eTag)
+    {
+        using var span = StateTraces.Begin("strong change", grain, state);
+        var own = OwnActivation(grain);
+        // A writer that has not read must not take a state for new that has yet to be imported.
+        if (former is not null && string.IsNullOrEmpty(eTag) && own?.Providers.ContainsKey(state) != true)
+            await ReadAsync<T>(own, state, grain);
+        try
+        {
+            var write = RecordsOf(own, state, grain).WriteAsync(StateRecord.CellOf(grain, state), bytes, eTag);
+            await CallEffects.OfWrite(write);
+            return await write;
+        }
+        catch (ActiveActiveException error) when (own is not null)
+        {
+            IRefusalLog.Tell(own.Context, error);
+            throw;
+        }
+    }
+
+    /// <summary>Only then does a cleared state have to leave a mark.</summary>
+    private async Task<bool> MayBeImportedAsync<T>(string state, GrainId grain)
+    {
+        try
+        {
+            return former is not null && await former.ReadAsync<T>(state, grain) is not null;
+        }
+        catch (ActiveActiveException)
+        {
+            return true;
+        }
+    }
+
+    private StrongActivation? OwnActivation(GrainId grain) =>
+        Contexts.GrainContext is { } running && running.GrainId == grain ? running.GetComponent<StrongActivation>() : null;
+
+    private IStateRecords RecordsOf(StrongActivation? own, string state, GrainId grain)
+    {
+        if (own?.Lease is not { } lease)
+        {
+            var group = Runtime.GroupOf(grain);
+            return Groups[group.Value] ??= GroupRecordsGrain.Of(services.GetRequiredService<IGrainFactory>(), group, Runtime.Groups);
+        }
+
+        if (!own.Providers.TryAdd(state, provider) && own.Providers[state] != provider)
+            throw new StateUnreadableException(
+                $"{grain} has a state '{state}' in both '{own.Providers[state]}' and '{provider}', and strong state would make them one. "
+                + "Give one of them another name, or list its provider in Sharing:KeepProviders.");
+        return own.Records ??= new(Runtime.Engine, lease);
+    }
+
+    private T Decode<T>(StateRecord record, string state, GrainId grain)
+    {
+        try
+        {
+            return forms.Decode<T>(record.Bytes);
+        }
+        catch (FormatException error)
+        {
+            throw new StateUnreadableException($"the state '{state}' of {grain} cannot be read and is left as it is: {error.Message}");
+        }
+    }
+
+    private T New<T>() => services.GetRequiredService<IActivatorProvider>().GetActivator<T>().Create();
+}
+
+/// <summary>What a provider stored before strong state stood in for it.</summary>
+internal interface IFormerStorage
+{
+    /// <returns>Null if it has no such state.</returns>
+    /// <exception cref="SiteUnavailableException">That is not known now.</exception>
+    Task<IGrainState<T>?> ReadAsync<T>(string state, GrainId grain);
+}

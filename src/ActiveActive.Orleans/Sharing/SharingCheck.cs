@@ -1,0 +1,43 @@
+using ActiveActive.Arbitration;
+
+namespace ActiveActive.Silo;
+
+/// <summary>Refuses to start a silo whose grains would not be shared as its settings say.</summary>
+internal sealed class SharingCheck(SharedGrains grains, SiloSettings settings, StandIns providers, DefaultStorage storage)
+    : IConfigurationValidator
+{
+    /// <inheritdoc/>
+    public void ValidateConfiguration()
+    {
+        string[] problems = [.. OfNames().Concat(OfProviders())];
+        if (problems.Length > 0) throw new OrleansConfigurationException(string.Join(Environment.NewLine, problems));
+    }
+
+    private static string Unknown(string key, string name, string what, IEnumerable<string> known) =>
+        $"Sharing:{key} has '{name}', which is no {what} of this silo. "
+        + (NearestName.Find(name, known) is { } near ? $"Did you mean '{near}'?" : "Use its full name, or remove it.");
+
+    private IEnumerable<string> OfNames()
+    {
+        var (options, known) = (grains.Options, grains.Classes.SelectMany(GrainSharing.NamesOf).ToHashSet());
+        foreach (var (key, names) in new[] { ("Strong", options.Strong), ("SiteLocal", options.SiteLocal) })
+            foreach (var name in names.Except(known))
+                yield return Unknown(key, name, "grain class, or namespace or assembly of a grain class,", known);
+        foreach (var name in options.Strong.Intersect(options.SiteLocal))
+            yield return $"both Sharing:Strong and Sharing:SiteLocal have '{name}': remove one of the two.";
+        // A class that is merely present must not stop the silo; its calls are refused.
+        if (settings.Arbiter.Kind.Length == 0 && (options.Default == SharingMode.Strong || options.Strong.Count > 0))
+            yield return "section Sharing makes grains strong, but this silo has no arbiter to say who owns them: set Arbiter:Kind.";
+    }
+
+    private IEnumerable<string> OfProviders()
+    {
+        var kept = grains.Options.KeepProviders;
+        // Transactional state has providers of its own kind.
+        string[] known = [.. providers.Names, .. grains.Classes.SelectMany(DeclaredState.Of).Select(state => state.Provider)];
+        foreach (var name in kept.Except(known)) yield return Unknown("KeepProviders", name, "storage provider", known);
+        if (kept.Contains(DeclaredState.ProviderOf(null)) && !storage.IsOwn)
+            yield return "Sharing:KeepProviders has 'Default', but the default provider is each site's own store, where a grain that moves "
+                + "would leave its state behind. Register a default provider that spans the sites, or remove the name.";
+    }
+}
