@@ -18,7 +18,9 @@ internal static class JudgedSites
     /// <param name="groups">Ownership groups.</param>
     /// <param name="isPatient">No lease or wait ends within the patience, so that a busy machine causes no failure.</param>
     /// <param name="service">What the judge's grains resolve.</param>
-    public static Task<TwoSites> StartAsync<TService>(JudgeOptions options, int groups, bool isPatient, TService service)
+    /// <param name="configure">What else its silos need.</param>
+    public static Task<TwoSites> StartAsync<TService>(
+        JudgeOptions options, int groups, bool isPatient, TService service, Action<ISiloBuilder>? configure = null)
         where TService : class
     {
         var sites = new TwoSitesOptions { Settings = { ["Strong:Groups"] = $"{groups}" }, Log = options.IsTraced ? new SiloLog() : null };
@@ -36,6 +38,7 @@ internal static class JudgedSites
             silo =>
             {
                 silo.Services.AddSingleton(service);
+                configure?.Invoke(silo);
                 if (isPatient) silo.Services.PostConfigure<StrongStateOptions>(waits.Bind);
             },
             sites);

@@ -28,7 +28,7 @@ internal sealed class ProgramGenerator
         _random = new Random(seed);
         _kind = Pick<StateKind>(
             [.. Enum.GetValues<StateKind>(), StateKind.StrongPersistent, StateKind.StrongPersistent, StateKind.ReplicatedPersistent,
-                StateKind.Strong]);
+                StateKind.Strong, StateKind.Unchanged, StateKind.Unchanged]);
         _used = [.. Enum.GetValues<Op>().Where(op => _random.NextDouble() < (op == Op.StopSite ? 0.15 : 0.6)).Except(without)];
         if (!_kind.IsStrong()) _used.Remove(Op.HandOver);
         _used.Remove(_kind.TakesTurns() ? Op.Meet : Op.Leave);
@@ -42,7 +42,7 @@ internal sealed class ProgramGenerator
 
     private Op[] StateSteps() => _kind switch
     {
-        StateKind.StrongPersistent or StateKind.ReplicatedPersistent => [.. TurnSteps, Op.Keep, Op.MutateKept],
+        _ when _kind.TakesTurns() => [.. TurnSteps, Op.Keep, Op.MutateKept],
         // Orleans leaves open what a write stores of changes made while it is in flight, so each change has its own write.
         _ => _kind.IsPersistent() ? [Op.Save, Op.Save, Op.Save] : ChangeSteps,
     };

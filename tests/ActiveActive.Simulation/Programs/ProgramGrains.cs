@@ -46,6 +46,16 @@ internal abstract class PersistentGrain(IPersistentState<Sheet> state) : Scripte
     }
 }
 
+[GrainType(ScriptedGrain.Prefix + nameof(StateKind.Unchanged))]
+internal sealed class UnchangedGrain([PersistentState("sheet", UnchangedGrain.Provider)] IPersistentState<Sheet> state)
+    : PersistentGrain(state)
+{
+    public const string Provider = "sheets";
+}
+
+[GrainType(ScriptedGrain.Prefix + nameof(StateKind.ReentrantUnchanged)), Reentrant]
+internal sealed class ReentrantUnchangedGrain([PersistentState("sheet")] IPersistentState<Sheet> state) : PersistentGrain(state);
+
 [GrainType(ScriptedGrain.Prefix + nameof(StateKind.StrongPersistent))]
 internal sealed class StrongPersistentGrain([StrongState("sheet")] IPersistentState<Sheet> state)
     : PersistentGrain(state), IStrongScripted;

@@ -17,8 +17,11 @@ internal sealed class SitesVenue(TwoSites sites, TimeSpan patience) : IVenue
     private int _inside;
     private int _runs;
 
-    public static async Task<SitesVenue> StartAsync(JudgeOptions options, Runs runs) =>
-        new(await JudgedSites.StartAsync(options, Groups, isPatient: true, runs), options.Patience);
+    public static async Task<SitesVenue> StartAsync(JudgeOptions options, Runs runs) => new(
+        await JudgedSites.StartAsync(
+            options, Groups, isPatient: true, runs,
+            silo => silo.AddMemoryGrainStorage(UnchangedGrain.Provider).Configure<SharingOptions>(o => o.Default = SharingMode.Strong)),
+        options.Patience);
 
     public async Task<GrainId[]> EnterAsync(int lane, StateKind kind)
     {

@@ -116,18 +116,26 @@ public enum StateKind
     ReentrantReplicatedPersistent,
     Strong,
     ReentrantReplicated,
+
+    /// <summary>As in plain Orleans, under <c>Sharing:Default=Strong</c>.</summary>
+    Unchanged,
+    ReentrantUnchanged,
 }
 
 internal static class StateKinds
 {
     public static bool IsStrong(this StateKind kind) =>
-        kind is StateKind.StrongPersistent or StateKind.ReentrantStrongPersistent or StateKind.Strong;
+        kind is StateKind.StrongPersistent or StateKind.ReentrantStrongPersistent or StateKind.Strong || kind.IsUnchanged();
 
-    public static bool TakesTurns(this StateKind kind) => kind is StateKind.StrongPersistent or StateKind.ReplicatedPersistent;
+    public static bool IsUnchanged(this StateKind kind) => kind is StateKind.Unchanged or StateKind.ReentrantUnchanged;
+
+    public static bool TakesTurns(this StateKind kind) =>
+        kind is StateKind.StrongPersistent or StateKind.ReplicatedPersistent or StateKind.Unchanged;
 
     public static bool IsPersistent(this StateKind kind) => kind is not (StateKind.Strong or StateKind.ReentrantReplicated);
 
     public static string Declaration(this StateKind kind) =>
-        (kind.TakesTurns() || kind == StateKind.Strong ? "" : "[Reentrant] ") + (kind.IsStrong() ? "[StrongState] " : "[ReplicatedState] ")
+        (kind.TakesTurns() || kind == StateKind.Strong ? "" : "[Reentrant] ")
+        + (kind.IsUnchanged() ? "[PersistentState] " : kind.IsStrong() ? "[StrongState] " : "[ReplicatedState] ")
         + (kind.IsPersistent() ? "IPersistentState" : kind.IsStrong() ? "IStrongState" : "IReplicatedState");
 }
