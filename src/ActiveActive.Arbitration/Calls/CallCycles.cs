@@ -17,8 +17,9 @@ namespace ActiveActive.Arbitration;
 /// </remarks>
 internal sealed partial class CallCycles
 {
+    public const string ChainKey = "aa.strong.chain";
+
     private const string LinksKey = "aa.strong.links";
-    private const string ChainKey = "aa.strong.chain";
 
     /// <summary>A chain of calls that nobody awaits has no end, and must not grow for ever.</summary>
     private const int MostLinks = 64;

@@ -22,7 +22,28 @@ internal sealed class StrongIncomingFilter(
         activation.HasStarted = true;
         if (context.Request is not IRequest request) return TickAsync(context, activation);
         if (request.GetTarget() is ISiteExtension) return context.Invoke();
-        return AdmitAsync(context, activation, request);
+        // Most calls need no decision, and the state machines below would cost more than many of them do.
+        if (activation is not { Cycles: null, Group.Departure: null, IsInDoubt: false, IsReady: true } || IsMarked())
+            return AdmitAsync(context, activation, request);
+        var call = context.Invoke();
+        return call.IsCompleted ? call : CountAsync(call, activation);
+    }
+
+    private static bool IsMarked() =>
+        RequestContext.Get(StrongGroups.NotForwarded) is not null || RequestContext.Get(StrongRedirects.ResentKey) is not null
+        || RequestContext.Get(CallCycles.ChainKey) is not null;
+
+    private static async Task CountAsync(Task call, StrongActivation activation)
+    {
+        activation.Running++;
+        try
+        {
+            await call;
+        }
+        finally
+        {
+            activation.Running--;
+        }
     }
 
     /// <summary>A timer's tick waits for the lease. A refusal would stop the timer: Orleans rearms it only after a tick has run.</summary>
@@ -84,14 +105,6 @@ internal sealed class StrongIncomingFilter(
     private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, bool isAwaited)
     {
         using var turn = activation.Cycles is { } cycles ? new CallCycles.Turn(cycles) : null;
-        if (isAwaited) activation.Running++;
-        try
-        {
-            await context.Invoke();
-        }
-        finally
-        {
-            if (isAwaited) activation.Running--;
-        }
+        await (isAwaited ? CountAsync(context.Invoke(), activation) : context.Invoke());
     }
 }

@@ -15,7 +15,7 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
     /// <summary>In place of a count: the method is one-way, but another site waits for this call, to hear of a redirect.</summary>
     public const int Awaited = -1;
 
-    private const string ResentKey = "aa.strong.resent";
+    public const string ResentKey = "aa.strong.resent";
 
     /// <summary>With the pauses between them, some ten seconds.</summary>
     private const int MostResends = 100;
