@@ -71,6 +71,8 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("b3", "the first part of strong alone", StrongLatencyBenchmark.RunAsync),
     ("b45", "the second part of strong alone", StrongBenchmark.RunRatesAsync),
     ("b6", "the last part of strong alone", StrongReadBenchmark.RunAsync),
+    ("single-instance", "calls of a grain with one activation across the sites over plain Orleans'; a call from the other site",
+        SingleInstanceBenchmark.RunAsync),
     ("strong-ids", "processor time and memory while operation ids pile up on one strong grain", StrongGrowthBenchmark.IdsAsync),
     ("transaction-ids", "the same while transactions pile up on one coordinator", StrongGrowthBenchmark.TransactionsAsync),
     ("strong-size", "bytes sent and logged for a small change of a strong state of 1 MB over one of 1 KB", StrongGrowthBenchmark.SizeAsync),

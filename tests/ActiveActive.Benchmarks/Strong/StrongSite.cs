@@ -23,6 +23,8 @@ internal sealed class StrongSite : IAsyncDisposable
 
     public IGrainFactory Grains => _app.Services.GetRequiredService<IGrainFactory>();
 
+    public int GatewayPort => _app.Services.GetRequiredService<ILocalSiloDetails>().GatewayAddress.Endpoint.Port;
+
     public IGroupOwnership Ownership => _app.Services.GetRequiredService<IGroupOwnership>();
 
     public IStrongTransactions Transactions => _app.Services.GetRequiredService<IStrongTransactions>();

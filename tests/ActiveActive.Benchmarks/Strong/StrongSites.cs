@@ -22,7 +22,8 @@ internal sealed class StrongSites : IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("benchmark-strong-").FullName;
     private readonly List<BenchmarkRedis> _stores = [];
     private readonly VolatileArbiter _arbiter = new();
-    private StrongSite _b = null!;
+
+    public StrongSite B { get; private set; } = null!;
 
     public StrongSite A { get; private set; } = null!;
 
@@ -38,7 +39,7 @@ internal sealed class StrongSites : IAsyncDisposable
         sites._stores.Add(await BenchmarkRedis.StartAsync());
         var (a, b) = Places(sites._folder, sites._stores[0].Connection, sites._stores[1].Connection);
         sites.A = await StrongSite.StartAsync(a, sites._arbiter, timings ?? Patient, configure);
-        sites._b = await StrongSite.StartAsync(b, sites._arbiter, timings ?? Patient, configure);
+        sites.B = await StrongSite.StartAsync(b, sites._arbiter, timings ?? Patient, configure);
         await OwnAsync(sites.A);
         return sites;
     }
@@ -67,7 +68,7 @@ internal sealed class StrongSites : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         A.SetRoundTrip(TimeSpan.Zero);
-        await _b.DisposeAsync();
+        await B.DisposeAsync();
         await A.DisposeAsync();
         foreach (var store in _stores) store.Dispose();
         Directory.Delete(_folder, recursive: true);
