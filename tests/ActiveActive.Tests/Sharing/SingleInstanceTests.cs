@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Tests.Habits;
 
@@ -58,8 +59,11 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
         MarkedSingle grain = null!;
         await sites.A.Grains.Script<MarkedSingle>(_key).ReadAsync(g => grain = g);
         var activation = grain.GrainContext.GetComponent<StrongActivation>()!;
+        var filter = sites.A.Services.GetServices<IIncomingGrainCallFilter>().OfType<StrongIncomingFilter>().Single();
+        var (inTime, late) = (Tick.Of(grain), Tick.Of(grain));
+        await filter.Invoke((IIncomingGrainCallContext)inTime);
 
-        Task<bool> tick;
+        Task ticking;
         lock (engine.Gate)
         {
             Assert.True(activation.IsReady);
@@ -67,10 +71,11 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
             Assert.True(activation.Lease!.Held.IsServing);
             Assert.False(activation.IsReady);
             Assert.ThrowsAny<ActiveActiveException>(() => grain.GetFencingToken());
-            tick = activation.Lease.WhenValidAsync();
+            ticking = filter.Invoke((IIncomingGrainCallContext)late);
         }
 
-        Assert.False(await tick.WaitAsync(LastResort.Limit));
+        await ticking.WaitAsync(LastResort.Limit);
+        Assert.Equal((true, false), (inTime.HasRun, late.HasRun));
         await grain.GrainContext.Deactivated.WaitAsync(LastResort.Limit);
     }
 
@@ -119,6 +124,27 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
     private async Task<string> CountAsync<TGrain>(ScriptedSites sites) where TGrain : InField =>
         $"{await sites.A.Grains.Script<TGrain>(_key).ReadAsync(g => ++g.Count)} "
         + await sites.B.Grains.Script<TGrain>(_key).ReadAsync(g => ++g.Count);
+
+    /// <summary>A timer's tick as a call filter sees it.</summary>
+    public class Tick : DispatchProxy
+    {
+        private IGrainContext? _grain;
+
+        public bool HasRun { get; private set; }
+
+        internal static Tick Of(Grain grain)
+        {
+            var tick = (Tick)(object)Create<IIncomingGrainCallContext, Tick>();
+            tick._grain = grain.GrainContext;
+            return tick;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            HasRun |= targetMethod!.Name == nameof(IIncomingGrainCallContext.Invoke);
+            return targetMethod.Name == "get_TargetContext" ? _grain : HasRun ? Task.CompletedTask : null;
+        }
+    }
 
     [GlobalSingleInstance, SiteLocal]
     public static class Contradicting;
