@@ -43,16 +43,15 @@ internal static class StateClassHosting
     {
         public void PostConfigure(string? name, RedisStorageOptions options)
         {
+            var own = options.GrainStorageSerializer ?? services.GetRequiredService<IGrainStorageSerializer>();
             var ours = new StateSerializer(store.MaxStateBytes, services.GetRequiredService<StateCodec>())
             {
-                Replaced = options.GrainStorageSerializer is StateSerializer or JsonGrainStorageSerializer
-                    ? null : options.GrainStorageSerializer,
+                Replaced = own is StateSerializer or JsonGrainStorageSerializer ? null : own,
                 Former = new(() => (
                     ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services),
                     ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services))),
             };
-            options.GrainStorageSerializer = name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME ? ours
-                : new OwnSerializer(options.GrainStorageSerializer ?? services.GetRequiredService<IGrainStorageSerializer>(), ours);
+            options.GrainStorageSerializer = name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME ? ours : new OwnSerializer(own, ours);
         }
     }
 

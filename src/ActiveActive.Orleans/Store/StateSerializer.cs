@@ -71,7 +71,8 @@ public sealed class StateSerializer : IGrainStorageSerializer
         if (bytes.Length > _maxBytes) throw Refusal($"{bytes.Length} bytes are more than Store:MaxStateBytes ({_maxBytes}).");
         try
         {
-            return Former is not null && bytes.Length > 0 && bytes[0] > MostForms ? ReadFormer<T>(input, bytes[0]) : _states.Read<T>(bytes);
+            return Former is not null && bytes is [not Format and var first, ..] && (first > MostForms || Replaced is not null)
+                ? ReadFormer<T>(input, first) : _states.Read<T>(bytes);
         }
         catch (FormatException error)
         {
@@ -84,7 +85,9 @@ public sealed class StateSerializer : IGrainStorageSerializer
         var (json, binary) = Former!.Value;
         try
         {
-            return (first is (byte)'{' or (byte)'[' or (byte)'"' ? json : binary).Deserialize<T>(input);
+            if (Replaced is not (null or OrleansGrainStorageSerializer)) return Replaced.Deserialize<T>(input);
+            var isJson = "{[\""u8.Contains(first) || (typeof(T).IsValueType && "-0123456789tfn"u8.Contains(first));
+            return (isJson ? json : binary).Deserialize<T>(input);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
