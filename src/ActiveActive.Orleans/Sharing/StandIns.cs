@@ -15,7 +15,9 @@ internal sealed class StandIns
     /// <summary>Covers the providers that have been registered so far. Safe to call again.</summary>
     public static void Install(IServiceCollection services)
     {
-        if (Find(services) is not { } known) services.AddSingleton(known = new());
+        if (Find(services) is not { } known)
+            services.AddSingleton(known = new())
+                .AddTransient<IConfigurationValidator>(silo => new AnyNameCheck(services, silo.GetRequiredService<SharedGrains>()));
         for (var i = services.Count - 1; i >= 0; i--)
         {
             var provider = services[i];
@@ -64,4 +66,15 @@ internal sealed class StandIns
             (silo, _) => provider.IsKeyedService
                 ? provider.KeyedImplementationFactory!(silo, provider.ServiceKey) : provider.ImplementationFactory!(silo),
             provider.Lifetime);
+
+    /// <summary>A provider that answers to every name gets no stand-in, so a grain that moves would leave its state behind.</summary>
+    private sealed class AnyNameCheck(IServiceCollection services, SharedGrains grains) : IConfigurationValidator
+    {
+        public void ValidateConfiguration()
+        {
+            if (services.Any(s => s.ServiceType == typeof(IGrainStorage) && s.ServiceKey == KeyedService.AnyKey) && grains.SharesStorage)
+                throw new OrleansConfigurationException(
+                    "strong state cannot stand in for an IGrainStorage with KeyedService.AnyKey: register it under each of its names.");
+        }
+    }
 }
