@@ -1,5 +1,6 @@
 using ActiveActive.Replication;
 using ActiveActive.Silo;
+using ActiveActive.Silo.Import;
 using ActiveActive.Silo.InMemory;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
@@ -65,6 +66,8 @@ public sealed class TestSite
         for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
             while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
                 await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
+        while (Array.Exists(_silos, silo => silo?.Services.GetRequiredService<PeerInventories>() is { AreKnown: false }))
+            await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Its parts outside the silos.</summary>

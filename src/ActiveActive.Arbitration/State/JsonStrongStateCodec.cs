@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActiveActive.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
@@ -12,9 +13,10 @@ namespace ActiveActive.Arbitration;
 internal sealed class JsonStrongStateCodec(IServiceProvider? services = null) : IStrongStateCodec
 {
     private readonly StateCodec _states = new(services is null ? null : services.GetRequiredService<IGrainFactory>);
+    private readonly ConcurrentDictionary<string, JsonStrongStateCodec> _after = new();
 
     /// <summary>Reads what a grain stored through a provider before its state got the attribute.</summary>
-    private readonly StorageForms? _stored = services is null ? null : new(services, serializer: null);
+    private Lazy<StorageForms>? Stored { get; init; } = services is null ? null : new(() => new(services!, serializer: null));
 
     /// <summary>
     /// The stored form of a cleared imported state: a new object and a space, which no other state ends with. Every release reads it; an
@@ -22,12 +24,16 @@ internal sealed class JsonStrongStateCodec(IServiceProvider? services = null) : 
     /// </summary>
     public static byte[] AsCleared(byte[] blank) => [.. blank, (byte)' '];
 
+    /// <summary>The codec for a state that a provider had, whose serializer may be the application's own.</summary>
+    public JsonStrongStateCodec After(string provider) => services?.GetService<IFormerStorage>() is { } former
+        ? _after.GetOrAdd(provider, name => new(services) { Stored = new(() => former.FormsOf(name)) }) : this;
+
     /// <inheritdoc/>
     public byte[] Encode<T>(T value) => _states.Write(value);
 
     /// <inheritdoc/>
     public T Decode<T>(ReadOnlyMemory<byte> bytes) =>
-        bytes.Span is [StorageForms.Format, ..] && _stored is not null ? _stored.Decode<T>(bytes) : _states.Read<T>(bytes.Span)!;
+        bytes.Span is [StorageForms.Format, ..] && Stored is not null ? Stored.Value.Decode<T>(bytes) : _states.Read<T>(bytes.Span)!;
 
     /// <inheritdoc/>
     public T DecodeResult<T>(ReadOnlyMemory<byte> bytes) =>

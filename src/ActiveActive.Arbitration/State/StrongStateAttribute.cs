@@ -32,4 +32,7 @@ public sealed class StrongStateAttribute(string name) : Attribute, IFacetMetadat
     /// is <c>state</c>, or before Orleans 7 the full name of its class.
     /// </summary>
     public string? ImportState { get; init; }
+
+    /// <summary>Whether it stands for a <c>[TransactionalState]</c>, which is imported as section <c>Sharing</c> says.</summary>
+    internal bool IsStandIn { get; init; }
 }

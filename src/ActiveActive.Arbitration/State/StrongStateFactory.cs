@@ -25,6 +25,7 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
         var services = context.ActivationServices;
         var engine = services.GetRequiredService<StrongStateRuntime>().Engine;
         codec ??= services.GetRequiredService<IStrongStateCodec>();
+        if (metadata.ImportFrom is { } provider && codec is JsonStrongStateCodec json) codec = json.After(provider);
         var facet = new StrongStateFacet<T>(engine, codec, context, metadata) { Form = form, Kinds = services.GetService<IStateKinds>() };
         object state = form switch
         {

@@ -11,6 +11,11 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease)
 
     public bool IsWriting => _writes > 0;
 
+    /// <summary>The states of which nothing is left to import, by name.</summary>
+    public HashSet<string> Imported => field ??= [];
+
+    public bool HasState => _cells.Values.Any(cell => StorageForms.HasState(RecordOf(cell).Bytes.Span));
+
     /// <inheritdoc/>
     public async Task<StateRecord> ReadAsync(string cell) => RecordOf(await OpenAsync(cell));
 

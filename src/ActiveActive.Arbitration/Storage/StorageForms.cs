@@ -53,6 +53,7 @@ internal sealed class StorageForms(IServiceProvider services, IGrainStorageSeria
     public T Decode<T>(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Span is not [Format, var form, ..]) return _states.Read<T>(bytes.Span)!;
+        services.GetService<StoredTypes>()?.Allow(typeof(T));
         try
         {
             return form switch
@@ -62,7 +63,8 @@ internal sealed class StorageForms(IServiceProvider services, IGrainStorageSeria
                 OrleansBinary => Binary.Deserialize<T>(new(bytes[2..]))!,
                 // Orleans' JSON would read many a foreign one, and leave out what it does not recognise.
                 OwnSerializer when FormOf(Own) != OwnSerializer => throw new FormatException(
-                    "a serializer of the application wrote it: give the provider that GrainStorageSerializer again."),
+                    "a serializer of the application wrote it: give the provider that GrainStorageSerializer again, "
+                    + "and name the provider in the ImportFrom of a [StrongState]."),
                 OwnSerializer => Own.Deserialize<T>(new(bytes[2..]))!,
                 _ => throw new FormatException($"serializer {form} is unknown to this version: run the version that wrote it."),
             };
@@ -70,6 +72,20 @@ internal sealed class StorageForms(IServiceProvider services, IGrainStorageSeria
         catch (Exception error) when (error is not (OutOfMemoryException or FormatException))
         {
             throw new FormatException($"it is not a {typeof(T)}: {error.Message}", error);
+        }
+    }
+
+    /// <summary>Decodes a grain's state.</summary>
+    /// <exception cref="StateUnreadableException">It cannot be read.</exception>
+    public T Read<T>(ReadOnlyMemory<byte> bytes, string state, GrainId grain)
+    {
+        try
+        {
+            return Decode<T>(bytes);
+        }
+        catch (FormatException error)
+        {
+            throw new StateUnreadableException($"the state '{state}' of {grain} cannot be read and is left as it is: {error.Message}");
         }
     }
 

@@ -10,13 +10,15 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 /// <param name="provider">Its name. That is no part of a state's identity, so it can change.</param>
 /// <param name="forms">Writes and reads the states.</param>
-/// <param name="former">Has the states from before; null if there are none.</param>
 /// <param name="services">The silo's.</param>
-internal sealed class StrongGrainStorage(string provider, StorageForms forms, IFormerStorage? former, IServiceProvider services)
-    : IGrainStorage
+internal sealed class StrongGrainStorage(string provider, StorageForms forms, IServiceProvider services) : IGrainStorage
 {
+    public StorageForms Forms => forms;
+
     // Resolved late: much of the silo may depend on its storage.
     private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+
+    private IFormerStorage? Former => field ??= services.GetService<IFormerStorage>();
 
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
 
@@ -32,7 +34,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IF
         {
             var record = await ReadAsync<T>(own, stateName, grainId);
             var eTag = record.ETag;
-            Set(grainState, (eTag is null ? New<T>() : Decode<T>(record, stateName, grainId)) ?? New<T>(), eTag);
+            Set(grainState, (eTag is null ? New<T>() : forms.Read<T>(record.Bytes, stateName, grainId)) ?? New<T>(), eTag);
         }
         catch (ActiveActiveException refusal) when (own is { HasStarted: false })
         {
@@ -68,8 +70,10 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IF
         services.GetService<IStateKinds>()?.Require(grain, state);
         var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
         var record = await records.ReadAsync(cell);
-        return record.Bytes.IsEmpty && former is not null && await former.ReadAsync<T>(state, grain) is { } found
-            ? await records.SeedAsync(cell, forms.Encode(found.State)) : record;
+        if (record.Bytes.IsEmpty && Former is not null && await Former.ReadAsync<T>(provider, state, grain) is { } found)
+            record = await records.SeedAsync(cell, forms.Encode(found.State));
+        own?.Records?.Imported.Add(state);
+        return record;
     }
 
     private async Task<string?> StoreAsync<T>(string state, GrainId grain, byte[] bytes, string? eTag)
@@ -77,8 +81,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IF
         using var span = StateTraces.Begin("strong change", grain, state);
         var own = OwnActivation(grain);
         // A writer that has not read must not take a state for new that has yet to be imported.
-        if (former is not null && string.IsNullOrEmpty(eTag) && own?.Providers.ContainsKey(state) != true)
-            await ReadAsync<T>(own, state, grain);
+        if (string.IsNullOrEmpty(eTag) && own?.Records?.Imported.Contains(state) != true) await ReadAsync<T>(own, state, grain);
         try
         {
             var write = RecordsOf(own, state, grain).WriteAsync(StateRecord.CellOf(grain, state), bytes, eTag);
@@ -97,7 +100,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IF
     {
         try
         {
-            return former is not null && await former.ReadAsync<T>(state, grain) is not null;
+            return Former is not null && await Former.ReadAsync<T>(provider, state, grain) is not null;
         }
         catch (ActiveActiveException)
         {
@@ -123,18 +126,6 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IF
         return own.Records ??= new(Runtime.Engine, lease);
     }
 
-    private T Decode<T>(StateRecord record, string state, GrainId grain)
-    {
-        try
-        {
-            return forms.Decode<T>(record.Bytes);
-        }
-        catch (FormatException error)
-        {
-            throw new StateUnreadableException($"the state '{state}' of {grain} cannot be read and is left as it is: {error.Message}");
-        }
-    }
-
     private T New<T>() => services.GetRequiredService<IActivatorProvider>().GetActivator<T>().Create();
 }
 
@@ -143,5 +134,8 @@ internal interface IFormerStorage
 {
     /// <returns>Null if it has no such state.</returns>
     /// <exception cref="SiteUnavailableException">That is not known now.</exception>
-    Task<IGrainState<T>?> ReadAsync<T>(string state, GrainId grain);
+    Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain);
+
+    /// <summary>The forms in which strong state keeps a provider's states.</summary>
+    StorageForms FormsOf(string provider);
 }

@@ -1,13 +1,11 @@
 using System.Buffers;
 using System.Reflection;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using ActiveActive.Arbitration;
+using ActiveActive.Replication;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using Orleans.Metadata;
-using Orleans.Serialization.Serializers;
-using Orleans.Storage;
-using Orleans.Transactions;
 
 namespace ActiveActive.Silo.Import;
 
@@ -15,15 +13,10 @@ namespace ActiveActive.Silo.Import;
 /// Reads grain state from before the migration through the application's former storage providers, which know their own keys and formats.
 /// Each site reads its own and asks the others for theirs.
 /// </summary>
-internal sealed class FormerStates(IServiceProvider services, StateCodec states) : IFormerStates
+internal sealed class FormerStates(
+    IServiceProvider services, StateCodec states, SiteProviders providers, ProviderReader reader, SharedImports shared, SharedGrains grains)
+    : IFormerStates
 {
-    /// <summary>Long enough for a slow database, but below the callers' timeout.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
-    /// <summary>It has stricter type constraints than other states.</summary>
-    private static readonly MethodInfo ReadCommitted =
-        typeof(FormerStates).GetMethod(nameof(ReadCommittedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
-
     /// <summary>Resolved lazily: the link is built with its handlers, one of which depends on this.</summary>
     private ISiteLink Link => services.GetRequiredService<ISiteLink>();
 
@@ -33,11 +26,20 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
     /// <inheritdoc/>
     public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain) where T : class
     {
+        var state = new FormerState(from.ImportFrom!, from.ImportState ?? from.Name, grain);
+        if (from is StrongStateAttribute { IsStandIn: true })
+            return (await shared.ReadAsync<T>(site, state with { IsTransactional = true }))?.State;
+        // Once strong state has stood in for the provider, it has the newer data. That exists once, so it counts as the first site's.
+        var wasShared = services.GetService<StateKinds>()?.WasShared(grain.Type, state.Name) == true;
+        if ((wasShared || providers.AreShared) && await ReadStrongAsync(state) is { IsEmpty: false } stored)
+            return site == Sites[0] && StorageForms.HasState(stored.Span) ? Decode<T>(state, stored) : null;
+        // Under that setting a cleared state has left no mark.
+        if (wasShared && grains.Options.Import == SharingImport.None) return null;
         if (site == Link.Site) return await ReadAsync<T>(from, grain);
         var request = JsonSerializer.SerializeToUtf8Bytes(new string[] { grain.ToString(), from.Name });
         try
         {
-            var answer = await Link.GetPeer(site).CallAsync(FormerStateHandler.Name, request, Patience);
+            var answer = await Link.GetPeer(site).CallAsync(FormerStateHandler.Name, request, ProviderReader.Patience);
             return answer.IsEmpty ? null : states.Read<T>(answer.Span);
         }
         catch (Exception error) when (error is ActiveActiveException or FormatException)
@@ -48,67 +50,28 @@ internal sealed class FormerStates(IServiceProvider services, StateCodec states)
     }
 
     /// <summary>A grain's state in this site's storage.</summary>
-    public Task<T?> ReadAsync<T>(IImportedState from, GrainId grain) where T : class =>
-        services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grain.Type, out var type)
-        && ImportedParameters.WasTransactional(type, from.Name)
-            ? (Task<T?>)ReadCommitted.MakeGenericMethod(typeof(T)).Invoke(this, [from, grain])!
-            : ReadStoredAsync<T>(from, grain);
-
-    private async Task<T?> ReadCommittedAsync<T>(IImportedState from, GrainId grain) where T : class, new()
+    public async Task<T?> ReadAsync<T>(IImportedState from, GrainId grain) where T : class
     {
-        if (await ReadStoredAsync<TransactionalStateRecord<T>>(from, grain) is not { } record) return null;
-        // Only the old application can find out whether such a transaction has committed.
-        if (record.PendingStates.Exists(pending => pending.SequenceId > record.CommittedSequenceId))
-            throw new SiteUnavailableException(
-                $"'{from.ImportFrom}' has the state '{from.ImportState ?? from.Name}' of {grain} in the middle of a transaction. "
-                + "Start the former application, read this grain in a transaction, and stop it again. Nothing was changed.");
-        return record.CommittedSequenceId > 0 ? record.CommittedState : null;
+        var isTransactional = ClassOf(grain) is { } type && ImportedParameters.WasTransactional(type, from.Name);
+        var storage = providers.Named(from.ImportFrom!) is var named and not StrongGrainStorage ? named : null;
+        return (await reader.ReadAsync<T>(storage, new(from.ImportFrom!, from.ImportState ?? from.Name, grain, isTransactional)))?.State;
     }
 
-    private async Task<T?> ReadStoredAsync<T>(IImportedState from, GrainId grain) where T : class
-    {
-        if (services.GetKeyedService<IGrainStorage>(from.ImportFrom) is not { } storage) return null;
-        // As Orleans does, since a provider may fill the object that it is given.
-        var activator = services.GetRequiredService<IActivatorProvider>().GetActivator<T>();
-        var held = new GrainState<T>(activator.Create());
-        var (given, before) = (held.State, PictureOf(held.State));
-        try
-        {
-            await StandInStorage.Behind(storage).ReadStateAsync(from.ImportState ?? from.Name, grain, held).WaitAsync(Patience);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            throw new SiteUnavailableException(
-                $"the state '{from.ImportState ?? from.Name}' of {grain} cannot be read from the storage '{from.ImportFrom}': "
-                + $"{error.Message} Nothing was changed.");
-        }
+    private Type? ClassOf(GrainId grain) =>
+        services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grain.Type, out var type) ? type : null;
 
-        if (held.RecordExists || held.State is null) return held.State;
-        // A provider need not set RecordExists: Orleans shows the grain whatever it has put there. For no record, many put a new object.
-        var after = PictureOf(held.State);
-        var isNew = ReferenceEquals(held.State, given) ? after?.ToJsonString() == before?.ToJsonString()
-            : HasOnlyInitial(after, before, PictureOf(activator.Create()));
-        return isNew ? null : held.State;
+    private async Task<ReadOnlyMemory<byte>> ReadStrongAsync(FormerState state)
+    {
+        // A [StrongState] of that name has the record itself.
+        if (ClassOf(state.Grain) is { } type && StateKinds.DeclaredBy(type).Contains((state.Name, StateKinds.Strong))) return default;
+        var runtime = services.GetService<StrongStateRuntime>() ?? throw new StateUnreadableException(
+            $"the state '{state.Name}' of {state.Grain} is imported from strong state, which needs an arbiter: set Arbiter:Kind again.");
+        var records = GroupRecordsGrain.Of(services.GetRequiredService<IGrainFactory>(), runtime.GroupOf(state.Grain), runtime.Groups);
+        return (await records.ReadAsync(StateRecord.CellOf(state.Grain, state.Name))).Bytes;
     }
 
-    /// <summary>Whether an object is like two new ones wherever those are like each other: an initial Guid differs every time.</summary>
-    private static bool HasOnlyInitial(JsonNode? found, JsonNode? one, JsonNode? other) =>
-        (found, one, other) is (JsonObject members, JsonObject first, JsonObject second)
-            ? members.Concat(first).All(member => HasOnlyInitial(members[member.Key], first[member.Key], second[member.Key]))
-            : JsonNode.DeepEquals(found, one) || !JsonNode.DeepEquals(one, other);
-
-    /// <returns>Null if it cannot be stored.</returns>
-    private JsonNode? PictureOf<T>(T? state)
-    {
-        try
-        {
-            return JsonNode.Parse(states.WithoutComputed.Picture(state).AsSpan(StateCodec.HeaderBytes));
-        }
-        catch (StateNotKeptException)
-        {
-            return null;
-        }
-    }
+    private T Decode<T>(FormerState state, ReadOnlyMemory<byte> stored) =>
+        providers.FormsOf(state).Read<T>(stored, state.Name, state.Grain);
 }
 
 /// <summary>Sends another site this site's former state of a grain, as stored, or nothing.</summary>

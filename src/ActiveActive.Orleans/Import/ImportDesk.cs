@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using ActiveActive.Arbitration;
+using ActiveActive.Replication;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Metadata;
-using Orleans.Providers;
 using Orleans.Storage;
 
 namespace ActiveActive.Silo.Import;
@@ -12,7 +13,8 @@ namespace ActiveActive.Silo.Import;
 /// <summary>Imports the pre-migration state of whole grain classes, for <c>operator import</c>.</summary>
 internal sealed class ImportDesk(
     IOptions<GrainTypeOptions> options, GrainTypeResolver types, IGrainFactory grains, IServiceProvider services,
-    IOptions<ClusterOptions> cluster, ISiteIdentity site, IFormerStates former, TimeProvider time)
+    StoredKeys stored, ISiteIdentity site, IFormerStates former, SiteProviders providers, ProviderReader reader, SharedGrains shared,
+    TimeProvider time)
 {
     /// <summary>Maximum keys per request.</summary>
     private const int Most = 1000;
@@ -23,20 +25,21 @@ internal sealed class ImportDesk(
     /// <summary>How long strong state may be unowned: as long as a lost site holds on to it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private readonly StoredKeys _stored = new(services, cluster.Value.ServiceId);
+    private static readonly MethodInfo ReadShared =
+        typeof(ImportDesk).GetMethod(nameof(ReadSharedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
-    private IEnumerable<Type> Classes => options.Value.Classes.Where(grain => !grain.IsAbstract && ImportedParameters.Of(grain).Any());
+    private IEnumerable<Type> Classes => options.Value.Classes.Where(grain => !grain.IsAbstract && SourcesOf(grain).Any());
 
     /// <summary>The importable states and their grains.</summary>
     public ImportableStates List() => new(site.Site, former.Sites,
     [
         .. from grain in Classes
            let type = types.GetGrainType(grain).ToString()
-           from state in ImportedParameters.Of(grain)
-           orderby type, state.From.Name
+           from state in SourcesOf(grain)
+           orderby type, state.Name
            select new ImportableState(
-               type, grain.Name, state.From.Name, state.From.ImportFrom!, state.From.ImportState ?? state.From.Name,
-               StorageOf(state.From.ImportFrom) is not null),
+               type, grain.Name, state.Name, state.Provider, state.StoredAs,
+               state.Storage is not null || Unlisted(grain, state) is not null),
     ]);
 
     /// <summary>The keys of the grains that have state in this site's storages.</summary>
@@ -44,13 +47,13 @@ internal sealed class ImportDesk(
     public async IAsyncEnumerable<StoredKey> ListKeysAsync(string name, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (grain, keys) = (Find(name), new GrainKeys(Find(name)));
-        foreach (var (from, _) in ImportedParameters.Of(grain))
+        if (SourcesOf(grain).Select(state => Unlisted(grain, state)).FirstOrDefault(what => what is not null) is { } unlisted)
+            throw StoredKeys.Silent(unlisted);
+        foreach (var (_, provider, state, storage, _) in SourcesOf(grain))
         {
-            if (StorageOf(from.ImportFrom) is not { } storage) continue;
-            var state = from.ImportState ?? from.Name;
-            if (storage is AdoNetGrainStorage) RequireAlone(grain, from.ImportFrom!, state);
-            await foreach (var key in _stored.ListAsync(
-                from.ImportFrom!, storage, types.GetGrainType(grain), keys, state, cancellationToken))
+            if (storage is null) continue;
+            if (IsRelational(storage)) RequireAlone(grain, provider, state);
+            await foreach (var key in stored.ListAsync(provider, storage, types.GetGrainType(grain), keys, state, cancellationToken))
                 if (keys.Show(key.Key) is { } shown) yield return key with { Key = shown };
         }
     }
@@ -62,6 +65,7 @@ internal sealed class ImportDesk(
         if (keys.Count > Most) throw new InvalidRequestException("keys", $"got {keys.Count} keys: send at most {Most} at once.");
         var (type, readable, began) = (types.GetGrainType(Find(name)), new GrainKeys(Find(name)), time.GetTimestamp());
         var (taken, empty, failed) = (0, 0, new ConcurrentBag<FailedImport>());
+        Source[] states = [.. SourcesOf(Find(name))];
         RequestContext.Set(ImportedStates.Mark, true);
         await Parallel.ForEachAsync(
             keys, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (key, _) =>
@@ -69,7 +73,7 @@ internal sealed class ImportDesk(
             try
             {
                 if (!readable.TryRead(key, out var id)) failed.Add(new(key, $"no grain of type {type} has such a key."));
-                else if (await ImportAsync(GrainId.Create(type, id), began, cancellationToken)) Interlocked.Increment(ref taken);
+                else if (await ImportAsync(GrainId.Create(type, id), states, began, cancellationToken)) Interlocked.Increment(ref taken);
                 else Interlocked.Increment(ref empty);
             }
             catch (Exception error) when (error is not OutOfMemoryException)
@@ -80,13 +84,16 @@ internal sealed class ImportDesk(
         return new(taken, empty, [.. failed]);
     }
 
-    private async Task<bool> ImportAsync(GrainId grain, long began, CancellationToken cancellationToken)
+    private async Task<bool> ImportAsync(GrainId grain, Source[] states, long began, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                return await grains.GetGrain<IImportExtension>(grain).Import();
+                var isThere = Array.Exists(states, state => state.Type is null) && await grains.GetGrain<IImportExtension>(grain).Import();
+                foreach (var state in states.Where(state => state.Type is not null))
+                    isThere |= await (Task<bool>)ReadShared.MakeGenericMethod(state.Type!).Invoke(this, [state, grain])!;
+                return isThere;
             }
             catch (Exception error)
                 when (error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException
@@ -96,6 +103,36 @@ internal sealed class ImportDesk(
             }
         }
     }
+
+    /// <summary>Reading imports it, and none of the grain's code has to run.</summary>
+    private async Task<bool> ReadSharedAsync<T>(Source state, GrainId grain)
+    {
+        var read = new GrainState<T>();
+        await services.GetRequiredKeyedService<IGrainStorage>(state.Provider).ReadStateAsync(state.Name, grain, read);
+        return read.RecordExists;
+    }
+
+    private IEnumerable<Source> SourcesOf(Type grain)
+    {
+        foreach (var (from, _) in ImportedParameters.Of(grain))
+            yield return new(
+                from.Name, from.ImportFrom!, from.ImportState ?? from.Name, providers.Named(from.ImportFrom!),
+                ImportedParameters.WasTransactional(grain, from.Name));
+        if (shared.Options.Import == SharingImport.None) yield break;
+        foreach (var state in providers.SharedOf(grain))
+            yield return new(state.Name, state.Provider, state.Name, providers.DurableOf(state.Provider), state.IsTransactional)
+            {
+                Type = state.IsTransactional || state.Name == SiteProviders.Undeclared ? null : state.Type,
+            };
+    }
+
+    /// <summary>What may have grains that the provider's list would leave out; null if nothing.</summary>
+    private string? Unlisted(Type grain, Source state) =>
+        state.Name == SiteProviders.Undeclared ? $"{grain.Name} makes states with a factory, which"
+        : state.IsTransactional && reader.TransactionalOf(state.Provider) is not null ? $"the transactional storage '{state.Provider}'"
+        : (state.Name != state.StoredAs || StateKinds.DeclaredBy(grain).Contains((state.Name, StateKinds.Replicated)))
+            && services.GetService<StateKinds>()?.WasShared(types.GetGrainType(grain), state.StoredAs) == true
+            ? $"'{state.StoredAs}' is imported from strong state, which" : null;
 
     private Type Find(string name)
     {
@@ -111,31 +148,29 @@ internal sealed class ImportDesk(
                 $"{found.Name} is generic: call each of its grains once, which also imports it.") : found;
     }
 
-    private IGrainStorage? StorageOf(string? name) =>
-        services.GetKeyedService<IGrainStorage>(name) is { } storage ? StandInStorage.Behind(storage) : null;
+    private static bool IsRelational(IGrainStorage? storage) => ((storage as MovingStorage)?.Own ?? storage) is AdoNetGrainStorage;
 
     /// <summary>Database rows record the state name, but not the grain type.</summary>
     private void RequireAlone(Type grain, string storage, string state)
     {
-        var place = _stored.PlaceOf(storage);
+        var place = stored.PlaceOf(storage);
         var other = options.Value.Classes.FirstOrDefault(other => other != grain && !other.IsAbstract && StatesOf(other).Any(
-            its => its.State == state && StorageOf(its.Storage) is AdoNetGrainStorage && _stored.PlaceOf(its.Storage).Equals(place)));
+            its => its.State == state && IsRelational(providers.Named(its.Storage)) && stored.PlaceOf(its.Storage).Equals(place)));
         if (other is not null)
             throw new InvalidRequestException("grain",
                 $"the database of '{storage}' cannot distinguish the '{state}' of {grain.Name} from that of {other.Name}: list the keys "
                 + "with --keys FILE, one per line.");
     }
 
-    private static IEnumerable<(string Storage, string State)> StatesOf(Type grain)
+    private static IEnumerable<(string Storage, string State)> StatesOf(Type grain) =>
+        ImportedParameters.Of(grain).Select(state => (state.From.ImportFrom!, state.From.ImportState ?? state.From.Name))
+            .Concat(DeclaredState.Of(grain).Select(state => (state.Provider, state.Name)));
+
+    /// <summary>A state, and where it is imported from.</summary>
+    private sealed record Source(string Name, string Provider, string StoredAs, IGrainStorage? Storage, bool IsTransactional)
     {
-        const string Unnamed = "Default";
-        foreach (var (from, _) in ImportedParameters.Of(grain)) yield return (from.ImportFrom!, from.ImportState ?? from.Name);
-        foreach (var state in grain.GetConstructors().SelectMany(constructor => constructor.GetParameters())
-            .SelectMany(parameter => parameter.GetCustomAttributes()).OfType<IPersistentStateConfiguration>())
-            yield return (state.StorageName ?? Unnamed, state.StateName);
-        for (var above = grain.BaseType; above is not null; above = above.BaseType)
-            if (above.IsGenericType && above.GetGenericTypeDefinition() == typeof(Grain<>))
-                yield return (grain.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName ?? Unnamed, "state");
+        /// <summary>Its class; null if it takes an activation to import it.</summary>
+        public Type? Type { get; init; }
     }
 }
 
@@ -184,7 +219,7 @@ internal sealed class ImportExtension(IGrainContextAccessor accessor) : IImportE
     public Task<bool> Import()
     {
         var states = ImportedStates.Of(_context);
-        var areThere = states?.AreThere() ?? false;
+        var areThere = states?.AreThere() == true || _context.GetComponent<StrongActivation>()?.Records is { HasState: true };
         // An import activates thousands in a row, and they may not be called for days.
         if (states is { IsAllItIsFor: true })
             _context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "its former state was taken over"));

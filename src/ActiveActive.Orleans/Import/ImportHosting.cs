@@ -1,8 +1,11 @@
 using System.Reflection;
+using ActiveActive.Arbitration;
 using ActiveActive.Operations;
+using ActiveActive.Replication;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Metadata;
 using Orleans.Serialization;
 using Orleans.Storage;
 using Orleans.Transactions.Abstractions;
@@ -17,7 +20,19 @@ internal static class ImportHosting
         silo.Services.AddSingleton<FormerStates>();
         silo.Services.AddSingleton<IFormerStates>(provider => provider.GetRequiredService<FormerStates>());
         silo.Services.AddSiteLinkHandler<FormerStateHandler>(FormerStateHandler.Name);
-        silo.Services.AddSingleton<ITypeFilter, ImportedTypes>();
+        silo.Services.AddSingleton(provider => new StoredTypes(provider.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes
+            .Where(grain => !grain.IsAbstract).SelectMany(ImportedParameters.Of).Select(state => state.Type)));
+        silo.Services.AddSingleton<ITypeFilter>(provider => provider.GetRequiredService<StoredTypes>());
+        silo.Services.AddSingleton<ProviderReader>();
+        silo.Services.AddSingleton(provider =>
+            new StoredKeys(provider, provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId));
+        silo.Services.AddSingleton<SiteProviders>().AddSingleton<IProviderStates>(provider => provider.GetRequiredService<SiteProviders>());
+        silo.Services.AddSingleton<SharedImports>().AddSingleton<IFormerStorage>(provider => provider.GetRequiredService<SharedImports>());
+        silo.Services.AddSingleton<SharingDigest>()
+            .AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SharingDigest>());
+        silo.Services.AddSingleton<PeerInventories>().AddHostedService(provider => provider.GetRequiredService<PeerInventories>());
+        silo.Services.AddSiteLinkHandler<SharedStateHandler>(SharedStateHandler.Name);
+        silo.Services.AddSiteLinkHandler<SiteInventoryHandler>(SiteInventoryHandler.Name);
         silo.AddGrainExtension<IImportExtension, ImportExtension>();
         silo.Services.AddSingleton<ImportDesk>().AddSingleton(new OperatorsPage(ImportPages.Map));
         return silo;
@@ -100,33 +115,5 @@ internal static class ImportPages
             do yield return begun.Current;
             while (await begun.MoveNextAsync());
         }
-    }
-}
-
-/// <summary>
-/// Lets Orleans' JSON be deserialized into imported state classes. The JSON names its types, and since 10.4 Orleans accepts only known
-/// ones: those with [GenerateSerializer], which such a class may lack.
-/// </summary>
-internal sealed class ImportedTypes(IOptions<GrainTypeOptions> grains) : ITypeFilter
-{
-    private readonly Lazy<HashSet<Type>> _types = new(() =>
-    {
-        var types = new HashSet<Type>();
-        foreach (var grain in grains.Value.Classes.Where(grain => !grain.IsAbstract))
-            foreach (var (_, state) in ImportedParameters.Of(grain)) Add(types, state);
-        return types;
-    });
-
-    /// <inheritdoc/>
-    public bool? IsTypeAllowed(Type type) => _types.Value.Contains(type) ? true : null;
-
-    private static void Add(HashSet<Type> types, Type type)
-    {
-        foreach (var part in type.IsArray ? [type.GetElementType()!] : type.GetGenericArguments()) Add(types, part);
-        if (type.IsArray || type.Assembly == typeof(object).Assembly || !types.Add(type)) return;
-        const BindingFlags Members = BindingFlags.Public | BindingFlags.Instance;
-        foreach (var member in type.GetFields(Members)) Add(types, member.FieldType);
-        foreach (var member in type.GetProperties(Members)) Add(types, member.PropertyType);
-        for (var above = type.BaseType; above is not null; above = above.BaseType) Add(types, above);
     }
 }

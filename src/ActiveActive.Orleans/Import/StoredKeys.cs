@@ -40,8 +40,11 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
     /// <exception cref="InvalidRequestException">This storage cannot list its keys.</exception>
     public IAsyncEnumerable<StoredKey> ListAsync(
         string name, IGrainStorage storage, GrainType grain, GrainKeys keys, string state, CancellationToken cancellationToken) =>
-        ((storage as MovingStorage)?.Own ?? storage) switch
+        storage switch
         {
+            MovingStorage moving => ListAsync(name, moving.Own, grain, keys, state, cancellationToken)
+                .Concat(ListSiteStoreAsync($"{grain}/", $"/{state}")),
+            StateClassStorage => ListSiteStoreAsync($"{grain}/", $"/{state}"),
             RedisGrainStorage => ListRedisAsync(Options<RedisStorageOptions>(name), $"{serviceId}/state/{grain}/", $"/{state}"),
             AdoNetGrainStorage => ListDatabaseAsync(Options<AdoNetGrainStorageOptions>(name), keys, state, cancellationToken),
             AzureBlobGrainStorage => ListBlobsAsync(Options<AzureBlobStorageOptions>(name), $"{state}-{grain}/", cancellationToken),
@@ -50,9 +53,13 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
             _ => throw Silent($"the storage '{name}' is a {storage.GetType().Name}, which"),
         };
 
+    /// <summary>What stands between two parts of <c>type/key/state</c>, for each such record in the site's store.</summary>
+    public IAsyncEnumerable<StoredKey> ListSiteStoreAsync(string before, string after) =>
+        ListRedisAsync(Options<RedisStorageOptions>(StoreHosting.RedisName), $"{serviceId}/state/{before}", after);
+
     private T Options<T>(string name) => services.GetRequiredService<IOptionsMonitor<T>>().Get(name);
 
-    private static InvalidRequestException Silent(string storage) =>
+    public static InvalidRequestException Silent(string storage) =>
         new("storage", $"{storage} cannot list its grains: list them with --keys FILE, one key per line.");
 
     private static async IAsyncEnumerable<StoredKey> ListRedisAsync(RedisStorageOptions options, string before, string after)

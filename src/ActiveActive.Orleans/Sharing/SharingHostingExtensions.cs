@@ -1,6 +1,7 @@
 using ActiveActive;
 using ActiveActive.Arbitration;
 using ActiveActive.Silo;
+using ActiveActive.Silo.Import;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime.Hosting;
@@ -23,8 +24,8 @@ public static class SharingHostingExtensions
     {
         ArgumentNullException.ThrowIfNull(silo);
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        silo.Services.AddGrainStorage(
-            name, (services, _) => new StrongGrainStorage(name, new(services, serializer?.Invoke(services)), former: null, services));
+        silo.Services.AddSingleton(new StrongProvider(name)).AddGrainStorage(
+            name, (services, _) => new StrongGrainStorage(name, new(services, serializer?.Invoke(services)), services));
         return silo;
     }
 

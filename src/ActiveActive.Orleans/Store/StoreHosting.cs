@@ -17,7 +17,7 @@ namespace ActiveActive.Silo;
 /// <summary>Keeps grain state in the site's Redis.</summary>
 internal static class StoreHosting
 {
-    private const string RedisName = "redis";
+    public const string RedisName = "redis";
     private const string DeletingName = "aa.redis-deleting";
     private const int ReconnectMilliseconds = 250;
 

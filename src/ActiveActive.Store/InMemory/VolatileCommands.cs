@@ -49,6 +49,7 @@ internal sealed class VolatileCommands
                     "PING" => arguments.Length > 0 ? arguments[0] : new RedisStatus("PONG"),
                     "ECHO" => arguments[0],
                     "SELECT" or "CLIENT" => RedisStatus.Ok,
+                    "SCAN" => _keys.Scan(arguments),
                     "FLUSHALL" => Flush(),
                     _ => _keys.Run(request[0], arguments),
                 };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Enumeration;
 
 namespace ActiveActive.Store.InMemory;
 
@@ -48,6 +49,13 @@ internal sealed class VolatileKeys
             "ZREVRANGEBYSCORE" => Set(key) is { } set ? Page(set, Scored(set, rest[1], rest[0]), rest[2..], isReversed: true) : [],
             _ => throw Unknown(command),
         };
+    }
+
+    /// <summary>All the keys that match, in one page.</summary>
+    public object?[] Scan(ReadOnlySpan<string> arguments)
+    {
+        var pattern = arguments is [_, "MATCH", var given, ..] ? given : "*";
+        return ["0", _values.Keys.Where(key => FileSystemName.MatchesSimpleExpression(pattern, key, ignoreCase: false)).ToArray<object?>()];
     }
 
     private static RedisFailureException Unknown(string command) => new($"ERR unknown command '{command}'.");

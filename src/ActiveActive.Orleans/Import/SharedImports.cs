@@ -1,0 +1,124 @@
+using System.Buffers;
+using System.Reflection;
+using System.Text.Json;
+using ActiveActive.Arbitration;
+using ActiveActive.SiteLink;
+using Orleans.Metadata;
+using Orleans.Serialization.TypeSystem;
+
+namespace ActiveActive.Silo.Import;
+
+/// <summary>Finds what a provider stored before strong state stood in for it, in the sites that <c>Sharing:Import</c> names.</summary>
+internal sealed class SharedImports(IServiceProvider services, SharedGrains grains, SiteProviders providers, ProviderReader reader)
+    : IFormerStorage
+{
+    // Resolved late: the link is built with its handlers, and much of the silo may depend on its storage.
+    private ISiteLink Link => field ??= services.GetRequiredService<ISiteLink>();
+
+    private PeerInventories Peers => field ??= services.GetRequiredService<PeerInventories>();
+
+    /// <inheritdoc/>
+    public StorageForms FormsOf(string provider) => providers.FormsOf(provider);
+
+    /// <inheritdoc/>
+    public async Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain)
+    {
+        foreach (var site in Link.Peers.Select(peer => peer.Site).Prepend(Link.Site))
+            if (await ReadAsync<T>(site, new(provider, state, grain)) is { } found) return found;
+        return null;
+    }
+
+    /// <summary>What one site has; null if nothing.</summary>
+    /// <exception cref="SiteUnavailableException">That is not known now.</exception>
+    public async Task<IGrainState<T>?> ReadAsync<T>(SiteId site, FormerState state)
+    {
+        if (grains.Options.Import == SharingImport.None) return null;
+        if (site == Link.Site) return await reader.ReadAsync<T>(providers.DurableOf(state.Provider), state);
+        if (grains.Options.Import == SharingImport.OwnSite || !await Peers.MayHaveAsync(site, state)) return null;
+        var request = new SharedStateRequest(state, RuntimeTypeNameFormatter.Format(typeof(T)));
+        try
+        {
+            var answer = await Link.GetPeer(site).CallAsync(SharedStateHandler.Name, request.Encode(), ProviderReader.Patience);
+            return answer.IsEmpty ? null : new GrainState<T>(providers.FormsOf(state).Decode<T>(answer));
+        }
+        catch (Exception error) when (error is ActiveActiveException or FormatException)
+        {
+            throw new SiteUnavailableException(
+                $"site {site} may have the state '{state.Name}' of {state.Grain} in its storage '{state.Provider}', and did not return it: "
+                + $"{error.Message} Nothing was changed. Try again; or set Sharing:Import to OwnSite if each site's storage has all the "
+                + "old data, or to None if nothing is left to import.");
+        }
+    }
+}
+
+/// <summary>Asks for a former state. The answer is one of the <see cref="StorageForms"/>, or empty.</summary>
+/// <param name="State">The state.</param>
+/// <param name="Type">The name of its class, which a provider needs to read it.</param>
+internal sealed record SharedStateRequest(FormerState State, string Type)
+{
+    private const string Persistent = "persistent";
+    private const string Transactional = "transactional";
+
+    /// <exception cref="JsonException">It is none.</exception>
+    public static SharedStateRequest Decode(ReadOnlySpan<byte> bytes) =>
+        JsonSerializer.Deserialize<string[]>(bytes) is
+            [{ } provider, { } name, { } grain, { } key, (Persistent or Transactional) and var kind, { } type]
+        && !string.IsNullOrWhiteSpace(grain)
+            ? new(new(provider, name, new(GrainType.Create(grain), IdSpan.Create(key)), kind == Transactional), type)
+            : throw new JsonException("the request does not identify a state.");
+
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes<string[]>(
+    [
+        State.Provider, State.Name, $"{State.Grain.Type}", $"{State.Grain.Key}", State.IsTransactional ? Transactional : Persistent, Type,
+    ]);
+}
+
+/// <summary>Answers a <see cref="SharedStateRequest"/> from this site's providers.</summary>
+internal sealed class SharedStateHandler(SiteProviders providers, ProviderReader reader, GrainClassMap classes, TypeConverter allowed)
+    : ISiteLinkHandler
+{
+    public const string Name = "import.shared";
+
+    private const BindingFlags Members = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    private static readonly MethodInfo Read = typeof(SharedStateHandler).GetMethod(nameof(ReadAsync), Members)!;
+
+    /// <inheritdoc/>
+    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
+    {
+        var (state, name) = SharedStateRequest.Decode(request.Payload.Span);
+        if (!providers.Has(state.Provider, state.IsTransactional)) return;
+        var type = Declared(state, name) ?? Allowed(name) ?? throw new InvalidRequestException(
+            "state", $"{name} is not known here as a state: give it [GenerateSerializer], or keep its IPersistentState in a field.");
+        response.Write(await (Task<byte[]>)Read.MakeGenericMethod(type).Invoke(this, [state])!);
+    }
+
+    /// <summary>A state that a factory has made is usually kept in a field, or in a collection there.</summary>
+    private static IEnumerable<Type> InFields(Type? type) =>
+        type is null ? [] : type.GetFields(Members).SelectMany(field => Within(field.FieldType)).Concat(InFields(type.BaseType));
+
+    private static IEnumerable<Type> Within(Type type) =>
+        typeof(Orleans.Core.IStorage).IsAssignableFrom(type) ? type.GenericTypeArguments : type.GenericTypeArguments.SelectMany(Within);
+
+    private Type? Declared(FormerState state, string name) => classes.TryGetGrainClass(state.Grain.Type, out var grain)
+        ? DeclaredState.Of(grain).Select(declared => declared.Type).Concat(InFields(grain))
+            .FirstOrDefault(type => RuntimeTypeNameFormatter.Format(type) == name)
+        : null;
+
+    /// <summary>No more than a grain call may name.</summary>
+    private Type? Allowed(string name)
+    {
+        try
+        {
+            return allowed.TryParse(name, out var type) ? type : null;
+        }
+        catch (InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<byte[]> ReadAsync<T>(FormerState state) =>
+        await reader.ReadAsync<T>(providers.DurableOf(state.Provider), state) is { } found
+            ? providers.FormsOf(state).Encode(found.State) : [];
+}

@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using ActiveActive.Arbitration;
+using ActiveActive.Replication;
+using Orleans.Providers;
+using Orleans.Storage;
+
+namespace ActiveActive.Silo.Import;
+
+/// <summary>This site's storage providers as they are behind their stand-ins, and the states that grains keep there. Thread-safe.</summary>
+internal sealed class SiteProviders(
+    IServiceProvider services, SharedGrains grains, ProviderReader reader, IEnumerable<StrongProvider> strong) : IProviderStates
+{
+    public const string Default = ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
+
+    /// <summary>Stands for the names and providers of the states that a grain makes with a factory.</summary>
+    public const string Undeclared = "*";
+
+    private readonly ConcurrentDictionary<string, StorageForms> _forms = new();
+    private bool? _areShared;
+
+    /// <summary>Whether strong state is, or stands in for, any of them.</summary>
+    public bool AreShared => _areShared ??=
+        services.GetRequiredService<SiloSettings>().Arbiter.Kind.Length > 0 && (grains.SharesStorage || strong.Any());
+
+    /// <summary>Each access to a transactional state gets a copy through the stored form, so that keeps what Orleans' copy does.</summary>
+    public StorageForms TransactionalForms =>
+        field ??= new(services, ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services));
+
+    /// <summary>The forms in which strong state keeps a provider's states.</summary>
+    public static StorageForms FormsOf(IGrainStorage? provider, IServiceProvider services) =>
+        (provider as StrongGrainStorage)?.Forms ?? new(services, SerializerOf((provider as MovingStorage)?.Own ?? provider));
+
+    public StorageForms FormsOf(string provider) => _forms.GetOrAdd(provider, name => FormsOf(Named(name), services));
+
+    public StorageForms FormsOf(FormerState state) => state.IsTransactional ? TransactionalForms : FormsOf(state.Provider);
+
+    public IGrainStorage? Named(string provider) =>
+        services.GetKeyedService<IGrainStorage>(provider) is { } storage ? StandInStorage.Behind(storage) : null;
+
+    /// <summary>What may have states from before they were shared. What memory storage had ended with the silos of that time.</summary>
+    public IGrainStorage? DurableOf(string provider)
+    {
+        // Only the unnamed default knows what earlier releases have left in the site's store.
+        var storage = provider == Default ? StandInStorage.Behind(services.GetRequiredService<IGrainStorage>()) : Named(provider);
+        return ((storage as MovingStorage)?.Own ?? storage) is not (MemoryGrainStorage or StrongGrainStorage) ? storage
+            : provider == Default ? services.GetRequiredKeyedService<IGrainStorage>(DefaultStorage.SiteStore) : null;
+    }
+
+    /// <summary>Whether anything of this name may have states from before.</summary>
+    public bool Has(string provider, bool isTransactional) =>
+        DurableOf(provider) is not null || (isTransactional && reader.TransactionalOf(provider) is not null);
+
+    /// <summary>Whether the application has a database of its own under a name.</summary>
+    public bool IsDatabase(string provider) =>
+        DurableOf(provider) is not (null or StateClassStorage) || reader.TransactionalOf(provider) is not null;
+
+    /// <summary>The states of a grain class that are in strong state in their provider's place.</summary>
+    public IEnumerable<DeclaredState> SharedOf(Type grainClass) => StatesOf(grainClass).Where(state => IsShared(grainClass, state));
+
+    /// <inheritdoc/>
+    public IEnumerable<(string Name, string Provider, bool IsShared)> Of(Type grainClass) =>
+        StatesOf(grainClass).Select(state => (state.Name, state.Provider, IsShared(grainClass, state)));
+
+    private static IEnumerable<DeclaredState> StatesOf(Type grainClass) =>
+        grainClass.IsAbstract || GrainSharing.IsOfRuntime(grainClass) ? []
+        : grainClass.GetConstructors().SelectMany(c => c.GetParameters()).Any(p => p.ParameterType == typeof(IPersistentStateFactory))
+            ? DeclaredState.Of(grainClass).Append(new(Undeclared, Undeclared, typeof(object))) : DeclaredState.Of(grainClass);
+
+    /// <summary>Providers have no common way to tell it, but keep it in a field, or in their options.</summary>
+    private static IGrainStorageSerializer? SerializerOf(IGrainStorage? provider)
+    {
+        for (var type = provider?.GetType(); type is not null; type = type.BaseType)
+            foreach (var value in type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+                .Select(field => field.GetValue(provider)))
+                if ((value as IGrainStorageSerializer ?? (value as IStorageProviderSerializerOptions)?.GrainStorageSerializer) is { } found)
+                    return StateClassHosting.AsConfigured(found);
+        return null;
+    }
+
+    private bool IsShared(Type grainClass, DeclaredState state) => AreShared && (strong.Contains(new(state.Provider))
+        || (grains.Of(grainClass).Shares(state.Name) && !grains.Options.KeepProviders.Contains(state.Provider)));
+}
+
+/// <summary>Registered for each <c>AddStrongGrainStorage</c>.</summary>
+internal sealed record StrongProvider(string Name);
