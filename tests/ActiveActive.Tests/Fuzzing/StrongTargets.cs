@@ -18,6 +18,7 @@ internal static class StrongTargets
 
     public static FuzzTarget[] All =>
     [
+        .. StorageTargets.All,
         Binary("store-request", b => StoreCodec.DecodeExecute(b), r => StoreCodec.EncodeExecute(r.Group, r.Request)),
         Binary("store-reply", b => StoreCodec.DecodeReply(b), WriteReply) with { IsCanonical = false },
         Binary("store-cells", b => StoreCodec.DecodeReceive(b), r => StoreCodec.EncodeReceive(r.Group, r.Holder, r.Attempt, r.Cells)),

@@ -1,0 +1,71 @@
+using System.Text.Json;
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Import;
+using ActiveActive.Tests.Sharing;
+using Microsoft.Extensions.Options;
+using Orleans.Serialization;
+using Orleans.Serialization.TypeSystem;
+using Orleans.Storage;
+
+namespace ActiveActive.Tests.Formats;
+
+/// <summary>What strong state stores in a provider's place, and what the sites say to import it.</summary>
+public sealed class StorageFormatTests
+{
+    private static readonly ServiceProvider Services = CreateServices();
+
+    /// <summary>Reads every form.</summary>
+    internal static StorageForms Forms { get; } = new(Services, new Backwards());
+
+    [Theory]
+    [InlineData("storage-json", typeof(JsonGrainStorageSerializer))]
+    [InlineData("storage-binary", typeof(OrleansGrainStorageSerializer))]
+    [InlineData("storage-own", typeof(Backwards))]
+    public void State_OfEachSerializer_IsAsCaptured(string format, Type serializer) => Capture.Holds(
+        format, StorageForms.Format,
+        new StorageForms(Services, (IGrainStorageSerializer)ActivatorUtilities.CreateInstance(Services, serializer))
+            .Encode(new Purse { Coins = 7 }),
+        bytes => Forms.Decode<Purse>(bytes).Coins, 7);
+
+    [Fact]
+    public void Mark_OfAClearedState_IsAsCaptured() =>
+        Capture.Holds("storage-cleared", StorageForms.Format, StorageForms.Cleared, bytes => StorageForms.HasState(bytes), false);
+
+    [Fact]
+    public void State_NamesAClassThatNoStateHas_IsRefused()
+    {
+        var stored = new StorageForms(Services, ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(Services))
+            .Encode(new Page { Anything = new Backwards() });
+
+        Assert.Throws<FormatException>(() => Forms.Decode<Page>(stored));
+    }
+
+    [Fact]
+    public void Request_ForAFormerState_IsAsCaptured()
+    {
+        var request = new SharedStateRequest(new("db", "purse", GrainId.Create("payer", "a/b"), IsTransactional: true), "Shop.Purse,Shop");
+        Capture.Holds("import-request", 1, request.Encode(), bytes => SharedStateRequest.Decode(bytes), request);
+    }
+
+    [Fact]
+    public void Inventory_OfASite_IsAsCaptured() => Capture.Holds(
+        "import-inventory", 1, new SiteInventory(["Default"], ["*", "cart", "user/cache"]).Encode(),
+        bytes => JsonSerializer.Serialize(SiteInventory.Decode(bytes)),
+        """{"NoDatabases":["Default"],"InStore":["*","cart","user/cache"]}""");
+
+    private static ServiceProvider CreateServices() => new ServiceCollection().AddSerializer().AddSingleton(services =>
+    {
+        var options = new OrleansJsonSerializerOptions();
+        options.JsonSerializerSettings.SerializationBinder =
+            new OrleansJsonSerializationBinder(services.GetRequiredService<TypeConverter>(), services.GetRequiredService<TypeResolver>());
+        return new OrleansJsonSerializer(Options.Create(options));
+    }).BuildServiceProvider();
+}
+
+/// <summary>An application's own serializer, whose bytes no other can read.</summary>
+internal sealed class Backwards : IGrainStorageSerializer
+{
+    public BinaryData Serialize<T>(T? input) => new(Enumerable.Reverse(JsonSerializer.SerializeToUtf8Bytes(input)).ToArray());
+
+    public T? Deserialize<T>(BinaryData input) => JsonSerializer.Deserialize<T>(Enumerable.Reverse(input.ToArray()).ToArray());
+}

@@ -1,0 +1,119 @@
+using ActiveActive.Replication;
+using ActiveActive.Silo;
+using ActiveActive.Tests.Formats;
+using ActiveActive.Tests.Habits;
+using Orleans.Metadata;
+using StackExchange.Redis;
+
+namespace ActiveActive.Tests.Sharing;
+
+/// <summary>S15: a later change to how a state is shared shows no stale or empty data in silence.</summary>
+public sealed class ChangedSharingTests
+{
+    private static readonly GrainType OneType = GrainType.Create("test.changing");
+
+    private Type _release = typeof(AsPersistent);
+
+    [Fact]
+    public async Task SharedState_BecomesReplicated_ImportsTheStrongRecordOrIsRefused()
+    {
+        await using var sites = await StartAsync();
+
+        await DeployAsync<AsReplicated>(sites);
+        Assert.Contains("Add ImportFrom = \"db\"", await RefusalAsync(sites), StringComparison.Ordinal);
+
+        await DeployAsync<AsImportingReplicated>(sites);
+        await AssertCurrentAsync(sites);
+
+        await DeployAsync<AsPersistent>(sites);
+        Assert.Contains("was a [ReplicatedState] and is a shared state", await RefusalAsync(sites), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task SharedState_IsNoLongerSharedAndThenStrong_IsLoggedAndStillThere()
+    {
+        using var log = new TestLog();
+        await using var sites = await StartAsync(log);
+
+        sites.A.Settings["Sharing:Default"] = sites.B.Settings["Sharing:Default"] = "SiteLocal";
+        await DeployAsync<AsPersistent>(sites);
+        Assert.Contains($"'sheet' of {typeof(AsPersistent)} was shared and no longer is", log.ToString(), StringComparison.Ordinal);
+
+        await DeployAsync<AsImportingStrong>(sites);
+        await AssertCurrentAsync(sites);
+    }
+
+    internal static async Task DeployAsync(ScriptedSites sites)
+    {
+        var token = TestContext.Current.CancellationToken;
+        foreach (var site in new[] { sites.A, sites.B })
+        {
+            await site.StopAsync(token);
+            await site.StartAsync(token);
+            await sites.OwnerAsync();
+        }
+
+        await Task.WhenAll(sites.A.WhenCompleteAsync(sites.B.Id, token), sites.B.WhenCompleteAsync(sites.A.Id, token))
+            .WaitAsync(LastResort.Limit, token);
+    }
+
+    private static Script<Counting> Grain(ScriptedSites sites, string key) =>
+        new(sites.B.Grains.GetGrain<IScripted>(GrainId.Create(OneType, key)));
+
+    private static Task<string> ReadAsync(ScriptedSites sites, string key) =>
+        Grain(sites, key).ReadAsync(g => (g.Sheet.RecordExists, g.Sheet.State.Count));
+
+    private static async Task<string> RefusalAsync(ScriptedSites sites) =>
+        (await Assert.ThrowsAsync<StateUnreadableException>(() => ReadAsync(sites, "written"))).Message;
+
+    private static async Task AssertCurrentAsync(ScriptedSites sites) => Assert.Equal(
+        ["(True, 6)", "(False, 0)", "(True, 5)"],
+        [await ReadAsync(sites, "written"), await ReadAsync(sites, "cleared"), await ReadAsync(sites, "untouched")]);
+
+    private Task DeployAsync<TRelease>(ScriptedSites sites)
+    {
+        _release = typeof(TRelease);
+        return DeployAsync(sites);
+    }
+
+    /// <summary>The old database is Redis in site b, with a serializer of the application.</summary>
+    private async Task<ScriptedSites> StartAsync(TestLog? log = null)
+    {
+        var sites = await ScriptedSites.StartSharedAsync(silo =>
+        {
+            if (log is not null) silo.Services.AddSingleton(log.Of("silo"));
+            silo.Services.Insert(0, ServiceDescriptor.Singleton<IGrainTypeProvider>(new Release(_release)));
+            silo.AddRedisGrainStorage("db", redis => redis.Configure<SiloSettings>((options, settings) =>
+            {
+                options.ConfigurationOptions = ActiveActive.Store.StoreConnectionString.Parse(settings.Store.ConnectionString);
+                options.GrainStorageSerializer = new Backwards();
+            }));
+        });
+        var service = sites.B.Services.GetRequiredService<SiloSettings>().Silo.ServiceId;
+        foreach (var key in new[] { "written", "cleared", "untouched" })
+            await sites.B.Services.GetRequiredService<IConnectionMultiplexer>().GetDatabase().HashSetAsync(
+                $"{service}/state/{OneType}/{key}/sheet",
+                [new("etag", "1"), new("data", new Backwards().Serialize(new Sheet { Count = 5 }).ToArray())]);
+        await Grain(sites, "written").AskAsync(g => g.IncrementAsync());
+        await Grain(sites, "cleared").DoAsync(g => g.Sheet.ClearStateAsync());
+        return sites;
+    }
+
+    /// <summary>Gives one class after another the same grain type, as the releases of one class have.</summary>
+    private sealed class Release(Type current) : IGrainTypeProvider
+    {
+        public bool TryGetGrainType(Type type, out GrainType grainType)
+        {
+            grainType = OneType;
+            return type == current;
+        }
+    }
+}
+
+public sealed class AsPersistent([PersistentState("sheet", "db")] IPersistentState<Sheet> sheet) : Counting(sheet);
+
+public sealed class AsReplicated([ReplicatedState("sheet")] IPersistentState<Sheet> sheet) : Counting(sheet);
+
+public sealed class AsImportingReplicated([ReplicatedState("sheet", ImportFrom = "db")] IPersistentState<Sheet> sheet) : Counting(sheet);
+
+public sealed class AsImportingStrong([StrongState("sheet", ImportFrom = "db")] IPersistentState<Sheet> sheet) : Counting(sheet);
