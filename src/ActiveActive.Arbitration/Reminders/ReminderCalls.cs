@@ -73,7 +73,9 @@ internal sealed partial class ReminderCalls(
     }
 
     private Task<bool> CallAsync(GrainId grain, string name, TickStatus status, CancellationToken stopping) =>
-        CallAsync(grain, name, () => _grains.Value.GetGrain<IRemindable>(grain).ReceiveReminder(name, status), stopping);
+        // The overload that Orleans calls, which a grain may implement. It is not cancelled: a stopping silo waits to record the tick.
+        CallAsync(
+            grain, name, () => _grains.Value.GetGrain<IRemindable>(grain).ReceiveReminder(name, status, CancellationToken.None), stopping);
 
     private async Task<bool> CallAsync(GrainId grain, string name, Func<Task> call, CancellationToken stopping)
     {
@@ -103,6 +105,8 @@ internal sealed partial class ReminderCalls(
         AggregateException several => several.InnerExceptions.Any(IsNotItsOwn),
         NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException or SiloUnavailableException => true,
         TransactionRefusedException refusal => refusal.IsTransient,
+        // So Orleans wraps the failures of a storage provider.
+        OrleansException { InnerException: { } cause } wrapped when wrapped.GetType() == typeof(OrleansException) => IsNotItsOwn(cause),
         var other => StrongRefusals.IsTemporary(other),
     };
 
