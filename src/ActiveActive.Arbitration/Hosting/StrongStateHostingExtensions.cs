@@ -42,7 +42,8 @@ public static class StrongStateHostingExtensions
         services.TryAddSingleton<StrongReminders>();
         services.AddSingleton<IStrongReminders>(provider => provider.GetRequiredService<StrongReminders>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StrongReminders>());
-        services.TryAddSingleton<IReminderRegistry, OrleansReminders>();
+        services.TryAddSingleton<OrleansReminders>();
+        services.TryAddSingleton<IReminderRegistry>(provider => provider.GetRequiredService<OrleansReminders>());
         services.AddSingleton<IAttributeToFactoryMapper<StrongStateAttribute>, StrongStateFactory>();
         services.AddSingleton<IGrainPropertiesProvider, StrongGrainProperties>();
         services.AddSingleton<IConfigureGrainTypeComponents, StrongGrainActivators>();
@@ -53,6 +54,7 @@ public static class StrongStateHostingExtensions
         services.AddSiteLinkHandler<StrongStoreHandler>(StrongStoreHandler.Name);
         services.AddSiteLinkHandler<StrongCallHandler>(StrongCallHandler.Name);
         services.AddSiteLinkHandler<ReminderCalls>(ReminderCalls.Name);
+        services.AddSiteLinkHandler<FormerRemindersHandler>(FormerRemindersHandler.Name);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStrongCallForwarder, SiteLinkCallForwarder>());
         services.AddHealthChecks().AddCheck<StrongStateHealthCheck>("strong-state");
         builder.AddPlacementDirector<StrongPlacement, StrongPlacementDirector>();

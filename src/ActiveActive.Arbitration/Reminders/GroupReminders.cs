@@ -14,6 +14,8 @@ internal sealed class GroupReminders
     /// <summary>How many tables are read at once.</summary>
     private const int ReadsAtOnce = 32;
 
+    private const int ImportsAtOnce = 64;
+
     /// <summary>
     /// The first release keeps all reminders in the first table and knows no other. The excess moves to other tables once the upgrade no
     /// longer involves such silos.
@@ -37,6 +39,8 @@ internal sealed class GroupReminders
     }
 
     public HeldGroup Held => _index.Held;
+
+    public ReminderIndex Index => _index.Value;
 
     public int Count
     {
@@ -128,6 +132,30 @@ internal sealed class GroupReminders
             return _places.Has(key)
                 ? ChangeAsync(key, TableAt(_places.Enter(key, isOfFirstRelease: true)), table => table.Without(key))
                 : Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Keeps a pending import from adding a reminder. Must precede its removal.</summary>
+    public Task BarImportAsync(string key, Func<ReminderIndex, bool> isPending) =>
+        isPending(Index) ? RunAsync(_index, index => isPending(index) ? index.WithRemoved(key) : index) : Task.CompletedTask;
+
+    /// <summary>
+    /// Adds those that have been neither set nor removed here, and then records the import. The group's limit does not apply: they exist
+    /// already. Not to be called concurrently.
+    /// </summary>
+    public async Task ImportAsync(IEnumerable<KeyValuePair<string, StrongReminder>> rows, Func<ReminderIndex, ReminderIndex> record)
+    {
+        foreach (var some in rows.Chunk(ImportsAtOnce))
+            await Task.WhenAll(some.Select(row => AddAsync(row.Key, row.Value))).ConfigureAwait(false);
+        await RunAsync(_index, record).ConfigureAwait(false);
+
+        Task AddAsync(string key, StrongReminder reminder)
+        {
+            // Decided in the table's turn: a removal that is not barred by then comes after it.
+            lock (_gate)
+                return ChangeAsync(
+                    key, TableAt(_places.Enter(key, isOfFirstRelease: false)),
+                    table => table.Reminders.ContainsKey(key) || Index.Removed?.Contains(key) == true ? table : table.With(key, reminder));
         }
     }
 

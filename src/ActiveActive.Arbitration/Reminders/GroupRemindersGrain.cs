@@ -48,10 +48,11 @@ internal sealed class GroupRemindersGrain(
     public Task RemoveAsync(GrainId grain, string name) => reminders.RemoveAsync(grain, name);
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name)
+    public async Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name)
     {
+        var names = await reminders.FindAsync(grain, name);
         _ = place.Value; // throws unless this silo may still answer for the group
-        return reminders.FindAsync(grain, name);
+        return names;
     }
 
     /// <summary>Nothing is ever written to it.</summary>

@@ -1,4 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans;
+using Orleans.Hosting;
 using Orleans.Metadata;
 using Orleans.Runtime;
 using Orleans.Timers;
@@ -7,56 +10,80 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// Implements Orleans' own reminders (<see cref="IRemindable"/>, <c>RegisterOrUpdateReminder</c>) as strong ones, so migrated grains need
-/// no changes. Not used if the application has configured an Orleans reminder service.
+/// no changes. Beside a reminder service of the application, <see cref="StandInReminders"/> chooses for each grain.
 /// </summary>
-internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory grains, GrainPropertiesResolver types) : IReminderRegistry
+internal sealed class OrleansReminders(
+    StrongStateRuntime runtime, IGrainFactory grains, GrainPropertiesResolver types, IServiceProvider services) : IReminderRegistry
 {
-    /// <summary>As long as Orleans' tables allow.</summary>
-    private const int MaxNameLength = 150;
-
     private readonly string?[] _keys = new string?[runtime.Groups];
+    private readonly TimeSpan _shortest = ShortestPeriod(services);
 
     /// <inheritdoc/>
     public async Task<IGrainReminder> RegisterOrUpdateReminder(
         GrainId callingGrainId, string reminderName, TimeSpan dueTime, TimeSpan period)
     {
-        CheckName(reminderName);
         if (dueTime < TimeSpan.Zero || dueTime > DateTime.MaxValue - runtime.Engine.Clock.GetUtcNow().UtcDateTime)
             throw new ArgumentOutOfRangeException(
                 nameof(dueTime), dueTime, "a reminder's due time must be zero or more, and before the year 10000.");
-        if (period < TimeSpan.FromSeconds(1))
-            throw new ArgumentException($"reminder '{reminderName}' has the period {period}: use 1 s or more.", nameof(period));
-        // A grain with strong state has one owner, which is called wherever it is.
-        var isStrong = types.TryGetGrainProperties(callingGrainId.Type, out var found)
-            && found.HasStrongState();
-        await GroupOf(callingGrainId).SetAsync(
-            callingGrainId, reminderName, dueTime, period, isStrong ? string.Empty : runtime.Site.Value);
-        return new StrongGrainReminder(reminderName);
+        ArgumentOutOfRangeException.ThrowIfLessThan(period, TimeSpan.Zero);
+        if (period < _shortest)
+            throw new ArgumentException(
+                $"reminder '{reminderName}' has the period {period}: use {_shortest} or more (ReminderOptions.MinimumReminderPeriod).",
+                nameof(period));
+        await SetAsync(callingGrainId, reminderName, dueTime, period);
+        return HandleOf(callingGrainId, reminderName);
     }
+
+    /// <summary>Sets a reminder, however short its period.</summary>
+    public Task SetAsync(GrainId grain, string reminderName, TimeSpan dueTime, TimeSpan period)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(period, TimeSpan.Zero);
+        CheckName(reminderName);
+        return GroupOf(grain).SetAsync(grain, reminderName, dueTime, period, HomeOf(grain));
+    }
+
+    /// <summary>The <see cref="StrongReminder.Home"/> of what a grain sets in this site.</summary>
+    public string HomeOf(GrainId grain) =>
+        types.TryGetGrainProperties(grain.Type, out var found) && found.HasStrongState() ? string.Empty : runtime.Site.Value;
 
     /// <inheritdoc/>
     public Task UnregisterReminder(GrainId callingGrainId, IGrainReminder reminder)
     {
         ArgumentNullException.ThrowIfNull(reminder);
-        return GroupOf(callingGrainId).RemoveAsync(callingGrainId, reminder.ReminderName);
+        CheckName(reminder.ReminderName);
+        var grain = StrongGrainReminder.GrainOf(reminder) ?? callingGrainId;
+        return GroupOf(grain).RemoveAsync(grain, reminder.ReminderName);
     }
 
     /// <inheritdoc/>
     public async Task<IGrainReminder?> GetReminder(GrainId callingGrainId, string reminderName)
     {
         CheckName(reminderName);
-        return await GroupOf(callingGrainId).FindAsync(callingGrainId, reminderName) is [var name] ? new StrongGrainReminder(name) : null;
+        return await GroupOf(callingGrainId).FindAsync(callingGrainId, reminderName) is [var name] ? HandleOf(callingGrainId, name) : null;
     }
 
     /// <inheritdoc/>
     public async Task<List<IGrainReminder>> GetReminders(GrainId callingGrainId) =>
-        [.. (await GroupOf(callingGrainId).FindAsync(callingGrainId, null)).Select(name => new StrongGrainReminder(name))];
+        [.. (await GroupOf(callingGrainId).FindAsync(callingGrainId, null)).Select(name => HandleOf(callingGrainId, name))];
 
-    private static void CheckName(string name)
+    private static StrongGrainReminder HandleOf(GrainId grain, string name) => new(name) { Grain = grain.ToString() };
+
+    private static void CheckName(string reminderName)
     {
-        if (string.IsNullOrWhiteSpace(name) || name.Length > MaxNameLength || name.Any(char.IsControl))
+        if (!ReminderTable.CanHold(reminderName))
             throw new ArgumentException(
-                $"a reminder's name has 1 to {MaxNameLength} characters, and no control characters.", nameof(name));
+                $"a reminder's name has 1 to {ReminderTable.MaxNameLength} characters, and no U+001F.", nameof(reminderName));
+    }
+
+    /// <summary>What the application has set. The default is Orleans' minute beside its service, and a second without it.</summary>
+    private static TimeSpan ShortestPeriod(IServiceProvider services)
+    {
+        if (services.GetService<SharedReminders>() is not null)
+            return services.GetRequiredService<IOptions<ReminderOptions>>().Value.MinimumReminderPeriod;
+        var second = new ConfigureOptions<ReminderOptions>(options => options.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
+        return new OptionsFactory<ReminderOptions>(
+            [second, .. services.GetServices<IConfigureOptions<ReminderOptions>>()],
+            services.GetServices<IPostConfigureOptions<ReminderOptions>>()).Create(Options.DefaultName).MinimumReminderPeriod;
     }
 
     private IGroupRemindersGrain GroupOf(GrainId grain)
@@ -66,10 +93,20 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
     }
 }
 
-/// <summary>A grain's handle to its reminder.</summary>
+/// <summary>A grain's handle to its reminder. Orleans' JSON stores the name of this class in grain state, so that must stay.</summary>
 /// <param name="ReminderName">The reminder's name.</param>
 [GenerateSerializer, Immutable, Alias("aa.StrongGrainReminder")]
-internal sealed record StrongGrainReminder([property: Id(0)] string ReminderName) : IGrainReminder;
+internal sealed record StrongGrainReminder([property: Id(0)] string ReminderName) : IGrainReminder
+{
+    /// <summary>The id of its grain; null in the handles of older releases.</summary>
+    [Id(1)]
+    public string? Grain { get; init; }
+
+    /// <summary>Whose reminder a handle is for, if it says so: any grain may use it. Orleans' own class is internal.</summary>
+    public static GrainId? GrainOf(IGrainReminder handle) =>
+        handle is StrongGrainReminder { Grain: { } own } ? GrainId.Parse(own)
+        : handle.GetType().GetField(nameof(GrainId))?.GetValue(handle) is GrainId { IsDefault: false } grain ? grain : null;
+}
 
 /// <summary>Orleans' own reminders in a silo that has no strong state: refused at the first call, by name.</summary>
 internal sealed class RefusedReminders(string reason) : IReminderRegistry

@@ -27,6 +27,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     private readonly StrongDiagnostics _diagnostics;
     private readonly IStrongStateCodec _codec;
     private readonly ReminderCalls _calls;
+    private readonly ReminderImport? _import;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<GroupId, Lazy<Task<GroupReminders>>> _groups = new();
     private readonly ConcurrentQueue<GroupId> _served = [];
@@ -39,8 +40,9 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
 
     public StrongReminders(
         StrongStateRuntime runtime, StrongDiagnostics diagnostics, IStrongStateCodec codec, ReminderCalls calls,
-        ILogger<StrongReminders> logger)
+        ILogger<StrongReminders> logger, ReminderImport? import = null)
     {
+        _import = import;
         (_runtime, _diagnostics, _codec, _calls, _logger) = (runtime, diagnostics, codec, calls, logger);
         diagnostics.Changed += OnChange;
         Engine.Metrics.Meter.CreateObservableGauge(
@@ -85,7 +87,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     public async Task UnregisterAsync(IStrongRemindable grain, string name)
     {
         ArgumentNullException.ThrowIfNull(grain);
-        await RemoveAsync(grain.GetGrainId(), name);
+        await ChangeAsync(grain.GetGrainId(), reminders => reminders.RemoveAsync(ReminderTable.Key(grain.GetGrainId(), name)));
     }
 
     /// <summary>Sets a reminder of a grain whose group this silo holds.</summary>
@@ -97,14 +99,18 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     public async Task SetAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string? home = null)
     {
         var wait = (long)dueIn.TotalMilliseconds;
-        var reminder = new StrongReminder(Now + wait, (long)period.TotalMilliseconds, wait) { Home = home };
+        var reminder = new StrongReminder(Now + wait, ReminderBeat.PeriodOf(period), wait) { Home = home };
         await ChangeAsync(grain, reminders => reminders.SetAsync(ReminderTable.Key(grain, name), reminder));
         if (dueIn < LookEvery) Wake();
     }
 
-    /// <summary>Removes a reminder of a grain whose group this silo holds.</summary>
-    public Task RemoveAsync(GrainId grain, string name) =>
-        ChangeAsync(grain, reminders => reminders.RemoveAsync(ReminderTable.Key(grain, name)));
+    /// <summary>Removes a reminder, imported yet or not, of a grain whose group this silo holds.</summary>
+    public Task RemoveAsync(GrainId grain, string name) => ChangeAsync(grain, async reminders =>
+    {
+        var key = ReminderTable.Key(grain, name);
+        if (_import is not null) await reminders.BarImportAsync(key, index => _import.IsPending(index, grain));
+        await reminders.RemoveAsync(key);
+    });
 
     /// <summary>Names of the reminders of a grain whose group this silo holds.</summary>
     /// <param name="grain">The grain.</param>
@@ -112,8 +118,12 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     public async Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name)
     {
         var reminders = await OpenAsync(_runtime.GroupOf(grain));
-        if (name is null) return reminders.NamesOf(ReminderTable.Key(grain, string.Empty));
-        return reminders.Find(ReminderTable.Key(grain, name)) is null ? [] : [name];
+        var key = ReminderTable.Key(grain, name ?? string.Empty);
+        if (_import is not null && !IsKnown() && await _import.CompleteAsync(reminders, grain) is { } problem && !IsKnown())
+            throw new SiteUnavailableException($"the reminders of {grain} are not all imported yet: {problem}");
+        return name is null ? reminders.NamesOf(key) : reminders.Find(key) is null ? [] : [name];
+
+        bool IsKnown() => name is not null && (reminders.Find(key) is not null || reminders.Index.Removed?.Contains(key) == true);
     }
 
     /// <summary>The reminders of a group that this silo holds, read once for all who ask.</summary>
@@ -167,6 +177,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     {
         var reminders = await GroupReminders.OpenAsync(Engine, _codec, group).ConfigureAwait(false);
         reminders.Adopt(Now, LeaveOut);
+        _ = _import?.RunAsync(reminders);
         return reminders;
     }
 
@@ -217,9 +228,10 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     /// <summary>Waits until the next reminder is due, or something else happens.</summary>
     private async Task PauseAsync()
     {
-        // Reminders already due wait for a call to end, which wakes the loop.
+        // Reminders that were due at the last look wait for a call to end, which wakes the loop.
         var (now, next) = (Now, Open.Select(g => g.NextAt).DefaultIfEmpty(long.MaxValue).Min());
-        var pause = next > now && next - now < LookEvery.TotalMilliseconds ? TimeSpan.FromMilliseconds(next - now) : LookEvery;
+        var pause = next > _lookedAt && next - now < LookEvery.TotalMilliseconds
+            ? TimeSpan.FromMilliseconds(Math.Max(0, next - now)) : LookEvery;
         using var over = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         await Task.WhenAny(_wake.Reader.WaitToReadAsync(over.Token).AsTask(), Task.Delay(pause, Engine.Clock, over.Token))
             .ConfigureAwait(false);

@@ -39,7 +39,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
             ownership.OnRead(request, read, now);
             engine.Locator.TellArrivals(now);
         });
-        engine.Format.OnListed();
+        engine.Format.OnListed(read.IsAvailable);
         engine.Locator.OnListed();
     }
 

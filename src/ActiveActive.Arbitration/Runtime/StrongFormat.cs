@@ -20,15 +20,28 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
     private static readonly TimeSpan Starting = TimeSpan.FromSeconds(15);
 
     private volatile bool _isTwo;
+    private volatile bool _hasTwoBegun;
     private volatile bool _missesSite = true;
 
     /// <summary>1 while <see cref="NoteAsync"/> runs, and once it has found nothing left to do.</summary>
     private int _isNoting;
 
+    private long _timesSeenOne;
+    private long _lastSeenOne;
+
     /// <summary>Whether this silo agrees to format 2.</summary>
     public bool IsAllowed => engine.Options.Format >= 2 && engine.Stores.OwnCells is not null;
 
     public bool IsTwo => _isTwo;
+
+    /// <summary>Like <see cref="IsTwo"/>, but also true in a silo that came later and does not agree to it.</summary>
+    public bool HasTwoBegun => _hasTwoBegun;
+
+    /// <summary>How many of the arbiter's answers have shown that format 2 has not begun.</summary>
+    public long TimesSeenOne => Volatile.Read(ref _timesSeenOne);
+
+    /// <summary>When the last of them came; null if none has.</summary>
+    public DateTimeOffset? LastSeenOne => TimesSeenOne > 0 ? new(Volatile.Read(ref _lastSeenOne), TimeSpan.Zero) : null;
 
     /// <summary>
     /// The site link's largest payload. One call may carry three states: a prepared one is two, and comes with its patches.
@@ -59,14 +72,22 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
     public Task WhenKnownAsync() =>
         IsAllowed && !IsTwo && _missesSite && engine.Now.SinceStart < Starting ? engine.Locator.RefreshAsync() : Task.CompletedTask;
 
-    public void OnListed()
+    public void OnListed(bool isAnswered)
     {
-        if (!IsAllowed) return;
         bool isNoted;
         bool? agree;
         lock (engine.Gate) (isNoted, agree) = (engine.Machine.IsFormatTwoNoted, IsTwo ? true : engine.Machine.AllTakeFormatTwo(engine.Now));
         _missesSite = agree is null;
-        if (!isNoted && agree != true) return;
+        if (!isNoted && (agree != true || !IsAllowed))
+        {
+            if (!isAnswered) return;
+            Volatile.Write(ref _lastSeenOne, engine.Clock.GetUtcNow().UtcTicks);
+            Interlocked.Increment(ref _timesSeenOne);
+            return;
+        }
+
+        _hasTwoBegun = true;
+        if (!IsAllowed) return;
         if (!IsTwo) LogFormatTwo(logger);
         _isTwo = true;
         if (Interlocked.Exchange(ref _isNoting, 1) == 0) _ = NoteAsync();

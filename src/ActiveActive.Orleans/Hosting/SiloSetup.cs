@@ -1,4 +1,5 @@
 using System.Net;
+using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.InMemory;
@@ -62,6 +63,7 @@ internal static class SiloSetup
     {
         CallTraces.Restrict(services);
         StandIns.Install(services);
+        StandInReminders.Install(services);
     }
 
     private static OperationsKey? ReadKey(SiloOptions options)

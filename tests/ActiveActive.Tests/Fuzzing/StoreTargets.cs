@@ -25,6 +25,8 @@ internal static class StoreTargets
         State<OrderState>("state-order"),
         State<SalesState>("state-sales"),
         State<ReminderTable>("state-reminders-full"),
+        FuzzTarget.Codec("former-reminders-request", SamplesOf("former-reminders-request"), b => FormerRemindersHandler.Read(b),
+            request => States.Write(request), typeof(InvalidRequestException)) with { KeepsUnknownMembers = true },
         // A few compressed bytes can stand for a whole block, so the bound is that of the format.
         new("backup-file", [Backup, FileOf(Contents, compresses: true)], Read, typeof(BackupException))
         {

@@ -33,6 +33,9 @@ internal static class ReminderBeat
     public static StrongReminder Ticked(StrongReminder reminder, long began) =>
         reminder with { DueAt = After(reminder, began), DueIn = null, First = reminder.First ?? reminder.DueAt };
 
+    /// <summary>A period as it is stored: whole milliseconds, at least one.</summary>
+    public static long PeriodOf(TimeSpan period) => Math.Max(1, period.Ticks / TimeSpan.TicksPerMillisecond);
+
     /// <summary>The first slot after a time; <see cref="long.MaxValue"/> if there is none.</summary>
     public static long After(StrongReminder reminder, long time)
     {
