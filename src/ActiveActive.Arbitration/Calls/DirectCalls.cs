@@ -80,7 +80,7 @@ internal sealed class DirectCalls(
     /// <summary>
     /// Runs the outgoing filters as Orleans does: the application's, then the request's own, which joins the call to its transaction.
     /// </summary>
-    private sealed class Call(
+    internal sealed class Call(
         GrainReference grain, IInvokable request, IGrainContext? source, IOutgoingGrainCallFilter[] filters, Func<Task<Response>> send)
         : IOutgoingGrainCallContext
     {

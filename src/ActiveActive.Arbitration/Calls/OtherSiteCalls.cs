@@ -1,74 +1,95 @@
+using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans;
 using Orleans.CodeGeneration;
-using Orleans.Metadata;
-using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Calls a target that exists only in the other site: an observer that subscribed there to a strong grain owned here. Its reference names
-/// that site, so it can be stored, copied and passed to any silo of this cluster.
+/// Calls an observer that may be in the other site: a client's object if this cluster does not know the client, and a grain if its id names
+/// that site (<see cref="ObserverIds"/>). So a reference can be nested, passed on and stored.
 /// </summary>
-internal sealed class OtherSiteCalls(SiteLinkCalls calls, IServiceProvider services) : IGrainReferenceRuntime
+internal sealed class OtherSiteCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
-    /// <summary>Type of such references. No grain has it.</summary>
-    public static readonly GrainType Type = GrainType.Create("aa.other-site");
+    /// <summary>Orleans' runtime without the application's outgoing filters, for calls that have passed them.</summary>
+    public IGrainReferenceRuntime Unfiltered => field ??= (IGrainReferenceRuntime)ActivatorUtilities.CreateInstance(
+        services, orleans.GetType(), new List<IOutgoingGrainCallFilter>());
 
-    /// <summary>Translates a reference argument of a call from another site.</summary>
-    public GrainReference Translate(GrainReference argument, SiteId from)
+    // Resolved late: they depend on the services that make references.
+    private ClientLocations Clients => field ??= services.GetRequiredService<ClientLocations>();
+
+    private SiteLinkCalls Link => field ??= services.GetRequiredService<SiteLinkCalls>();
+
+    private IOutgoingGrainCallFilter[] Filters => field ??= [.. services.GetServices<IOutgoingGrainCallFilter>()];
+
+    /// <inheritdoc/>
+    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        IsKnownHere(reference) ? orleans.InvokeMethodAsync<T>(reference, request, options) : new(CallAsync<T>(reference, request, options));
+
+    /// <inheritdoc/>
+    public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) => IsKnownHere(reference)
+        ? orleans.InvokeMethodAsync(reference, request, options) : new(CallAsync<object>(reference, request, options));
+
+    /// <inheritdoc/>
+    public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        var meant = argument.GrainId;
-        if (meant.Type == Type)
+        if (IsKnownHere(reference)) orleans.InvokeMethod(reference, request, options);
+        else CallAsync<object>(reference, request, options).Ignore();
+    }
+
+    /// <inheritdoc/>
+    public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
+
+    private bool IsKnownHere(GrainReference observer) => observer.GrainId.IsClient() && Clients.IsKnownHere(observer.GrainId);
+
+    private async Task<T?> CallAsync<T>(GrainReference observer, IInvokable request, InvokeMethodOptions options)
+    {
+        var call = new DirectCalls.Call(observer, request, services.GetRequiredService<IGrainContextAccessor>().GrainContext, Filters, () =>
         {
-            var (site, observer) = Read(meant);
-            if (site == services.GetRequiredService<ISiteIdentity>().Site) meant = observer; // it has come home
-        }
-        else if (IsOfOneSite(argument))
+            var answer = SendAsync(observer, request, options);
+            if ((options & InvokeMethodOptions.OneWay) == 0) return answer;
+            answer.Ignore();
+            return Task.FromResult(Response.Completed);
+        });
+        await call.Invoke();
+        return (T?)call.Result;
+    }
+
+    private Task<Response> SendAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options)
+    {
+        if (observer.GrainId.IsClient())
+            return Clients.CallAsync(
+                observer.GrainId, isHere => isHere ? SendHereAsync(observer, request, options) : SeekAsync(observer, request, options));
+        var (site, id) = ObserverIds.Untag(observer.GrainId);
+        if (site != services.GetRequiredService<ISiteIdentity>().Site)
+            return Link.SendAsync(site, id, observer.InterfaceType, request, CallTarget.Observer).AsTask();
+        // The state that holds it has been handed over to its site.
+        var plain = services.GetRequiredService<IGrainFactory>().GetGrain(id, observer.InterfaceType);
+        return SendHereAsync((GrainReference)plain, request, options);
+    }
+
+    /// <summary>Tries the next place only if the call has certainly not arrived.</summary>
+    private async Task<Response> SeekAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options)
+    {
+        foreach (var peer in services.GetService<ISiteLink>()?.Peers ?? [])
         {
-            meant = GrainId.Create(Type, $"{from}/{meant}");
+            try
+            {
+                var answer = await Link.SendAsync(peer.Site, observer.GrainId, observer.InterfaceType, request, CallTarget.Observer);
+                if (answer.Exception is not { } error) return answer;
+                if (error is not ClientNotAvailableException && (options & InvokeMethodOptions.OneWay) == 0) return answer;
+            }
+            catch (SiteUnavailableException)
+            {
+                // Not applied.
+            }
         }
 
-        return meant == argument.GrainId
-            ? argument : (GrainReference)services.GetRequiredService<IGrainFactory>().GetGrain(meant, argument.InterfaceType);
+        // The client may have connected here by now. If not, Orleans fails the call as for any client that has gone.
+        Clients.Forget(observer.GrainId);
+        return await SendHereAsync(observer, request, options);
     }
 
-    /// <inheritdoc/>
-    public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        (T?)(await SendAsync(reference, request)).Result;
-
-    /// <inheritdoc/>
-    public async ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        _ = (await SendAsync(reference, request)).Result; // which throws what the call ended with
-
-    /// <inheritdoc/>
-    public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        SendAsync(reference, request).AsTask().Ignore();
-
-    /// <inheritdoc/>
-    public object Cast(IAddressable grain, Type interfaceType) =>
-        services.GetRequiredService<IGrainReferenceRuntime>().Cast(grain, interfaceType);
-
-    private async ValueTask<Response> SendAsync(GrainReference reference, IInvokable request)
-    {
-        var (site, observer) = Read(reference.GrainId);
-        return await calls.SendAsync(site, observer, reference.InterfaceType, request);
-    }
-
-    private static (SiteId Site, GrainId Observer) Read(GrainId id)
-    {
-        var key = id.Key.ToString()!;
-        var slash = key.IndexOf('/', StringComparison.Ordinal);
-        return (SiteId.Parse(key[..slash]), GrainId.Parse(key[(slash + 1)..]));
-    }
-
-    /// <summary>
-    /// Whether it is a client object or an observing grain. This site may have a different grain with the same id, except for strong
-    /// grains, which are the same everywhere.
-    /// </summary>
-    private bool IsOfOneSite(GrainReference argument) =>
-        argument.GrainId.IsClient()
-        || (argument is IGrainObserver
-            && !services.GetRequiredService<GrainPropertiesResolver>().GetGrainProperties(argument.GrainId.Type).HasStrongState());
+    private async Task<Response> SendHereAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options) =>
+        Response.FromResult(await Unfiltered.InvokeMethodAsync<object>(observer, request, options));
 }

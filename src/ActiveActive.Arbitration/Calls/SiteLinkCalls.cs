@@ -22,16 +22,17 @@ internal sealed class SiteLinkCalls(
     /// <returns>The response, including any exception.</returns>
     /// <exception cref="SiteUnavailableException">The site cannot be reached; not applied.</exception>
     /// <exception cref="ActiveActiveException">Its outcome says what became of the call.</exception>
-    public async ValueTask<Response> SendAsync(SiteId site, GrainId target, GrainInterfaceType interfaceType, IInvokable request)
+    public async ValueTask<Response> SendAsync(
+        SiteId site, GrainId target, GrainInterfaceType interfaceType, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
     {
         if (link is not { IsEnabled: true }) throw new SiteUnavailableException($"there is no site link to site {site}.");
         var context = RequestContext.Entries.ToDictionary(e => e.Key, e => e.Value, StringComparer.Ordinal);
-        var payload = calls.SerializeToArray(new ForwardedCall(target, interfaceType, request, context));
+        var payload = calls.SerializeToArray(new ForwardedCall(target, interfaceType, request, context, kind));
         try
         {
             var answer = await link.GetPeer(site).CallAsync(
                 StrongCallHandler.Name, payload, DeadlineOf(request), request.GetCancellationToken());
-            return responses.Deserialize(answer)!;
+            using (ObserverIds.ReadFrom(site)) return responses.Deserialize(answer)!;
         }
         catch (SiteLinkException failure)
         {
@@ -63,12 +64,28 @@ internal sealed class SiteLinkCalls(
 /// <param name="Interface">Its interface.</param>
 /// <param name="Request">The request as the caller's reference made it; an <c>IInvokable</c>.</param>
 /// <param name="Context">The caller's request context.</param>
+/// <param name="Kind">What the sender takes the target for.</param>
 [GenerateSerializer, Immutable, Alias("aa.ForwardedCall")]
 internal sealed record ForwardedCall(
     [property: Id(0)] GrainId Target,
     [property: Id(1)] GrainInterfaceType Interface,
     [property: Id(2)] object Request,
-    [property: Id(3)] Dictionary<string, object> Context);
+    [property: Id(3)] Dictionary<string, object> Context,
+    [property: Id(4)] CallTarget Kind);
+
+/// <summary>Why a call goes to another site.</summary>
+[GenerateSerializer, Alias("aa.CallTarget")]
+internal enum CallTarget
+{
+    /// <summary>Sent by an older silo, which leaves the outgoing filters of some calls to the receiver.</summary>
+    Unstated = 0,
+
+    /// <summary>The grain has one activation across the sites.</summary>
+    SingleInstance = 1,
+
+    /// <summary>An observer is there.</summary>
+    Observer = 2,
+}
 
 /// <summary>Sends a call on to the owner's site over the site link.</summary>
 internal sealed class SiteLinkCallForwarder(SiteLinkCalls calls) : IStrongCallForwarder

@@ -1,9 +1,12 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using ActiveActive.SiteLink;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.CodeGeneration;
+using Orleans.Metadata;
 using Orleans.Runtime;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
@@ -16,35 +19,52 @@ namespace ActiveActive.Arbitration;
 /// has moved again, the call is not forwarded a second time.
 /// </summary>
 /// <remarks>Grain call services are resolved on the first call: they need the link, which needs its handlers.</remarks>
-internal sealed class StrongCallHandler(
+internal sealed partial class StrongCallHandler(
     IServiceProvider services, Serializer<ForwardedCall> calls, Serializer<Response> responses) : ISiteLinkHandler
 {
-    private readonly Lazy<(IGrainFactory Grains, RedirectedCalls Calls, OtherSiteCalls OtherSites)> _orleans = new(() => (
-        services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<RedirectedCalls>(),
-        services.GetRequiredService<OtherSiteCalls>()));
-
     /// <summary>Name on the site link.</summary>
     public const string Name = "strong.call";
 
+    private readonly ConcurrentDictionary<GrainType, bool> _mismatched = new();
+
     private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+
+    private IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
+
+    private GrainPropertiesResolver Types => field ??= services.GetRequiredService<GrainPropertiesResolver>();
+
+    private ObserverIds Observers => field ??= services.GetRequiredService<ObserverIds>();
+
+    /// <summary>The application's outgoing filters have run in the caller's site.</summary>
+    private RedirectedCalls Unfiltered => field ??= new(services.GetRequiredService<OtherSiteCalls>().Unfiltered, services);
 
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        var call = calls.Read(request, "call");
-        if (call?.Request is not IInvokable invokable
-            || _orleans.Value.Grains.GetGrain(call.Target, call.Interface) is not GrainReference target)
+        ForwardedCall? call;
+        using (ObserverIds.ReadFrom(request.From)) call = calls.Read(request, "call");
+        if (call?.Request is not IInvokable invokable || Grains.GetGrain(call.Target, call.Interface) is not GrainReference target)
             throw new InvalidRequestException("payload", "the request is not a grain call.");
         foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
-        RequestContext.Set(StrongGroups.NotForwarded, call.Target);
+        if (call.Kind != CallTarget.Observer) RequestContext.Set(StrongGroups.NotForwarded, call.Target);
         for (var i = 0; i < invokable.GetArgumentCount(); i++)
-        {
             if (invokable.GetArgument(i) is CancellationToken) invokable.SetArgument(i, cancellationToken);
-            if (invokable.GetArgument(i) is GrainReference argument)
-                invokable.SetArgument(i, _orleans.Value.OtherSites.Translate(argument, request.From));
-        }
+        Observers.TranslateArguments(invokable, request.From, call.Target);
+        var sender = call.Kind == CallTarget.Unstated ? services.GetRequiredService<RedirectedCalls>() : Unfiltered;
+        response.Write(Encode(FindMismatch(call, request.From) is { } refusal
+            ? StrongRefusals.ResponseTo(invokable, refusal) : await AnswerAsync(sender, target, invokable)));
+    }
 
-        response.Write(Encode(await AnswerAsync(target, invokable)));
+    /// <summary>The call would run without a lease, on this site's own state. Not a refusal that a gateway would retry here.</summary>
+    private ConflictException? FindMismatch(ForwardedCall call, SiteId from)
+    {
+        if (call.Kind != CallTarget.SingleInstance || !Types.TryGetGrainProperties(call.Target.Type, out var type) || type.HasStrongState())
+            return null;
+        var reason = $"the Sharing settings differ: grain type '{call.Target.Type}' has one activation across the sites in site {from}, "
+            + $"but is site-local in site {Runtime.Site}. Give all silos the same Sharing settings and grain classes.";
+        // The caller of a one-way method hears nothing.
+        if (_mismatched.TryAdd(call.Target.Type, true)) LogMismatch(services.GetRequiredService<ILogger<StrongCallHandler>>(), reason);
+        return new(reason);
     }
 
     /// <summary>
@@ -62,7 +82,7 @@ internal sealed class StrongCallHandler(
         }
     }
 
-    private async Task<Response> AnswerAsync(GrainReference target, IInvokable invokable)
+    private async Task<Response> AnswerAsync(RedirectedCalls sender, GrainReference target, IInvokable invokable)
     {
         Runtime.HandOvers.OnForwarded(1);
         try
@@ -70,12 +90,7 @@ internal sealed class StrongCallHandler(
             var options = invokable is RequestBase made ? made.Options : InvokeMethodOptions.None;
             if ((options & InvokeMethodOptions.OneWay) != 0)
             {
-                if (!Runtime.IsStrong(target.GrainId))
-                {
-                    _orleans.Value.Calls.InvokeMethod(target, invokable, options);
-                    return Response.Completed;
-                }
-
+                if (!Runtime.IsStrong(target.GrainId)) return await NotifyAsync(sender, target, invokable, options);
                 // If the group has moved, the sender has to follow it: this silo may be stopping.
                 options &= ~InvokeMethodOptions.OneWay;
                 StrongRedirects.SendAwaited();
@@ -84,8 +99,8 @@ internal sealed class StrongCallHandler(
             // A stopping silo could not activate the relay that would say so.
             if (Runtime.FindLeft(target.GrainId) is { } left) return StrongRefusals.ResponseTo(invokable, left);
             if (invokable is TransactionRequestBase { TransactionInfo: { } attempt })
-                return await JoinAsync(target, invokable, options, attempt);
-            return Response.FromResult(await _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options));
+                return await JoinAsync(sender, target, invokable, options, attempt);
+            return Response.FromResult(await sender.InvokeMethodAsync<object>(target, invokable, options));
         }
         catch (Exception error)
         {
@@ -97,16 +112,32 @@ internal sealed class StrongCallHandler(
         }
     }
 
+    /// <summary>Sends a one-way call to an observer, or tells the other site that it has to look elsewhere.</summary>
+    private Task<Response> NotifyAsync(RedirectedCalls sender, GrainReference target, IInvokable invokable, InvokeMethodOptions options)
+    {
+        var clients = services.GetRequiredService<ClientLocations>();
+        if (!target.GrainId.IsClient() || clients.IsKnownHere(target.GrainId)) return Send(true);
+        clients.Forget(target.GrainId);
+        return clients.CallAsync(target.GrainId, Send);
+
+        Task<Response> Send(bool isHere)
+        {
+            if (!isHere) throw new SiteUnavailableException($"the client of {target.GrainId} is not connected to site {Runtime.Site}.");
+            sender.InvokeMethod(target, invokable, options);
+            return Task.FromResult(Response.Completed);
+        }
+    }
+
     /// <summary>Locks that the call acquires are returned with its response.</summary>
     private async Task<Response> JoinAsync(
-        GrainReference target, IInvokable invokable, InvokeMethodOptions options, TransactionInfo attempt)
+        RedirectedCalls sender, GrainReference target, IInvokable invokable, InvokeMethodOptions options, TransactionInfo attempt)
     {
         NotOwnerException? redirect = null;
         var answer = await TransactionScope.RunAsync(services, attempt, async () =>
         {
             try
             {
-                return await _orleans.Value.Calls.InvokeMethodAsync<object>(target, invokable, options);
+                return await sender.InvokeMethodAsync<object>(target, invokable, options);
             }
             catch (NotOwnerException moved)
             {
@@ -121,4 +152,7 @@ internal sealed class StrongCallHandler(
         });
         return redirect is null ? answer : TransactionResponse.Create(Response.FromException(redirect), attempt);
     }
+
+    [LoggerMessage(1, LogLevel.Error, "Refusing calls from another site, because {Reason}")]
+    private static partial void LogMismatch(ILogger logger, string reason);
 }

@@ -12,7 +12,7 @@ using Orleans.Serialization.Serializers;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Creates references to grains placed on holders, whose calls go through <see cref="RedirectedCalls"/>, and to observers in the other site
+/// Creates references to grains placed on holders, whose calls go through <see cref="RedirectedCalls"/>, and to observers
 /// (<see cref="OtherSiteCalls"/>). All other references stay Orleans' own, so their calls pay nothing for strong state; with an outgoing
 /// call filter they would.
 /// </summary>
@@ -23,27 +23,17 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
     public bool TryGet(GrainType grainType, GrainInterfaceType interfaceType, [NotNullWhen(true)] out IGrainReferenceActivator? activator)
     {
         activator = null;
-        var options = InvokeMethodOptions.None;
-        var isElsewhere = grainType == OtherSiteCalls.Type;
+        if (interfaceType.IsDefault || grainType.IsSystemTarget()) return false;
         // Resolved here and not in the constructor: these services depend on the providers of references.
-        if (interfaceType.IsDefault
-            || (!isElsewhere && !IsPlacedOnHolder(grainType, services.GetRequiredService<GrainPropertiesResolver>(), out options)))
-            return false;
+        var isOnHolder = IsPlacedOnHolder(grainType, services.GetRequiredService<GrainPropertiesResolver>(), out var options);
         foreach (var provider in services.GetServices<IGrainReferenceActivatorProvider>())
         {
             if (provider == this || !provider.TryGet(grainType, interfaceType, out var ordinary)) continue;
             var model = ordinary.CreateReference(GrainId.Create(grainType, "0"));
-            IGrainReferenceRuntime calls =
-                isElsewhere ? services.GetRequiredService<OtherSiteCalls>() : services.GetRequiredService<RedirectedCalls>();
-            activator = new Activator(model.GetType(), new GrainReferenceShared(
-                grainType,
-                interfaceType,
-                model.InterfaceVersion,
-                new NotedCalls(calls, services.GetRequiredService<StrongActivations>()),
-                options,
-                services.GetRequiredService<CodecProvider>(),
-                services.GetRequiredService<CopyContextPool>(),
-                services));
+            activator = grainType == ObserverIds.Tagged || (grainType.IsClient() && model is IGrainObserver)
+                ? Through(services.GetRequiredService<OtherSiteCalls>(), model, options)
+                : isOnHolder ? Through(services.GetRequiredService<RedirectedCalls>(), model, options) : ordinary;
+            if (model is IGrainObserver) activator = new Adopting(activator, services.GetRequiredService<ObserverIds>());
             return true;
         }
 
@@ -57,10 +47,26 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
     {
         options = InvokeMethodOptions.None;
         if (type == StrongStateRuntime.GroupGrain) return true;
-        if (!resolver.TryGetGrainProperties(type, out var found)) return !type.IsSystemTarget() && !type.IsClient();
+        if (!resolver.TryGetGrainProperties(type, out var found)) return !type.IsClient();
         if (found.Properties.TryGetValue(WellKnownGrainTypeProperties.Unordered, out var unordered)
             && bool.TryParse(unordered, out var isUnordered) && isUnordered) options = InvokeMethodOptions.Unordered;
         return found.HasStrongState();
+    }
+
+    private Activator Through(IGrainReferenceRuntime calls, GrainReference model, InvokeMethodOptions options) =>
+        new(model.GetType(), new GrainReferenceShared(
+            model.GrainId.Type,
+            model.InterfaceType,
+            model.InterfaceVersion,
+            new NotedCalls(calls, services.GetRequiredService<StrongActivations>()),
+            options,
+            services.GetRequiredService<CodecProvider>(),
+            services.GetRequiredService<CopyContextPool>(),
+            services));
+
+    private sealed class Adopting(IGrainReferenceActivator references, ObserverIds ids) : IGrainReferenceActivator
+    {
+        public GrainReference CreateReference(GrainId grainId) => ids.Adopt(references.CreateReference(grainId));
     }
 
     private sealed class Activator : IGrainReferenceActivator

@@ -67,7 +67,7 @@ public static class StrongStateHostingExtensions
         services.TryAddSingleton<IStrongTransactions, StrongTransactions>();
         services.AddSingleton<RedirectedCalls>();
         services.AddSingleton<SiteLinkCalls>().AddSingleton<DirectCalls>();
-        services.AddSingleton<OtherSiteCalls>();
+        services.AddSingleton<OtherSiteCalls>().AddSingleton<ObserverIds>().AddSingleton<ClientLocations>();
         services.Insert(
             0, ServiceDescriptor.Singleton<IGrainReferenceActivatorProvider, StrongReferenceProvider>());
         return builder;

@@ -99,8 +99,8 @@ public sealed class OrleansHabitsTests
         await using var world = await StrongWorld.StartAsync(silosAtA: 1);
         var observer = (GrainReference)(object)world["a-1"].Grains.CreateObjectReference<IHearing>(new Ear());
 
-        var atB = world["b-1"].Services.GetRequiredService<OtherSiteCalls>().Translate(observer, A);
-        var back = world["a-1"].Services.GetRequiredService<OtherSiteCalls>().Translate(atB, B);
+        var atB = world["b-1"].Services.GetRequiredService<ObserverIds>().Translate(observer, A);
+        var back = world["a-1"].Services.GetRequiredService<ObserverIds>().Translate(atB, B);
 
         Assert.NotEqual(observer.GrainId, atB.GrainId);
         Assert.Equal(observer.GrainId, back.GrainId);

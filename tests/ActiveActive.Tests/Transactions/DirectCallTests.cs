@@ -35,12 +35,10 @@ public sealed class DirectCallTests
         var seen = new ConcurrentQueue<string>();
         bank.Outgoing = async call =>
         {
-            // The other site's filter finds what this one's has left.
-            var isFirst = call.TargetId.Key.ToString() == ann && call.MethodName is "Add" or "Get" && RequestContext.Get("seen") is null;
-            if (isFirst && call.MethodName == "Add" && call.Request.GetArgument(0) is 13L) throw new ConflictException("unlucky.");
-            RequestContext.Set("seen", true);
+            var isWatched = call.TargetId.Key.ToString() == ann && call.MethodName is "Add" or "Get";
+            if (isWatched && call.MethodName == "Add" && call.Request.GetArgument(0) is 13L) throw new ConflictException("unlucky.");
             await call.Invoke();
-            if (isFirst) seen.Enqueue($"{call.MethodName} {call.Result}");
+            if (isWatched) seen.Enqueue($"{call.MethodName} {call.Result}");
         };
 
         await TransactionsOf(a).RunAsync(
