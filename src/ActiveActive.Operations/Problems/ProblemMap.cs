@@ -70,9 +70,14 @@ internal static class ProblemMap
         BadHttpRequestException bad => FromBadRequest(bad),
         TimeoutException => Unknown("the call was sent but timed out.", isRead),
         OperationCanceledException => Unknown("the call was cancelled before it was answered.", isRead),
+        _ when StorageFailureIn(error) is { } cause => FromStorage(cause, isRead),
         Orleans.Runtime.OrleansException => Unknown("the cluster did not complete the call.", isRead),
         _ => Of(ErrorSlugs.Internal, Remedy(error)),
     };
+
+    /// <summary>Our failure that Orleans has wrapped, as it does with those of a storage provider; null for any other error.</summary>
+    public static ActiveActiveException? StorageFailureIn(Exception error) =>
+        error.GetType() == typeof(Orleans.Runtime.OrleansException) ? error.InnerException as ActiveActiveException : null;
 
     /// <summary>
     /// The problem of a request whose other calls may have been applied. A 429 or 503 becomes a 504, because callers and proxies repeat
@@ -142,6 +147,15 @@ internal static class ProblemMap
         ErrorSlugs.Internal => Of(ErrorSlugs.Internal, null) with { Outcome = Text(known.Outcome) },
         _ => Of(known.Slug, known.Message) with { Outcome = Text(known.Outcome) },
     };
+
+    /// <summary>Even after a refused write the grain has the change in memory, and its next write may store it.</summary>
+    private static Problem FromStorage(ActiveActiveException cause, bool isRead)
+    {
+        var reason = cause.Slug == ErrorSlugs.Internal ? "its state cannot be read or stored; see the silos' logs." : cause.Message;
+        var detail = $"a grain's storage failed: {reason}";
+        return isRead ? Unknown(detail, isRead)
+            : Of(ErrorSlugs.OutcomeUnknown, $"{detail} That concerns one step only: the call may have been applied.");
+    }
 
     private static Problem Unknown(string detail, bool isRead) => isRead
         ? Of(ErrorSlugs.SiteUnavailable, $"{detail} It was a read and changed nothing.")

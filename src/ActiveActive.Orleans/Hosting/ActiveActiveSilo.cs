@@ -59,7 +59,8 @@ public static class ActiveActiveSilo
                 await next(context);
             }
             catch (Exception thrown) when (!context.Response.HasStarted
-                && TransactionFailures.Translate(thrown) is ActiveActiveException error)
+                && TransactionFailures.Translate(thrown) is var error
+                && (error is ActiveActiveException || ProblemMap.StorageFailureIn(error) is not null))
             {
                 var problem = ProblemMap.From(error, isRead);
                 await (effects is { MayBeApplied: true } ? ProblemMap.AfterWrites(problem) : problem).WriteAsync(context);

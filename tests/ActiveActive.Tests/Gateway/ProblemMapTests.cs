@@ -39,6 +39,17 @@ public sealed class ProblemMapTests
     }
 
     [Fact]
+    public void RefusedWrite_WrappedByOrleans_IsUnknownWithItsReason()
+    {
+        var wrapped = new Orleans.Runtime.OrleansException("stack trace", new OwnerUnreachableException("the lease has ended."));
+
+        var problem = ProblemMap.From(wrapped, isRead: false);
+
+        Assert.Equal((504, "unknown"), (problem.Status, problem.Outcome));
+        Assert.StartsWith("a grain's storage failed: the lease has ended.", problem.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Bug_InTheApplication_TellsNothingOfItself()
     {
         var problem = ProblemMap.From(new InvalidOperationException("secret"), isRead: false);
