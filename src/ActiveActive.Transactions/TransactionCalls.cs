@@ -18,6 +18,12 @@ internal static class TransactionCalls
     /// <summary>Whether it becomes part of its caller's transaction, if there is one.</summary>
     public static bool Joins(IInvokable request) => request is TransactionRequestBase { IsAmbientTransactionSuppressed: false };
 
+    /// <summary>A rejection does not carry the call's transaction, so Orleans would count the call as still running, and abort.</summary>
+    public static void CountAsAnswered(IInvokable request)
+    {
+        if (Joins(request) && TransactionContext.GetTransactionInfo() is { } attempt) attempt.Join(new(attempt));
+    }
+
     /// <summary>
     /// A failure of a call to a method with <c>[Transaction]</c>, as the exception that Orleans programs handle: transient if an owner was
     /// away, in doubt if the transaction may have committed. Call it in the caller's context.

@@ -26,6 +26,7 @@ internal static class ClusterHosting
         options.AttemptTimeout = gateway.AttemptTimeout;
         options.CallTimeout = gateway.CallTimeout;
         options.Retell = TransactionCalls.AsOrleans;
+        options.OnRejected = TransactionCalls.CountAsAnswered;
         options.BusyLimit = gateway.BusyLimit;
         options.Health.ProbeTimeout = gateway.ProbeTimeout;
         foreach (var (site, cluster) in clusters)

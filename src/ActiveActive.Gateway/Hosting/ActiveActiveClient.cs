@@ -27,7 +27,7 @@ public static class ActiveActiveClient
     /// <returns>The services.</returns>
     /// <remarks>
     /// The settings are read when the application starts. Invalid settings fail start-up with a <see cref="ConfigurationException"/>, which
-    /// lists every problem. The application accepts requests as soon as one site is up, or after 10 s at the latest. Observers and streams
+    /// lists every problem. The application accepts requests as soon as one site is up, or after 10 s at the latest. Streams
     /// belong to one cluster: <see cref="IMultiClusterClient.GetCluster"/>.
     /// </remarks>
     public static IServiceCollection AddActiveActiveClient(

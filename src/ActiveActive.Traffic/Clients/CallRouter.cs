@@ -80,7 +80,7 @@ internal sealed class CallRouter(
             owned: group != OwnerDirectory.NoGroup, (uint)started);
         while (true)
         {
-            if (attempt.Connected is not null) Failed(ref call, group, attempt, error!);
+            if (attempt.Connected is not null) Failed(ref call, request, group, attempt, error!);
             else if (attempt.IsRefused) call.Refused();
             else call.NotConnected();
 
@@ -189,7 +189,7 @@ internal sealed class CallRouter(
     }
 
     /// <summary>Classifies a failed attempt. The grain's own exception is rethrown.</summary>
-    private void Failed(ref CallProgress call, int group, in Attempt attempt, Exception error)
+    private void Failed(ref CallProgress call, IInvokable request, int group, in Attempt attempt, Exception error)
     {
         call.Sent();
         var cluster = attempt.Connected!.Owner;
@@ -210,9 +210,11 @@ internal sealed class CallRouter(
             if (error is not OperationCanceledException) cluster.Answered();
             metrics.Served(cluster.Tag, attempt.Candidate.Reason);
             RouteScope.Current?.Record(cluster.Site, attempt.Candidate.Reason, call.Attempts);
-            ExceptionDispatchInfo.Throw(error);
+            ExceptionDispatchInfo.Throw(options.Retell?.Invoke(request, error) ?? error);
         }
 
+        if (failure is CallFailure.NotApplied or CallFailure.Overloaded or CallFailure.Redirected
+            && error is NotOwnerException { IsRejection: true } or not ActiveActiveException) options.OnRejected?.Invoke(request);
         if (failure == CallFailure.Unknown) cluster.NotAnswered();
         else if (failure != CallFailure.NotApplied) cluster.Answered();
         call.Failed(failure, error, isMoving);
@@ -261,32 +263,14 @@ internal sealed class RequestShapes
     private readonly ConcurrentDictionary<Type, RequestShape> _shapes = new();
 
     /// <summary>The shape of a request.</summary>
-    /// <exception cref="NotSupportedException">It passes an observer, which only one cluster can reach, through the client that created it:
-    /// the grain would accept it, but its notifications would be lost. Observers nested in other arguments are not detected.</exception>
-    public RequestShape Of(IInvokable request)
-    {
-        if (!_shapes.TryGetValue(request.GetType(), out var shape)) shape = Learn(request);
-        if ((shape & RequestShape.TakesObserver) != 0) RefuseObservers(request);
-        return shape;
-    }
-
-    private static void RefuseObservers(IInvokable request)
-    {
-        for (var i = 0; i < request.GetArgumentCount(); i++)
-            if (request.GetArgument(i) is GrainReference reference && reference.GrainId.IsClient())
-                throw new NotSupportedException(
-                    $"{request.GetInterfaceName()}.{request.GetMethodName()} was given an observer on the routed client, but an observer "
-                    + $"belongs to one cluster: make it, and the call, on GetCluster(site).");
-    }
+    public RequestShape Of(IInvokable request) => _shapes.TryGetValue(request.GetType(), out var shape) ? shape : Learn(request);
 
     private RequestShape Learn(IInvokable request) => _shapes[request.GetType()] = request.GetMethod() is { } method
         ? method.GetParameters().Aggregate(RequestShape.Plain, static (shape, parameter) => shape | ShapeOf(parameter))
-        : RequestShape.TakesObserver | RequestShape.TakesGrainToken;
+        : RequestShape.TakesGrainToken;
 
     private static RequestShape ShapeOf(ParameterInfo parameter) =>
-        typeof(IGrainObserver).IsAssignableFrom(parameter.ParameterType) ? RequestShape.TakesObserver
-        : parameter.ParameterType == typeof(GrainCancellationToken) ? RequestShape.TakesGrainToken
-        : RequestShape.Plain;
+        parameter.ParameterType == typeof(GrainCancellationToken) ? RequestShape.TakesGrainToken : RequestShape.Plain;
 }
 
 /// <summary>What a grain method's parameters require of the router.</summary>
@@ -296,11 +280,8 @@ internal enum RequestShape
     /// <summary>Nothing.</summary>
     Plain = 0,
 
-    /// <summary>It can take an observer.</summary>
-    TakesObserver = 1,
-
     /// <summary>It takes a <see cref="GrainCancellationToken"/>, which sends its cancellation to the reference it was passed to.</summary>
-    TakesGrainToken = 2,
+    TakesGrainToken = 1,
 }
 
 /// <summary>

@@ -26,6 +26,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
     private readonly OpenConnections _connections;
+    private readonly ClientObservers _observers;
     private readonly Silence _silence;
     private readonly CancellationTokenSource _stop = new();
     private volatile ConnectedCluster? _current;
@@ -34,8 +35,9 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
 
     public ClusterConnection(
         ClusterRegistration registration, int index, MultiClusterClientOptions options, TrafficState state, ILoggerFactory loggers,
-        TimeProvider time)
+        TimeProvider time, ClientObservers observers)
     {
+        _observers = observers;
         _registration = registration;
         _index = index;
         _options = options;
@@ -107,6 +109,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             _host = Build(gateways);
             try
             {
+                _observers.Attach(Site, _host.Services);
                 await _host.StartAsync(stop).ConfigureAwait(false);
                 var services = _host.Services;
                 _current = new ConnectedCluster(
@@ -148,6 +151,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             });
             _registration.Configure(client);
         });
+        _observers.AddTo(builder.Services);
         return builder.Build();
     }
 

@@ -12,9 +12,8 @@ namespace ActiveActive.Traffic;
 /// <para>A call moves to another site only while it is known not to have been applied, or when its method is <c>[ReadOnly]</c>. It fails
 /// with <see cref="SiteUnavailableException"/> when it was applied nowhere, with <see cref="OutcomeUnknownException"/> when that is not
 /// known, and with <see cref="OverloadedException"/> when it was shed. The grain's own exceptions pass through unchanged.</para>
-/// <para>A reference that a grain returns is routed too; one inside a returned object belongs to the site that answered.</para>
-/// <para>Observers belong to one cluster: create and pass them through <see cref="GetCluster"/>. A routed call that is given one throws
-/// <see cref="NotSupportedException"/>.</para>
+/// <para>A reference that a grain returns is routed too, also inside a result whose declared type shows it.</para>
+/// <para>An observer is reached from every site, and its reference stays valid when one is lost.</para>
 /// </remarks>
 public interface IMultiClusterClient : IGrainFactory
 {

@@ -9,6 +9,7 @@ using Orleans.CodeGeneration;
 using Orleans.GrainReferences;
 using Orleans.Metadata;
 using Orleans.Runtime;
+using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Traffic;
@@ -23,6 +24,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
     private readonly ClusterConnection[] _clusters;
     private readonly TrafficMetrics _metrics = new();
     private readonly IHost _carrier;
+    private readonly ClientObservers _observers;
     private readonly CallRouter _router;
     private readonly GrainReferenceActivator _references;
     private readonly GrainInterfaceTypeResolver _interfaces;
@@ -34,8 +36,10 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         var value = options.Value;
         HomeSite = value.HomeSite;
         _state = state;
-        _clusters = [.. value.Clusters.OrderBy(c => c.Site).Select((c, i) => new ClusterConnection(c, i, value, state, loggers, time))];
         _carrier = BuildCarrier(value.Clusters.First(c => c.Site == value.HomeSite), loggers);
+        _observers = new(_carrier.Services);
+        _clusters =
+            [.. value.Clusters.OrderBy(c => c.Site).Select((c, i) => new ClusterConnection(c, i, value, state, loggers, time, _observers))];
         _router = new CallRouter(value, state, _clusters, _metrics, time);
         _carrier.Services.GetRequiredService<RoutingRuntime>().Router = new RecencyRouter(_router, state, _clusters, time);
         _references = _carrier.Services.GetRequiredService<GrainReferenceActivator>();
@@ -135,13 +139,10 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
 
     public TGrainObserverInterface CreateObjectReference<TGrainObserverInterface>(
         IGrainObserver obj) where TGrainObserverInterface : IGrainObserver =>
-        throw ObserversBelongToOneCluster();
+        (TGrainObserverInterface)_observers.Create(this, typeof(TGrainObserverInterface), obj);
 
     public void DeleteObjectReference<TGrainObserverInterface>(IGrainObserver obj) where TGrainObserverInterface : IGrainObserver =>
-        throw ObserversBelongToOneCluster();
-
-    private static NotSupportedException ObserversBelongToOneCluster() =>
-        new("an observer is reached through one cluster's connections: create and delete it on GetCluster(site).");
+        _observers.Delete(obj);
 
     private static IdSpan StringKey(string key)
     {
@@ -234,7 +235,7 @@ internal sealed class RoutingRuntime(IServiceProvider services) : IGrainReferenc
     public RecencyRouter Router { get; set; } = null!;
 
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        typeof(IAddressable).IsAssignableFrom(typeof(T))
+        ResultShape<T>.HasReferences
             ? InvokeForReferenceAsync<T>(reference, request, options)
             : Router.InvokeAsync<T>(reference, request, options);
 
@@ -249,7 +250,13 @@ internal sealed class RoutingRuntime(IServiceProvider services) : IGrainReferenc
     private async ValueTask<T?> InvokeForReferenceAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         var answer = await Router.InvokeAsync<T>(reference, request, options).ConfigureAwait(false);
-        if (answer is not GrainReference returned || returned.GrainId.IsClient()) return answer;
+        if (answer is not GrainReference returned)
+        {
+            // This container's serializer makes routed references, wherever they are.
+            var serializer = services.GetRequiredService<Serializer>();
+            return serializer.Deserialize<T>(serializer.SerializeToArray(answer));
+        }
+
         _activator ??= services.GetRequiredService<GrainReferenceActivator>();
         return (T)(object)_activator.CreateReference(returned.GrainId, returned.InterfaceType);
     }

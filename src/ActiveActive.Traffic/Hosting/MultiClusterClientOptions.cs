@@ -70,6 +70,9 @@ public sealed class MultiClusterClientOptions
     /// <summary>Turns the failure of a call that was given up into the one that callers of its method expect.</summary>
     internal Func<Orleans.Serialization.Invocation.IInvokable, Exception, Exception>? Retell { get; set; }
 
+    /// <summary>Told, in the caller's context, of an attempt that is known to have reached no grain and none of its filters.</summary>
+    internal Action<Orleans.Serialization.Invocation.IInvokable>? OnRejected { get; set; }
+
     /// <summary>Adds a cluster.</summary>
     /// <param name="site">The site it serves; must be unique.</param>
     /// <param name="configure">Configures its Orleans client: clustering, cluster and service id.</param>

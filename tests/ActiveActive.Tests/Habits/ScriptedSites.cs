@@ -67,6 +67,12 @@ public sealed class ScriptedSites : IAsyncLifetime
     {
         await OwnerAsync();
         await A.KillAsync();
+        await TakeOverAsync();
+    }
+
+    /// <summary>The second half of <see cref="LoseAAsync"/>.</summary>
+    internal async Task TakeOverAsync()
+    {
         await Until.TrueAsync("site b to take over", () =>
         {
             var isServed = B.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { IsServedHere: true };

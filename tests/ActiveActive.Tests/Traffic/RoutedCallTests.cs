@@ -197,28 +197,23 @@ public sealed class RoutedCallTests(TwoClusters clusters) : IClassFixture<TwoClu
     public void Reference_OfTheSameGrain_EqualsThatOfAPlainClient() =>
         Assert.Equal(clusters.Client.GetGrain<IEchoGrain>("same"), clusters.Client.GetCluster(TestClient.B).GetGrain<IEchoGrain>("same"));
 
-    [Fact]
-    public async Task Observer_AsArgumentOfARoutedCall_IsRefusedAndWorksOnItsCluster()
+    [Theory]
+    [InlineData("a", true)]
+    [InlineData("b", true)]
+    [InlineData("a", false)]
+    [InlineData("b", false)]
+    public async Task Observer_OfTheRoutedClientOrOfOneCluster_IsReachedFromEitherSite(string site, bool isRouted)
     {
-        var b = clusters.Client.GetCluster(TestClient.B);
+        IGrainFactory grains = isRouted ? clusters.Client : clusters.Client.GetCluster(TestClient.B);
         var observer = new Observer();
-        var reference = b.CreateObjectReference<ITrialObserver>(observer);
-        var key = Guid.NewGuid().ToString();
+        var reference = grains.CreateObjectReference<ITrialObserver>(observer);
 
-        var error = await Assert.ThrowsAsync<NotSupportedException>(() => clusters.Client.GetGrain<ITrialGrain>(key).Tell(reference));
-        Assert.Contains("GetCluster", error.Message, StringComparison.Ordinal);
+        using (Prefer(site)) await Trial().Tell(reference);
 
-        await b.GetGrain<ITrialGrain>(key).Tell(reference);
-        Assert.Equal("b", await observer.Site.WaitAsync(LastResort.Limit));
-        b.DeleteObjectReference<ITrialObserver>(reference);
-    }
-
-    [Fact]
-    public void Observer_OnTheRoutedClient_IsRefusedWithTheRemedy()
-    {
-        var error = Assert.Throws<NotSupportedException>(() => clusters.Client.CreateObjectReference<IGrainObserver>(null!));
-
-        Assert.Contains("GetCluster", error.Message, StringComparison.Ordinal);
+        Assert.Equal(site, await observer.Site.WaitAsync(LastResort.Limit));
+        Assert.Throws<ArgumentException>(() => grains.DeleteObjectReference<ITrialObserver>(observer));
+        Assert.Throws<ArgumentException>(() => grains.CreateObjectReference<ITrialObserver>(reference));
+        grains.DeleteObjectReference<ITrialObserver>(reference);
     }
 
     [Fact]

@@ -1,0 +1,146 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.CodeGeneration;
+using Orleans.Runtime;
+
+namespace ActiveActive.Traffic;
+
+/// <summary>
+/// The application's observers. The clients of all clusters have one id, and each knows every observer. So a grain in either site reaches
+/// it over that site's own connection, once, and the reference outlives either site. Thread-safe.
+/// </summary>
+/// <remarks>Orleans lets nobody choose those ids, so this uses members that are not public.</remarks>
+/// <param name="carrier">The container whose id all take.</param>
+internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrainCallFilter
+{
+    private readonly Lock _lock = new();
+    private readonly ConcurrentDictionary<GrainId, Observer> _observers = new();
+
+    /// <summary>Orleans' table of observers in the latest client of each site.</summary>
+    private readonly Dictionary<SiteId, object> _tables = [];
+    private int _sweepAt;
+
+    private object Identity => carrier.GetRequiredService(Find<IClusterClient>("Orleans.LocalClientDetails"));
+
+    /// <summary>Prepares the container of a cluster's client.</summary>
+    public void AddTo(IServiceCollection services)
+    {
+        services.Replace(ServiceDescriptor.Singleton(Identity.GetType(), Identity));
+        services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter>(this));
+        Intercept<IClusterClient>(services);
+        Intercept<IGrainFactory>(services);
+    }
+
+    /// <summary>Tells a cluster's client of all observers, now and later. Call it before the client connects.</summary>
+    public void Attach(SiteId site, IServiceProvider client)
+    {
+        _ = client.GetRequiredService<IClusterClient>(); // which makes the table
+        var table = Use(
+            client.GetRequiredService(Find<IClusterClient>("Orleans.OutsideRuntimeClient")), "localObjects", BindingFlags.GetField);
+        lock (_lock)
+        {
+            _tables[site] = table;
+            foreach (var observer in _observers.Values) Register(table, observer);
+        }
+    }
+
+    /// <summary>Registers an observer. As in Orleans, that does not keep it alive.</summary>
+    public IAddressable Create(IGrainFactory grains, Type interfaceType, IGrainObserver obj)
+    {
+        if (obj is GrainReference or IGrainBase || !interfaceType.IsInterface || !interfaceType.IsInstanceOfType(obj))
+            throw new ArgumentException($"an observer implements interface {interfaceType}, and is no grain or reference.", nameof(obj));
+        var id = GrainId.Parse($"{Use(Identity, "ClientId", BindingFlags.GetProperty)}+{Guid.NewGuid():N}");
+        var key = Activator.CreateInstance(
+            Find<GrainId>("Orleans.Runtime.ObserverGrainId"), BindingFlags.Instance | BindingFlags.NonPublic, null, [id], null)!;
+        lock (_lock)
+        {
+            if (_observers.Count >= _sweepAt) Sweep();
+            var observer = _observers[id] = new(key, new(obj), new(1));
+            foreach (var table in _tables.Values) Register(table, observer);
+        }
+
+        return (IAddressable)grains.GetGrain(id).AsReference(interfaceType);
+    }
+
+    public void Delete(IGrainObserver obj)
+    {
+        if (obj is not GrainReference reference || !reference.GrainId.IsClient())
+            throw new ArgumentException("pass the reference that CreateObjectReference has returned.", nameof(obj));
+        lock (_lock) Remove(reference.GrainId);
+    }
+
+    /// <summary>An observer takes one call at a time, which each client ensures only for its own cluster's.</summary>
+    public async Task Invoke(IIncomingGrainCallContext context)
+    {
+        var turn = context.Request is IRequest request && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
+            ? _observers.GetValueOrDefault(context.TargetId)?.Turn : null;
+        if (turn is not null) await turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await context.Invoke().ConfigureAwait(false);
+        }
+        finally
+        {
+            turn?.Release();
+        }
+    }
+
+    private static Type Find<TNeighbour>(string name) => typeof(TNeighbour).Assembly.GetType(name, throwOnError: true)!;
+
+    private static object Use(object target, string member, BindingFlags how, params object[] arguments) => target.GetType().InvokeMember(
+        member, how | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic, null, target, arguments, culture: null)!;
+
+    private static void Register(object table, Observer observer)
+    {
+        if (observer.Target.TryGetTarget(out var target)) Use(table, "TryRegister", BindingFlags.InvokeMethod, target, observer.Key);
+    }
+
+    private void Remove(GrainId id)
+    {
+        if (!_observers.TryRemove(id, out var observer)) return;
+        foreach (var table in _tables.Values) Use(table, "TryDeregister", BindingFlags.InvokeMethod, observer.Key);
+    }
+
+    /// <summary>Forgets those that were collected without being deleted.</summary>
+    private void Sweep()
+    {
+        foreach (var (id, observer) in _observers)
+            if (!observer.Target.TryGetTarget(out _)) Remove(id);
+        _sweepAt = 2 * _observers.Count;
+    }
+
+    private void Intercept<TFactory>(IServiceCollection services) where TFactory : class, IGrainFactory
+    {
+        if (services.Last(s => s.ServiceType == typeof(TFactory) && !s.IsKeyedService).ImplementationFactory is not { } orleans) return;
+        services.AddSingleton(provider =>
+        {
+            var factory = DispatchProxy.Create<TFactory, ClusterFactory>();
+            ((ClusterFactory)(object)factory).Parts = ((IGrainFactory)orleans(provider), this);
+            return factory;
+        });
+    }
+
+    /// <summary>One cluster's own factory. Its observers bear the common id too, so the other clusters' clients must know them.</summary>
+    internal class ClusterFactory : DispatchProxy
+    {
+        public (IGrainFactory Grains, ClientObservers Observers) Parts { get; set; }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            switch (targetMethod!.Name)
+            {
+                case nameof(IGrainFactory.CreateObjectReference):
+                    return Parts.Observers.Create(Parts.Grains, targetMethod.ReturnType, (IGrainObserver)args![0]!);
+                case nameof(IGrainFactory.DeleteObjectReference):
+                    Parts.Observers.Delete((IGrainObserver)args![0]!);
+                    return null;
+                default:
+                    return targetMethod.Invoke(Parts.Grains, BindingFlags.DoNotWrapExceptions, null, args, null);
+            }
+        }
+    }
+
+    private sealed record Observer(object Key, WeakReference<IGrainObserver> Target, SemaphoreSlim Turn);
+}
