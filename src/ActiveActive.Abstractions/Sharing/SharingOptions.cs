@@ -18,6 +18,7 @@ public sealed class SharingOptions
     public IList<string> Strong { get; } = [];
 
     /// <summary>Full names of grain classes, namespaces and assemblies that are <see cref="SharingMode.SiteLocal"/> on purpose.</summary>
+    /// <remarks>It also takes the names that the sharing report's warnings give, such as <c>stream:chat</c>.</remarks>
     [Description("list of grain classes, namespaces and assemblies that exist once in each site on purpose")]
     public IList<string> SiteLocal { get; } = [];
 

@@ -41,6 +41,10 @@ internal sealed record GrainSharing(GrainActivations Activations, bool SharesSto
         yield return grainClass.Assembly.GetName().Name!;
     }
 
+    /// <summary>Whether an attribute or a setting says that what a class does not share is meant to be per site.</summary>
+    public static bool IsMeantLocal(Type type, SharingOptions options) =>
+        type.IsDefined(typeof(SiteLocalAttribute)) || Choose(type, options).IsStrong == false;
+
     /// <summary>Whether strong state stands in for the provider of one of its states, unless that provider is kept.</summary>
     public bool Shares(string state) => SharesStorage && !LocalStates.Contains(state);
 

@@ -24,7 +24,7 @@ internal sealed partial class MissingServices(
     public Type? Find(Type grainClass)
     {
         // Orleans handles its own grains, and picks a matching constructor if there are several.
-        if (Ours.Contains(grainClass.Assembly) || SiteLocalStates.IsOrleans(grainClass.Assembly)
+        if (Ours.Contains(grainClass.Assembly) || GrainSharing.IsOrleans(grainClass.Assembly)
             || grainClass.GetConstructors() is not [var constructor]) return null;
         return constructor.GetParameters()
             .Where(p => !p.HasDefaultValue && !p.ParameterType.ContainsGenericParameters

@@ -28,7 +28,7 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
         LogStarted(logger, silo.Name, silo.Site, silo.ClusterId, silo.ServiceId, $"{silo.Address}:{silo.SiloPort}",
             $"{silo.Address}:{silo.GatewayPort}");
         if (settings.Faults.Enabled) LogFaultsEnabled(logger);
-        if (settings.HasOtherSites) ActivatorUtilities.CreateInstance<SiteLocalStates>(services).Tell();
+        services.GetRequiredService<SharingReport>().Log();
         ActivatorUtilities.CreateInstance<MissingStorages>(services).Tell();
         ActivatorUtilities.CreateInstance<MissingServices>(services).Tell();
         return Task.CompletedTask;

@@ -3,7 +3,7 @@ using ActiveActive.Arbitration;
 namespace ActiveActive.Silo;
 
 /// <summary>Refuses to start a silo whose grains would not be shared as its settings say.</summary>
-internal sealed class SharingCheck(SharedGrains grains, SiloSettings settings, StandIns providers, DefaultStorage storage)
+internal sealed class SharingCheck(SharedGrains grains, SiloSettings settings, Registrations registered, DefaultStorage storage)
     : IConfigurationValidator
 {
     /// <inheritdoc/>
@@ -20,9 +20,12 @@ internal sealed class SharingCheck(SharedGrains grains, SiloSettings settings, S
     private IEnumerable<string> OfNames()
     {
         var (options, known) = (grains.Options, grains.Classes.SelectMany(GrainSharing.NamesOf).ToHashSet());
-        foreach (var (key, names) in new[] { ("Strong", options.Strong), ("SiteLocal", options.SiteLocal) })
-            foreach (var name in names.Except(known))
-                yield return Unknown(key, name, "grain class, or namespace or assembly of a grain class,", known);
+        foreach (var name in options.Strong.Except(known))
+            yield return Unknown("Strong", name, "grain class, or namespace or assembly of a grain class,", known);
+        known.UnionWith(registered.LocalNames);
+        foreach (var name in options.SiteLocal.Except(known))
+            yield return Unknown(
+                "SiteLocal", name, "grain class, namespace, assembly or provider (stream:NAME, broadcast:NAME, storage:NAME)", known);
         foreach (var name in options.Strong.Intersect(options.SiteLocal))
             yield return $"both Sharing:Strong and Sharing:SiteLocal have '{name}': remove one of the two.";
         // A class that is merely present must not stop the silo; its calls are refused.
@@ -33,8 +36,14 @@ internal sealed class SharingCheck(SharedGrains grains, SiloSettings settings, S
     private IEnumerable<string> OfProviders()
     {
         var kept = grains.Options.KeepProviders;
-        // Transactional state has providers of its own kind.
-        string[] known = [.. providers.Names, .. grains.Classes.SelectMany(DeclaredState.Of).Select(state => state.Provider)];
+        string[] known =
+        [
+            .. registered.Storage.Keys, .. registered.TransactionalStorage, Registrations.Collections,
+            .. grains.Classes.SelectMany(DeclaredState.Of).Select(state => state.Provider),
+        ];
+        foreach (var name in registered.Storage.Keys.Except(kept).Where(name => grains.Options.SiteLocal.Contains($"storage:{name}")))
+            yield return $"Sharing:SiteLocal has 'storage:{name}', which only applies to a kept provider: add '{name}' to "
+                + "Sharing:KeepProviders, or remove it.";
         foreach (var name in kept.Except(known)) yield return Unknown("KeepProviders", name, "storage provider", known);
         if (kept.Contains(DeclaredState.ProviderOf(null)) && !storage.IsOwn)
             yield return "Sharing:KeepProviders has 'Default', but the default provider is each site's own store, where a grain that moves "

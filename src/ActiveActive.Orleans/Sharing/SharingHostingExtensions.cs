@@ -34,6 +34,8 @@ public static class SharingHostingExtensions
     {
         silo.Services.TryAddSingleton<SharedGrains>();
         silo.Services.AddTransient<IConfigurationValidator, SharingCheck>();
+        silo.Services.AddSingleton<SharingReport>()
+            .AddSingleton(services => ActivatorUtilities.CreateInstance<Registrations>(services, silo.Services));
         silo.Services.Replace(ServiceDescriptor.Singleton<ITransactionalStateFactory, SharedTransactionalStates>());
         silo.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SharingOptions>>(
             new ConfigureOptions<SharingOptions>(options =>

@@ -26,7 +26,7 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     private readonly IServiceCollection _services;
     private readonly ServiceDescriptor _named;
     private readonly ServiceDescriptor _unnamed;
-    private readonly bool _hasEarlier;
+    private readonly ServiceDescriptor? _earlier;
 
     private DefaultStorage(IServiceCollection services)
     {
@@ -36,7 +36,7 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
         {
             services.Remove(earlier);
             services.Add(AsEarlier(earlier));
-            _hasEarlier = true;
+            _earlier = earlier;
         }
 
         _unnamed = ServiceDescriptor.Singleton(Choose);
@@ -44,7 +44,10 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     }
 
     /// <summary>Whether the application has a default provider of its own.</summary>
-    public bool IsOwn => _hasEarlier || LastNamed != _named || LastUnnamed != _unnamed;
+    public bool IsOwn => Own is not null;
+
+    /// <summary>Its registration.</summary>
+    public ServiceDescriptor? Own => LastUnnamed != _unnamed ? LastUnnamed : LastNamed != _named ? LastNamed : _earlier;
 
     private ServiceDescriptor? LastNamed =>
         StandIns.OriginalOf(_services.LastOrDefault(s => s.ServiceType == typeof(IGrainStorage) && Name.Equals(s.ServiceKey)), _services);
@@ -81,7 +84,7 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     private IGrainStorage Choose(IServiceProvider services)
     {
         var site = services.GetRequiredKeyedService<IGrainStorage>(SiteStore);
-        if ((LastNamed != _named ? Name : _hasEarlier ? Earlier : null) is not { } theirs) return site;
+        if ((LastNamed != _named ? Name : _earlier is not null ? Earlier : null) is not { } theirs) return site;
         var own = StandInStorage.Behind(services.GetRequiredKeyedService<IGrainStorage>(theirs));
         return own is Arbitration.StrongGrainStorage ? own : ActivatorUtilities.CreateInstance<MovingStorage>(
             services, new MovingStorage.Places(own, site, services.GetRequiredKeyedService<IGrainStorage>(Deleting)));

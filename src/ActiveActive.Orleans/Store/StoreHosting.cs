@@ -18,6 +18,7 @@ namespace ActiveActive.Silo;
 internal static class StoreHosting
 {
     public const string RedisName = "redis";
+
     private const string DeletingName = "aa.redis-deleting";
     private const int ReconnectMilliseconds = 250;
 

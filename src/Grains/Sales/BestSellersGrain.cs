@@ -6,7 +6,7 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>Aggregates the counts of all streams' grains, at most once a second.</summary>
-[GrainType("shop.best-sellers"), Reentrant]
+[GrainType("shop.best-sellers"), Reentrant, SiteLocal]
 internal sealed class BestSellersGrain(
     ShopStreams streams, IGrainFactory grains, TimeProvider time, IGrainContext context) : IGrainBase, IBestSellersGrain
 {

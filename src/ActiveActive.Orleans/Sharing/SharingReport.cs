@@ -1,0 +1,120 @@
+using ActiveActive.Arbitration;
+using Orleans.Providers;
+using Orleans.Storage;
+
+namespace ActiveActive.Silo;
+
+/// <summary>
+/// Says how each part of an application is shared between the sites, and warns of what is per site without saying so. That would go
+/// unnoticed otherwise: each site answers from its own copy. It needs no running silo.
+/// </summary>
+internal sealed partial class SharingReport(
+    SharedGrains grains, Registrations registered, SiloSettings settings, ILogger<SharingReport> logger)
+{
+    private const string MissedEvents =
+        "Events do not cross the sites or follow a shared grain, so a subscriber can miss them. Call the grain instead.";
+
+    private SharingOptions Options => grains.Options;
+
+    /// <summary>Logs a line for each entry. With a single site, none is a warning.</summary>
+    public void Log()
+    {
+        if (!logger.IsEnabled(LogLevel.Warning)) return;
+        foreach (var (kind, name, how, warning) in Read())
+            if (warning is not null && settings.HasOtherSites) LogWarning(logger, kind, name, how, warning);
+            else LogEntry(logger, kind, name, how);
+    }
+
+    /// <summary>The entries, as if there were two sites.</summary>
+    public IReadOnlyList<SharingEntry> Read()
+    {
+        GrainReport[] classes = [.. grains.Classes.Select(grain => new GrainReport(grain, grains.Of(grain), Options, registered))];
+        var named = classes.SelectMany(grain => grain.States).Select(state => state.Provider).Append(DeclaredState.ProviderOf(null));
+        return
+        [
+            .. classes.Select(grain => grain.ToEntry()),
+            .. registered.GrainServices.Select(OfGrainService),
+            .. registered.Storage.Where(p => p.Value is not null || named.Contains(p.Key)).Select(p => OfStorage(p.Key, p.Value)),
+            .. registered.TransactionalStorage.Except(registered.Storage.Keys).Select(OfTransactionalStorage),
+            OfReminders(),
+            .. registered.Streams.Select(OfStream),
+            .. registered.Channels.Select(name => PerSite("broadcast", name, $"broadcast:{name}", MissedEvents)),
+            .. OfDurable([.. classes.Where(grain => grain.NeedsCollections).Select(grain => grain.Name)]),
+        ];
+    }
+
+    private SharingEntry PerSite(string kind, string name, string setting, string warning) => Options.SiteLocal.Contains(setting)
+        ? new(kind, name, $"per site (Sharing:SiteLocal has {setting})")
+        : new(kind, name, "per site", $"{warning} If this is intended, add '{setting}' to Sharing:SiteLocal.");
+
+    private SharingEntry OfGrainService(Type service)
+    {
+        var name = GrainSharing.NamesOf(service).ElementAt(1);
+        return GrainSharing.IsMeantLocal(service, Options) ? new("service", name, "per site, as intended") : PerSite(
+            "service", name, name,
+            "Each site divides all keys among its own grain services. Move what must happen once to a [GlobalSingleInstance] grain.");
+    }
+
+    /// <summary>A provider that is per site has no warning of its own: the grains that use it have.</summary>
+    private SharingEntry OfStorage(string name, Type? provider)
+    {
+        var isMemory = typeof(MemoryGrainStorage).IsAssignableFrom(provider);
+        if (provider == typeof(StrongGrainStorage)) return new("storage", name, "strong state (AddStrongGrainStorage)");
+        if (Options.KeepProviders.Contains(name))
+            return !isMemory && provider is not null ? Kept("storage", name) : PerSite(
+                "storage", name, $"storage:{name}",
+                $"It is {(isMemory ? "memory storage" : "the site's store")}, so a grain that moves to the other site leaves its state "
+                + "behind. Remove it from Sharing:KeepProviders.");
+        if (name == ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME) return new("storage", name, "stream subscriptions are per site");
+        if (!grains.SharesStorage) return new("storage", name, "per site");
+        return new("storage", name, "strong state for shared grains" + (isMemory ? SharingImport.None : Options.Import) switch
+        {
+            SharingImport.AnySite when provider is null => "; imports what either site's store has (Sharing:Import=AnySite)",
+            SharingImport.AnySite => "; a new grain needs both sites, since either may have its old data (Sharing:Import=AnySite)",
+            SharingImport.OwnSite => "; imports from this site's provider (Sharing:Import=OwnSite)",
+            _ => "; imports nothing",
+        });
+    }
+
+    private SharingEntry OfTransactionalStorage(string name) => Options.KeepProviders.Contains(name)
+        ? Kept("storage", name) : new("storage", name, grains.SharesStorage ? "strong state for shared grains" : "per site");
+
+    private static SharingEntry Kept(string kind, string name) =>
+        new(kind, name, "stays the truth, so both sites must reach the same data (Sharing:KeepProviders)");
+
+    private SharingEntry OfReminders() => (registered.HasReminderService, HasArbiter: settings.Arbiter.Kind.Length > 0) switch
+    {
+        (true, true) => new("reminders", "registered", "strong state for grains with one activation; per site for the others"),
+        (true, false) => new("reminders", "registered", "per site"),
+        (false, true) => new("reminders", "built-in", "strong state"),
+        (false, false) => new("reminders", "built-in", "refused, since Arbiter:Kind is not set"),
+    };
+
+    private SharingEntry OfStream(string name) => settings.StreamProviders.Contains(name)
+        ? new("stream", name, "each site reads all its events (Streams:Hub)") : PerSite("stream", name, $"stream:{name}", MissedEvents);
+
+    private IEnumerable<SharingEntry> OfDurable(string[] withCollections)
+    {
+        if (registered.HasJobs)
+            yield return PerSite(
+                "durable", "jobs", Registrations.Jobs, "A job does not run while the site that scheduled it is lost. Use a reminder.");
+        if (withCollections.Length > 0)
+            yield return Options.KeepProviders.Contains(Registrations.Collections) ? Kept("durable", "collections") : PerSite(
+                "durable", "collections", Registrations.Collections,
+                $"Those of {string.Join(", ", withCollections)} stay in the site that wrote them. Use [PersistentState], or give both "
+                + $"sites one journal storage and add '{Registrations.Collections}' to Sharing:KeepProviders.");
+    }
+
+    [LoggerMessage(1, LogLevel.Information, "{Kind} {Name}: {How}")]
+    private static partial void LogEntry(ILogger logger, string kind, string name, string how);
+
+    [LoggerMessage(2, LogLevel.Warning, "{Kind} {Name}: {How}. {Warning}")]
+    private static partial void LogWarning(ILogger logger, string kind, string name, string how, string warning);
+}
+
+/// <summary>One part of an application in the <see cref="SharingReport"/>.</summary>
+/// <param name="Kind">What it is, in one word.</param>
+/// <param name="Name">Which one.</param>
+/// <param name="How">How it is shared, and what decided that.</param>
+/// <param name="Warning">What goes wrong with two sites, and the remedy; null if nothing does.</param>
+internal sealed record SharingEntry(string Kind, string Name, string How, string? Warning = null);
