@@ -14,6 +14,7 @@ Console.SetOut(new VisibleWriter(terminal));
 Console.SetError(new VisibleWriter(Console.Error));
 var root = new RootCommand("Run both sites on this machine until Ctrl-C. Each store, silo and gateway is a separate process.");
 UpCommand.Configure(root, terminal);
+root.Subcommands.Add(CheckCommand.Create());
 root.Subcommands.Add(DemoCommand.Create());
 root.Subcommands.Add(ChaosCommand.Create());
 root.Subcommands.Add(BackupDrillCommand.Create());
