@@ -27,7 +27,8 @@ internal sealed class SiteCheckup(
         silo.Services.AddSingleton<SiteCheckup>().AddSingleton<CheckupServiceClient>().AddSingleton<RefusalLog>()
             .AddSingleton<IRefusalLog>(services => services.GetRequiredService<RefusalLog>())
             .AddSingleton<IIncomingGrainCallFilter>(services => services.GetRequiredService<RefusalLog>())
-            .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>();
+            .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>()
+            .AddSingleton<IConcernSource, SharingConcerns>();
         silo.AddGrainService<CheckupService>();
     }
 
