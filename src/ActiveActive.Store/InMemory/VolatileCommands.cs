@@ -87,7 +87,8 @@ internal sealed class VolatileCommands
 
     /// <summary>Reports what a fully durable server would, so that its clients behave no differently.</summary>
     private string Info() => string.Join("\r\n",
-        "# Server", "redis_version:7.4.0", "redis_mode:standalone", $"run_id:{_run}", "# Replication", "role:master", "connected_slaves:0",
+        "# Server", "redis_version:7.4.0", "redis_mode:standalone", $"run_id:{_run}", $"{StoreServerFacts.VolatileField}:1",
+        "# Replication", "role:master", "connected_slaves:0",
         $"master_replid:{_history}", $"master_replid2:{new string('0', 40)}", "# Persistence", "loading:0", "aof_enabled:1",
         "# Memory", "maxmemory_policy:noeviction", "");
 

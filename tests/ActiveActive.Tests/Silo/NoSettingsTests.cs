@@ -12,6 +12,8 @@ public sealed class NoSettingsTests
         var ports = FreePorts.Take(2);
         var builder = WebApplication.CreateBuilder(
             [$"--urls=http://127.0.0.1:{ports[0]}", $"--Silo:OperationsUrl=http://127.0.0.1:{ports[1]}"]);
+        using var log = new TestLog();
+        builder.Logging.AddProvider(log);
         // What an application does at its start may need its grains.
         builder.AddActiveActiveSilo(silo => silo.AddStartupTask((services, _) =>
             services.GetRequiredService<IGrainFactory>().GetGrain<ISeats>("hall").Take(1, OperationId.Parse("the house"))));
@@ -22,5 +24,7 @@ public sealed class NoSettingsTests
         Assert.Equal(1, await grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("ann")));
         Assert.Equal(97, await grains.GetGrain<ISeats>("hall").Take(2, OperationId.Parse("ann")));
         Assert.Equal(97, await grains.GetGrain<ISeats>("hall").Take(2, OperationId.Parse("ann")));
+        Assert.Contains("durability none (in memory)", log.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotMatch("(?i)power-?loss", log.ToString());
     }
 }
