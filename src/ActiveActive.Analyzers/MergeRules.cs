@@ -60,6 +60,8 @@ internal static class MergeRules
             return "code cannot be stored. Put [JsonIgnore] on the member, and set it when the grain is activated";
         if (IsBehaviour(type))
             return $"a {Name(type)} has no value that could be stored. Put [JsonIgnore] on the member, or keep what it is made from";
+        if ((NamespaceOf(type), type.Name) is ("System.Collections.Generic", "PriorityQueue"))
+            return $"a {Name(type)} has private parts that cannot be accessed. Keep a list, or give the member a [JsonConverter]";
         if (DictionaryOf(type)?.TypeArguments[0] is { } key && !IsLeaf(key) && !Has(key, Converter)
             && !NamespaceOf(key).StartsWith("ActiveActive", System.StringComparison.Ordinal))
             return $"a {Name(key)} cannot be a key. Use a string, a number or an enum as the key, or keep a list of pairs";

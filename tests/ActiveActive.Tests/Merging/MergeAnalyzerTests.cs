@@ -1,5 +1,8 @@
+using System.Collections.ObjectModel;
+using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Runtime.Serialization;
+using System.Text.Json;
 using ActiveActive.Analyzers;
 using ActiveActive.Replication;
 using Microsoft.CodeAnalysis;
@@ -32,6 +35,8 @@ public sealed class MergeAnalyzerTests
     [InlineData("private readonly object _gate = new(); public object Gate() => _gate; public event Action? Done { add { } remove { } }",
         null)]
     [InlineData("public Uri? At { get; set; } public SiteId Site { get; set; } public GrainId Grain { get; set; }", null)]
+    [InlineData("public Queue<Line> Waiting { get; init; } = new(); public Stack<int> Undo { get; } = new();", null)]
+    [InlineData("public PriorityQueue<string, int> Waiting { get; } = new();", "State.Waiting")]
     [InlineData("public Orleans.IGrain? Grain { get; set; }", "State.Grain")]
     [InlineData("public HashSet<Line> Lines { get; } = [];", "Line.Quantity")]
     [InlineData("public HashSet<State> Others { get; } = []; [AddsUp] public int Sum { get; set; }", null)]
@@ -74,6 +79,7 @@ public sealed class MergeAnalyzerTests
     {
         // The compiler is given what is loaded.
         GC.KeepAlive(new[] { typeof(Newtonsoft.Json.JsonIgnoreAttribute), typeof(IgnoreDataMemberAttribute), typeof(IPersistentState<>) });
+        GC.KeepAlive(new[] { typeof(KeyAttribute), typeof(KeyedCollection<,>), typeof(JsonElement), typeof(Uri) });
         var compilation = CSharpCompilation.Create(
             "typed", [CSharpSyntaxTree.ParseText(
                 $$"""

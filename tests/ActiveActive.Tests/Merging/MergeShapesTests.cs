@@ -32,6 +32,28 @@ public sealed class MergeShapesTests
     [InlineData(typeof(Lists)), InlineData(typeof(Beginning)), InlineData(typeof(OrderedDictionary<string, int>))]
     public void Class_ThatMerges_HasNoProblems(Type type) => Assert.Empty(new MergedClass(new StateCodec()).Problems(type));
 
+    [Fact]
+    public void Queue_ChangedInBothSites_MergesAsAList()
+    {
+        var copies = new Copies<Waiting>();
+        copies.Edit<Waiting>(0, state => state.Names.Enqueue("ann"));
+        copies.Meet();
+
+        foreach (var (site, name) in new[] { (0, "bob"), (1, "eve") })
+            copies.Edit<Waiting>(site, state =>
+            {
+                Assert.Equal("ann", state.Names.Dequeue());
+                state.Names.Enqueue(name);
+            });
+
+        Assert.Equal(["bob", "eve"], copies.Meet().Names.Order(StringComparer.Ordinal));
+    }
+
+    private sealed class Waiting
+    {
+        public Queue<string> Names { get; init; } = new();
+    }
+
     private sealed class Beginning
     {
         public HashSet<string> Names { get; init; } = ["a", "b"];
