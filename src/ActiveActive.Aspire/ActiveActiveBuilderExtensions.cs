@@ -137,7 +137,8 @@ public static class ActiveActiveBuilderExtensions
 
     /// <summary>
     /// Adds the application to another resource's service discovery: <c>http://NAME</c> reaches either site, <c>http://NAME-a</c> and
-    /// <c>http://NAME-b</c> a specific one. They resolve to the gateways, or to the silos if there are none.
+    /// <c>http://NAME-b</c> a specific one. They resolve to the gateways, or to the silos if there are none. The resource also gets the
+    /// settings that <c>AddActiveActiveClient</c> needs, as a caller in site <c>a</c>.
     /// </summary>
     /// <param name="builder">The other resource.</param>
     /// <param name="source">The two sites.</param>
@@ -153,6 +154,9 @@ public static class ActiveActiveBuilderExtensions
         {
             // Nothing published may refer to unpublished resources.
             if (context.ExecutionContext.IsPublishMode) return;
+            if (sites.Plan is not null)
+                foreach (var (key, value) in PlannedWorld.ClientSettings(sites.Planned("gateway-a").Environment))
+                    context.EnvironmentVariables.TryAdd(key, value);
             var number = 0;
             foreach (var site in ActiveActiveResource.Sites)
                 foreach (var (index, door) in sites.Doors(site).Index())

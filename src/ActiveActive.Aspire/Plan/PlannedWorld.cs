@@ -9,7 +9,13 @@ namespace ActiveActive.Planning;
 /// </summary>
 /// <param name="Key">The key of the operators' pages.</param>
 /// <param name="Processes">The processes.</param>
-internal sealed record PlannedWorld(string Key, IReadOnlyList<PlannedProcess> Processes);
+internal sealed record PlannedWorld(string Key, IReadOnlyList<PlannedProcess> Processes)
+{
+    /// <summary>Those of a gateway's variables that <c>AddActiveActiveClient</c> needs.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> ClientSettings(IReadOnlyDictionary<string, string> gateway) =>
+        gateway.Where(setting =>
+            setting.Key is "Gateway__Site" or "Gateway__ServiceId" || setting.Key.StartsWith("Clusters__", StringComparison.Ordinal));
+}
 
 /// <summary>One process.</summary>
 internal sealed record PlannedProcess

@@ -37,6 +37,7 @@ public static class ActiveActiveGateway
         StartMistakes.Tell(static _ => null);
         var settings = GatewaySettings.Read(builder.Configuration, areListed: connect is null);
         builder.AddGateway(settings, GatewayFiles.Open(settings), connect);
+        BuiltWebAssets.UseIfNamed(builder);
         builder.Services.AddHostedService<OpenListeners>();
         return builder;
     }

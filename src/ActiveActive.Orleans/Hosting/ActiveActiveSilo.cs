@@ -34,6 +34,7 @@ public static class ActiveActiveSilo
         filters.ForEach(builder.Services.Add);
         // Several silos of a site may share a machine, so they get no default address.
         OwnAddresses.Keep(builder, otherwise: memory is null ? null : "http://localhost:5000");
+        BuiltWebAssets.UseIfNamed(builder);
         builder.Extend(configure);
         // An in-process site needs no shared membership table, and must not join other silos.
         if (memory is not null) builder.Services.AddSingleton<IMembershipTable>(memory.Members);

@@ -47,6 +47,9 @@ internal sealed class SitePlan(string site, string clusterId, string folder)
     /// <summary>The silos' operations listeners, where a custom silo has its endpoints.</summary>
     public List<Uri> SiloUrls { get; } = [];
 
+    /// <summary>Where the first silo of the user's program is told to serve only its own endpoints; null if nowhere.</summary>
+    public Uri? ApplicationUrl { get; set; }
+
     /// <summary>HTTP contract of the site's gateway.</summary>
     public Uri? GatewayUrl { get; set; }
 

@@ -44,6 +44,9 @@ internal sealed class WorldFolder : IDisposable
     /// <summary>Settings of an externally started silo.</summary>
     public string SettingsOf(string silo) => System.IO.Path.Combine(Path, "silos", silo + ".env");
 
+    /// <summary>The script that runs a front end in a site.</summary>
+    public string ClientOf(string site) => System.IO.Path.Combine(Path, "client-" + site);
+
     /// <summary>Folder of a site's data; created if missing.</summary>
     public string OfSite(string site) => Directory.CreateDirectory(System.IO.Path.Combine(Path, "sites", site)).FullName;
 

@@ -50,7 +50,11 @@ internal sealed class PortBlock : IDisposable
 
     /// <summary>Hands out the next port that nobody listens on.</summary>
     /// <exception cref="WorldException">The block is used up.</exception>
-    public int Take()
+    public int Take() => TryTake()
+        ?? throw new WorldException($"too few of the ports {First} to {First + Size - 1} are free: choose another first port with --port.");
+
+    /// <summary>The same; null if the block is used up.</summary>
+    public int? TryTake()
     {
         for (; _next < First + Size && _next <= IPEndPoint.MaxPort; _next++)
         {
@@ -58,7 +62,7 @@ internal sealed class PortBlock : IDisposable
             if (probe is not null) return _next++;
         }
 
-        throw new WorldException($"too few of the ports {First} to {First + Size - 1} are free: choose another first port with --port.");
+        return null;
     }
 
     /// <inheritdoc/>

@@ -17,7 +17,9 @@ internal sealed class GatewayRole(HttpClient http) : IWorldRole
             site.DashboardUrl = plan.TakeUrl();
         }
 
-        return Task.FromResult<IReadOnlyList<ProcessSpec>>([.. plan.Sites.Select(site => Plan(plan, site, program))]);
+        ProcessSpec[] gateways = [.. plan.Sites.Select(site => Plan(plan, site, program))];
+        foreach (var gateway in gateways) SettingsFiles.WriteClient(plan.Folder, gateway);
+        return Task.FromResult<IReadOnlyList<ProcessSpec>>(gateways);
     }
 
     private ProcessSpec Plan(WorldPlan plan, SitePlan site, string program)

@@ -18,24 +18,8 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         ProcessSpec[] specs =
             [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, program)))];
         if (!plan.Options.OwnSilos) return Task.FromResult<IReadOnlyList<ProcessSpec>>(specs);
-        foreach (var silo in specs) WriteSettings(plan, silo);
+        foreach (var silo in specs) SettingsFiles.Write(plan.Folder.SettingsOf(silo.Name), silo.Environment);
         return Task.FromResult<IReadOnlyList<ProcessSpec>>([]);
-    }
-
-    /// <summary>In the format editors and shells read: one variable per line.</summary>
-    private static void WriteSettings(WorldPlan plan, ProcessSpec silo)
-    {
-        var file = plan.Folder.SettingsOf(silo.Name);
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        // It contains the database password.
-        using var written = new StreamWriter(
-            file,
-            new FileStreamOptions
-            {
-                Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite
-            });
-        foreach (var (key, value) in silo.Environment.OrderBy(setting => setting.Key, StringComparer.Ordinal))
-            written.WriteLine($"{key}={value}");
     }
 
     private ProcessSpec Plan(WorldPlan plan, SitePlan site, int number, string program)

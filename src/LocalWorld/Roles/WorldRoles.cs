@@ -26,7 +26,7 @@ internal static class WorldRoles
     {
         var specs = new List<ProcessSpec>();
         foreach (var role in roles) specs.AddRange(await role.PlanAsync(plan, cancellationToken));
-        return specs;
+        return [.. specs.Select(spec => OwnPrograms.Complete(spec, plan))];
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.NetworkInformation;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Roles;
 using ActiveActive.World;
@@ -77,6 +78,8 @@ internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimePr
                 for (var n = 1; n <= plan.Options.Silos; n++)
                     yield return $"        silo {site.Site}-{n}   for you to start: "
                         + $"environment variables in {plan.Folder.SettingsOf($"{site.Site}-{n}")}";
+            if (site.ApplicationUrl is { } own && IsListenedOn(own)) yield return $"        your pages {own.Origin()}";
+            yield return $"        front end  {plan.Folder.ClientOf(site.Site)} COMMAND   (cluster id {site.ClusterId})";
         }
 
         if (plan.Alerts is { } alerts)
@@ -87,6 +90,10 @@ internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimePr
 
         yield return $"key:    {plan.Folder.KeyFile}   logs: {Path.GetDirectoryName(plan.Folder.LogOf("x"))}";
     }
+
+    /// <summary>A program that is only a silo ignores the address.</summary>
+    private static bool IsListenedOn(Uri url) =>
+        IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(listener => listener.Port == url.Port);
 
     private void Write(string text)
     {

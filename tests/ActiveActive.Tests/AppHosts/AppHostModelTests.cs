@@ -40,6 +40,7 @@ public sealed class AppHostModelTests
         Assert.Equal(("a", "b"), (a["Silo__Site"], b["Silo__Site"]));
         Assert.Equal(a["SiteLink__ListenUrl"], b["SiteLink__Peers__a__0"]);
         Assert.Equal("00:00:07", a["Silo__ResponseTimeout"]);
+        Assert.All(a.Keys, key => Assert.DoesNotMatch("^Sharing|CONTENTROOT", key)); // the project's appsettings.json decides
         Assert.Equal(new Uri((string)a["Silo__OperationsUrl"]).Port, Endpoint("shop-a-1", "operations").Port);
     }
 
@@ -85,6 +86,20 @@ public sealed class AppHostModelTests
         string Door(string key) => ((EndpointReference)web[key]).Resource.Name;
         Assert.Equal(doors, new[] { Door("services__shop__http__0"), Door("services__shop__http__1") });
         Assert.Equal(doors, new[] { Door("services__shop-a__http__0"), Door("services__shop-b__http__0") });
+    }
+
+    [Fact]
+    public async Task Reference_FromAFrontEnd_NamesTheClustersAndKeepsItsSite()
+    {
+        var shop = _builder.AddActiveActive("shop").WithDataFolder(_folder).WithSilo<Shop>();
+        _builder.AddExecutable("web", "web", ".").WithEnvironment("Gateway__Site", "b").WithReference(shop);
+
+        await StartAsync();
+
+        var (web, silo) = (await EnvironmentAsync("web"), await EnvironmentAsync("shop-b-1"));
+        Assert.Equal("b", web["Gateway__Site"]);
+        Assert.Equal(silo["Silo__ClusterId"], web["Clusters__b__ClusterId"]);
+        Assert.DoesNotContain("Gateway__AdminKeyFile", web.Keys);
     }
 
     [Fact]

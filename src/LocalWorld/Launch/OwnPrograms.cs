@@ -1,0 +1,48 @@
+using ActiveActive.LocalWorld.Processes;
+using ActiveActive.LocalWorld.Roles;
+
+namespace ActiveActive.LocalWorld.Launch;
+
+/// <summary>Gives the user's web applications what <c>dotnet run</c> would: their settings, their static files and an address.</summary>
+internal static class OwnPrograms
+{
+    /// <summary>Call it after all roles have taken their ports, so that those are the same with any program.</summary>
+    public static ProcessSpec Complete(ProcessSpec process, WorldPlan plan)
+    {
+        var program = process.Role switch
+        {
+            ProcessRole.Silo => plan.Options.SiloProgram,
+            ProcessRole.Gateway => plan.Options.GatewayProgram,
+            _ => null,
+        };
+        if (program is null) return process;
+        var settings = FilesOf(Path.GetFullPath(program), Environment.CurrentDirectory);
+        // Without a prefix it wins over an address in appsettings.json, which the silos cannot share.
+        if (process.Role == ProcessRole.Silo) settings["URLS"] = TakeAddress(plan, process.Site);
+        foreach (var (key, value) in process.Environment) settings[key] = value;
+        return process with { Environment = settings };
+    }
+
+    /// <summary>The variables that lead a program to its files. Without them it looks in the folder it is started from.</summary>
+    internal static Dictionary<string, string> FilesOf(string program, string startedFrom)
+    {
+        var settings = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var folder = Path.GetDirectoryName(program)!;
+        // A project's folder also has the files that a build does not copy. Only a published wwwroot has more.
+        var isInProject = File.Exists(Path.Combine(startedFrom, Path.GetFileNameWithoutExtension(program) + ".csproj"));
+        if (Directory.Exists(Path.Combine(folder, "wwwroot")) || (!isInProject && File.Exists(Path.Combine(folder, "appsettings.json"))))
+            settings["ASPNETCORE_CONTENTROOT"] = folder;
+        var assets = Path.ChangeExtension(program, "staticwebassets.runtime.json");
+        if (File.Exists(assets)) settings["ASPNETCORE_STATICWEBASSETS"] = assets;
+        return settings;
+    }
+
+    /// <summary>Only a site's first silo gets a known port: the block has too few for all.</summary>
+    private static string TakeAddress(WorldPlan plan, string siteName)
+    {
+        var site = plan.Sites.First(site => site.Site == siteName);
+        if (site.ApplicationUrl is not null || plan.Ports.TryTake() is not { } port) return "http://127.0.0.1:0";
+        site.ApplicationUrl = new Uri($"http://127.0.0.1:{port}");
+        return site.ApplicationUrl.Origin();
+    }
+}
