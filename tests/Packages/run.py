@@ -124,6 +124,9 @@ def follow(reader: Reader, translate) -> None:
             file = re.findall(r"`(\w+\.cs)`", before)[-1]
             (reader.folder / file).write_text(using(before.split("**")[-1]) + "\n" + code if file != "Program.cs" else code)
             continue
+        if language == "json":
+            (reader.folder / re.findall(r"`(\w+\.json)`", before)[-1]).write_text(code)
+            continue
         for line in map(translate, filter(None, code.splitlines())):
             if line.startswith("mkdir"):
                 name = line.split()[1]
@@ -168,6 +171,7 @@ def try_template(reader: Reader) -> None:
     (folder / "home/.nuget").mkdir(parents=True)
     (folder / "home/.nuget/NuGet").symlink_to(Path.home() / ".nuget/NuGet")
     reader.run(f"DOTNET_CLI_HOME={folder}/home dotnet tool restore && dotnet build tests")
+    assert json.loads((reader.folder / "bin/Debug/net10.0/appsettings.json").read_text())["Sharing"] == {"Default": "Strong"}
     _, _, in_one_site = blocks(f"{reader.folder}/README.md")[0]
     for line in in_one_site.splitlines():
         if line.startswith("curl"):
@@ -247,10 +251,13 @@ def install(reader: Reader, feed: Path) -> None:
         if not package.name.startswith("activeactive"):
             (folder / "known" / package.name).symlink_to(package)
     (folder / "nuget.config").write_text(
-        f'<configuration><packageSources><add key="feed" value="{feed}" /></packageSources>'
+        '<configuration><packageSources />'
         f'<fallbackPackageFolders><add key="known" value="{folder}/known" /></fallbackPackageFolders></configuration>')
     reader.environment["NUGET_PACKAGES"] = str(folder / "installed")
-    reader.run(f"dotnet tool install activeactive --prerelease --tool-path {folder}/tools")
+    # As the page says, but the machine's own sources and tools stay as they are.
+    source, tool = re.findall(r"^dotnet (?:nuget add source|tool install) .*", (PROJECT / "docs/getting-started.md").read_text(), re.M)
+    reader.run(source.replace("$PWD/artifacts/package/release", str(feed)) + f" --configfile {folder}/nuget.config")
+    reader.run(tool.replace("--global", f"--tool-path {folder}/tools"))
 
 
 def check_folders(package: Path) -> None:

@@ -35,11 +35,20 @@ public sealed partial class GettingStartedTests(ShopSilo silo)
     }
 
     [Fact]
+    public async Task SiloSettings_InTheDocument_AreThoseOfTheTemplate()
+    {
+        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "getting-started.md"));
+        var file = Path.Combine(Repository.Root, "src/ActiveActive.Templates/activeactive/appsettings.json");
+
+        Assert.Equal(await File.ReadAllTextAsync(file), Settings().Match(document).Groups[1].Value);
+    }
+
+    [Fact]
     public async Task ClientSettings_InTheDocument_AreAllThatAClientNeeds()
     {
         var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "getting-started.md"));
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Settings().Match(document).Groups[1].Value)));
+        builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Settings().Matches(document)[1].Groups[1].Value)));
         builder.Services.AddActiveActiveClient(builder.Configuration);
         await using var app = builder.Build();
 

@@ -4,10 +4,14 @@ using Xunit;
 
 public sealed class BallotTests
 {
+    // As in appsettings.json, which these silos do not read.
+    private static Task<TwoSites> StartAsync() =>
+        TwoSites.StartAsync(options: new() { Settings = { ["Sharing:Default"] = "Strong" } });
+
     [Fact]
     public async Task Votes_CastWhileTheSitesAreCutApart_AllCount()
     {
-        await using var sites = await TwoSites.StartAsync();
+        await using var sites = await StartAsync();
 
         sites.Cut();
         await sites.A.Grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("ann"));
@@ -21,7 +25,7 @@ public sealed class BallotTests
     [Fact]
     public async Task Seats_TakenWhileASiteDies_AreSoldOnce()
     {
-        await using var sites = await TwoSites.StartAsync();
+        await using var sites = await StartAsync();
         var history = new CallHistory();
 
         var selling = SellAsync(sites.B, history);
