@@ -13,6 +13,8 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal class StrongRelay : DispatchProxy
 {
+    private static int _modules;
+
     /// <summary>Creates one stand-in, shared by all grains of a class.</summary>
     public static object Of(Type grainClass)
     {
@@ -20,7 +22,7 @@ internal class StrongRelay : DispatchProxy
         // Dashboards and the like list grains by the names of their classes.
         var name = (grainClass.IsGenericType ? grainClass.GetGenericTypeDefinition() : grainClass).FullName!;
         var relay = Create(Join(interfaces, name), typeof(StrongRelay)).GetType();
-        var type = DefineModule(name).DefineType(name, TypeAttributes.Public, relay);
+        var type = DefineModule().DefineType(name, TypeAttributes.Public, relay);
         type.DefineConstructor(MethodAttributes.Private, CallingConventions.Standard, Type.EmptyTypes).GetILGenerator().Emit(OpCodes.Ret);
         return RuntimeHelpers.GetUninitializedObject(type.CreateType());
     }
@@ -51,16 +53,22 @@ internal class StrongRelay : DispatchProxy
     /// <summary>Combines them into one interface: a proxy takes only one.</summary>
     private static Type Join(Type[] interfaces, string name)
     {
-        var module = DefineModule(name);
+        var module = DefineModule();
         // Grain interfaces and their types may be internal.
         var access = typeof(IgnoresAccessChecksToAttribute).GetConstructor([typeof(string)])!;
-        var types = interfaces.SelectMany(i => i.GetGenericArguments().Append(i));
-        foreach (var owner in types.Select(t => t.Assembly.GetName().Name).Distinct())
+        foreach (var owner in interfaces.SelectMany(PartsOf).Select(t => t.Assembly.GetName().Name).Distinct())
             ((AssemblyBuilder)module.Assembly).SetCustomAttribute(new CustomAttributeBuilder(access, [owner]));
         const TypeAttributes Interface = TypeAttributes.Public | TypeAttributes.Interface | TypeAttributes.Abstract;
         return module.DefineType(name, Interface, null, interfaces).CreateType();
     }
 
-    private static ModuleBuilder DefineModule(string name) =>
-        AssemblyBuilder.DefineDynamicAssembly(new($"{nameof(StrongRelay)} {name}"), AssemblyBuilderAccess.Run).DefineDynamicModule(name);
+    private static IEnumerable<Type> PartsOf(Type type) =>
+        type.HasElementType ? PartsOf(type.GetElementType()!) : type.GetGenericArguments().SelectMany(PartsOf).Append(type);
+
+    /// <summary>A proxy finds its interface by assembly and name, and all instantiations of a generic class have one name.</summary>
+    private static ModuleBuilder DefineModule()
+    {
+        var name = $"{nameof(StrongRelay)}{Interlocked.Increment(ref _modules)}";
+        return AssemblyBuilder.DefineDynamicAssembly(new(name), AssemblyBuilderAccess.Run).DefineDynamicModule(name);
+    }
 }
