@@ -49,7 +49,8 @@ internal sealed class SiteLinkCalls(
             ErrorSlugs.Internal, CallOutcome.Applied,
             $"site {site} executed the call but cannot send its result: {failure.Message} Raise SiteLink:MaxPayloadBytes at both ends."),
         _ => new OutcomeUnknownException(
-            $"the call was forwarded to site {site} and not answered: {failure.Message} Retry with the same operation id."),
+            $"the call was forwarded to site {site} and not answered: {failure.Message} Retry with the same operation id.",
+            failure.Error == SiteLinkError.DeadlineExceeded ? new TimeoutException(failure.Message) : null),
     };
 
     private TimeSpan DeadlineOf(IInvokable request)

@@ -83,9 +83,18 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
     private async ValueTask<bool> TryForwardAsync(IIncomingGrainCallContext context, NotOwnerException owner)
     {
         RequestContext.Set(StrongGroups.NotForwarded, context.TargetId);
-        foreach (var forwarder in forwarders)
-            if (await forwarder.TryForwardAsync(context, owner)) return true;
-        return false;
+        try
+        {
+            foreach (var forwarder in forwarders)
+                if (await forwarder.TryForwardAsync(context, owner)) return true;
+            return false;
+        }
+        catch (OutcomeUnknownException unknown) when (unknown.InnerException is TimeoutException
+            && services.GetRequiredService<SharedGrains>().Of(context.TargetId.Type) is { SharesStorage: true })
+        {
+            // The link notices before the caller's own timeout does, and callers of an unchanged grain catch what Orleans throws.
+            throw new TimeoutException($"{context.TargetId} did not answer {context.MethodName} in time from site {owner.OwnerSite}.");
+        }
     }
 
     /// <summary>The site's last silo may have handed the group over and stopped, a moment before this silo hears of it.</summary>

@@ -21,11 +21,18 @@ public sealed class RelayedCallTests(SharedSites shared) : IClassFixture<SharedS
     public void GenericGrain_ArgumentIsInternalToAnotherAssembly_HasARelay() =>
         Assert.IsAssignableFrom<IDrawer<List<DeclaredState>>>(StrongRelay.Of(typeof(Drawer<List<DeclaredState>>)));
 
+    [Fact]
+    public async Task Call_IsNotAnswered_TimesOutAsInOrleans()
+    {
+        await SwapAsync(7);
+
+        await Assert.ThrowsAsync<TimeoutException>(() => _sites.B.Grains.GetGrain<IDrawer<int>>(_key).JamAsync());
+    }
+
     private async Task SwapAsync<T>(T value)
     {
-        using var source = new GrainCancellationTokenSource();
-        Assert.Equal(default, await _sites.B.Grains.GetGrain<IDrawer<T>>(_key).SwapAsync(value, source.Token));
-        Assert.Equal(value, await _sites.A.Grains.GetGrain<IDrawer<T>>(_key).SwapAsync(default, source.Token));
+        Assert.Equal(default, await _sites.B.Grains.GetGrain<IDrawer<T>>(_key).SwapAsync(value));
+        Assert.Equal(value, await _sites.A.Grains.GetGrain<IDrawer<T>>(_key).SwapAsync(default));
     }
 }
 
@@ -35,9 +42,11 @@ internal sealed record Pebble([property: Id(0)] int Grams);
 [Alias("test.sharing.IDrawer`1")]
 public interface IDrawer<T> : IGrainWithStringKey
 {
-    /// <summary>A call with such a token always passes the relay, as a client's does.</summary>
     [Alias("Swap")]
-    Task<T?> SwapAsync(T? value, GrainCancellationToken token);
+    Task<T?> SwapAsync(T? value);
+
+    [Alias("Jam"), ResponseTimeout("00:00:00.050")]
+    Task JamAsync();
 }
 
 [GrainType("test.sharing.Drawer`1")]
@@ -45,7 +54,9 @@ public sealed class Drawer<T> : Grain, IDrawer<T>
 {
     private T? _value;
 
-    public Task<T?> SwapAsync(T? value, GrainCancellationToken token)
+    public Task JamAsync() => new TaskCompletionSource().Task;
+
+    public Task<T?> SwapAsync(T? value)
     {
         (_value, value) = (value, _value);
         return Task.FromResult(value);
