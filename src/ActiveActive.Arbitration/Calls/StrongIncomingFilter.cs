@@ -24,10 +24,14 @@ internal sealed class StrongIncomingFilter(
         if (request.GetTarget() is ISiteExtension) return context.Invoke();
         // Most calls need no decision, and the state machines below would cost more than many of them do.
         if (activation is not { Cycles: null, Group.Departure: null, IsInDoubt: false, IsReady: true } || IsMarked())
-            return AdmitAsync(context, activation, request);
+            return IsCancellation(request) ? context.Invoke() : AdmitAsync(context, activation, request);
         var call = context.Invoke();
         return call.IsCompleted ? call : CountAsync(call, activation);
     }
+
+    /// <summary>A client cancels a call by its message's id, which only this activation knows. Orleans' interface is internal.</summary>
+    private static bool IsCancellation(IInvokable request) =>
+        request.GetTarget() is IGrainContext && request.GetInterfaceType().Name == "IGrainCallCancellationExtension";
 
     private static bool IsMarked() =>
         RequestContext.Get(StrongGroups.NotForwarded) is not null || RequestContext.Get(StrongRedirects.ResentKey) is not null

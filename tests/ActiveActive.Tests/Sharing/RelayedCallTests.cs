@@ -1,5 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Tests.Habits;
+using Orleans.Concurrency;
+using Orleans.Configuration;
 
 namespace ActiveActive.Tests.Sharing;
 
@@ -29,6 +31,25 @@ public sealed class RelayedCallTests(SharedSites shared) : IClassFixture<SharedS
         await Assert.ThrowsAsync<TimeoutException>(() => _sites.B.Grains.GetGrain<IDrawer<int>>(_key).JamAsync());
     }
 
+    [Fact]
+    public async Task Call_CancelledByAClient_IsCancelledInTheGrain()
+    {
+        var silo = _sites.B.Services.GetRequiredService<ILocalSiloDetails>();
+        using var host = new HostBuilder().UseOrleansClient(client =>
+            client.Configure<ClusterOptions>(o => o.ClusterId = silo.ClusterId).UseStaticClustering(silo.GatewayAddress.Endpoint)).Build();
+        await host.StartAsync();
+        using var patience = new CancellationTokenSource();
+        var drawer = host.Services.GetRequiredService<IGrainFactory>().GetGrain<IDrawer<int>>(_key);
+        var call = drawer.HoldAsync(7, patience.Token);
+        await Until.AnswerAsync("the call to run", drawer.PeekAsync, held => held == 7);
+
+        await patience.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        await Until.AnswerAsync("the grain to let go", drawer.PeekAsync, held => held == 0);
+        await host.StopAsync();
+    }
+
     private async Task SwapAsync<T>(T value)
     {
         Assert.Equal(default, await _sites.B.Grains.GetGrain<IDrawer<T>>(_key).SwapAsync(value));
@@ -47,6 +68,13 @@ public interface IDrawer<T> : IGrainWithStringKey
 
     [Alias("Jam"), ResponseTimeout("00:00:00.050")]
     Task JamAsync();
+
+    /// <summary>Has the value until the call is cancelled. A timeout would cancel it, too.</summary>
+    [Alias("Hold"), ResponseTimeout("01:00:00")]
+    Task HoldAsync(T value, CancellationToken cancellationToken);
+
+    [Alias("Peek"), AlwaysInterleave]
+    Task<T?> PeekAsync();
 }
 
 [GrainType("test.sharing.Drawer`1")]
@@ -55,6 +83,21 @@ public sealed class Drawer<T> : Grain, IDrawer<T>
     private T? _value;
 
     public Task JamAsync() => new TaskCompletionSource().Task;
+
+    public Task<T?> PeekAsync() => Task.FromResult(_value);
+
+    public async Task HoldAsync(T value, CancellationToken cancellationToken)
+    {
+        _value = value;
+        try
+        {
+            await JamAsync().WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            _value = default;
+        }
+    }
 
     public Task<T?> SwapAsync(T? value)
     {
