@@ -3,6 +3,7 @@ using ActiveActive.Replication;
 using Orleans.Services;
 using Orleans.Storage;
 using Orleans.Streams;
+using Orleans.Timers;
 using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Silo;
@@ -16,6 +17,9 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
 
     /// <summary>The same for its durable collections.</summary>
     public const string Collections = "Orleans.Journaling";
+
+    /// <summary>The name of reminders in settings.</summary>
+    public const string Reminders = "Orleans.Reminders";
 
     /// <summary>Each storage provider's class, or only its interface. Null for the site's store.</summary>
     public IReadOnlyDictionary<string, Type?> Storage => field ??= FindStorage();
@@ -35,6 +39,11 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
 
     public bool HasReminderService => services.Any(s => s.ServiceType == typeof(IReminderTable));
 
+    /// <summary>Whether grains set their reminders through something that is neither Orleans' nor ours.</summary>
+    public bool HasOwnReminderRegistry =>
+        services.LastOrDefault(s => s.ServiceType == typeof(IReminderRegistry) && !s.IsKeyedService) is { } registry
+        && !GrainSharing.IsOfRuntime(registry.ImplementationFactory?.Method.DeclaringType ?? ClassOf(registry));
+
     public bool HasJobs => services.Any(s => s.ServiceType.Namespace == Jobs);
 
     /// <summary>What <c>Sharing:SiteLocal</c> may have besides grain classes.</summary>
@@ -42,7 +51,7 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
     public IEnumerable<string> LocalNames =>
     [
         .. Storage.Keys.Select(name => $"storage:{name}"), .. Streams.Select(name => $"stream:{name}"),
-        .. Channels.Select(name => $"broadcast:{name}"), .. GrainServices.SelectMany(GrainSharing.NamesOf), Jobs, Collections,
+        .. Channels.Select(name => $"broadcast:{name}"), .. GrainServices.SelectMany(GrainSharing.NamesOf), Jobs, Collections, Reminders,
     ];
 
     /// <summary>Orleans registers closures: that of a provider is generic over its class, that of a grain service holds it.</summary>

@@ -1,9 +1,11 @@
 using ActiveActive.Arbitration;
+using Orleans.Storage;
 
 namespace ActiveActive.Silo;
 
 /// <summary>Refuses to start a silo whose grains would not be shared as its settings say.</summary>
-internal sealed class SharingCheck(SharedGrains grains, SiloSettings settings, Registrations registered, DefaultStorage storage)
+internal sealed class SharingCheck(
+    SharedGrains grains, SiloSettings settings, Registrations registered, DefaultStorage storage, IServiceProvider services)
     : IConfigurationValidator
 {
     /// <inheritdoc/>
@@ -45,6 +47,10 @@ internal sealed class SharingCheck(SharedGrains grains, SiloSettings settings, R
             yield return $"Sharing:SiteLocal has 'storage:{name}', which only applies to a kept provider: add '{name}' to "
                 + "Sharing:KeepProviders, or remove it.";
         foreach (var name in kept.Except(known)) yield return Unknown("KeepProviders", name, "storage provider", known);
+        if (storage.AreBothOwn && grains.SharesStorage && services.GetService<IGrainStorage>() is StandInStorage unnamed
+            && unnamed.Original != StandInStorage.Behind(services.GetRequiredKeyedService<IGrainStorage>(DeclaredState.ProviderOf(null))))
+            yield return "the unnamed IGrainStorage and the one named 'Default' are two providers, and only one could be imported: "
+                + "remove one of them, or list 'Default' in Sharing:KeepProviders.";
         if (kept.Contains(DeclaredState.ProviderOf(null)) && !storage.IsOwn)
             yield return "Sharing:KeepProviders has 'Default', but the default provider is each site's own store, where a grain that moves "
                 + "would leave its state behind. Register a default provider that spans the sites, or remove the name.";

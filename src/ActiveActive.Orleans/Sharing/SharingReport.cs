@@ -84,14 +84,23 @@ internal sealed partial class SharingReport(
 
     private SharingEntry OfReminders() => (registered.HasReminderService, HasArbiter: settings.Arbiter.Kind.Length > 0) switch
     {
-        (true, true) => new("reminders", "registered", "strong state for grains with one activation; per site for the others"),
+        _ when registered.HasOwnReminderRegistry => PerSite(
+            "reminders", "own", Registrations.Reminders,
+            "Those that the application's IReminderRegistry keeps itself do not follow a grain. Use one of Orleans' services, or none."),
+        (true, true) when settings.Strong.Format == 1 && Options.Import != SharingImport.None => PerSite(
+            "reminders", "registered", Registrations.Reminders, "They are shared once you remove Strong:Format=1."),
+        (true, true) => new("reminders", "registered", "strong state for shared grains; per site for the others"),
         (true, false) => new("reminders", "registered", "per site"),
         (false, true) => new("reminders", "built-in", "strong state"),
         (false, false) => new("reminders", "built-in", "refused, since Arbiter:Kind is not set"),
     };
 
-    private SharingEntry OfStream(string name) => settings.StreamProviders.Contains(name)
-        ? new("stream", name, "each site reads all its events (Streams:Hub)") : PerSite("stream", name, $"stream:{name}", MissedEvents);
+    private SharingEntry OfStream(string name) =>
+        !settings.StreamProviders.Contains(name) ? PerSite("stream", name, $"stream:{name}", MissedEvents)
+        : !grains.SharesStorage ? new("stream", name, "each site reads all its events (Streams:Hub)")
+        : PerSite(
+            "stream", name, $"stream:{name}",
+            "Each site reads all its events, so a subscriber with one activation can get them twice, or miss some. Mark it [SiteLocal].");
 
     private IEnumerable<SharingEntry> OfDurable(string[] withCollections)
     {

@@ -46,6 +46,9 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     /// <summary>Whether the application has a default provider of its own.</summary>
     public bool IsOwn => Own is not null;
 
+    /// <summary>Whether the application has registered both defaults, which may then be two providers.</summary>
+    public bool AreBothOwn => LastNamed != _named && LastUnnamed != _unnamed;
+
     /// <summary>Its registration.</summary>
     public ServiceDescriptor? Own => LastUnnamed != _unnamed ? LastUnnamed : LastNamed != _named ? LastNamed : _earlier;
 

@@ -4,6 +4,7 @@ using ActiveActive.Testing;
 using Orleans.Configuration;
 using Orleans.Placement;
 using Orleans.Storage;
+using Orleans.Timers;
 
 namespace ActiveActive.Tests.Sharing;
 
@@ -52,6 +53,24 @@ public sealed class SharingReportTests
         Assert.Equal(["service", "stream"], report.Where(entry => entry.Warning is not null).Select(entry => entry.Kind));
         Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), $"{Local} SiteLocal:1=stream:chat", Add)));
     }
+
+    [Fact]
+    public async Task Reminders_OfTheApplicationsOwnRegistry_AreWarnedOfUntilListed()
+    {
+        static void Add(ISiloBuilder silo) => silo.Services.AddSingleton<IReminderRegistry>(_ => throw new InvalidOperationException());
+
+        Assert.Single(Warnings(await ReadAsync(typeof(MarkedSingle), "", Add)));
+        Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), "SiteLocal:0=Orleans.Reminders", Add)));
+        Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), "", silo => silo.UseInMemoryReminderService())));
+    }
+
+    [Fact]
+    public async Task Storage_TwoDifferentDefaults_IsRefused() => Assert.Contains(
+        "are two providers",
+        (await Assert.ThrowsAsync<OrleansConfigurationException>(() => ReadAsync(typeof(Unnamed), Strong, silo => silo
+            .AddMemoryGrainStorageAsDefault().Services.AddSingleton(all => all.GetRequiredKeyedService<IGrainStorage>(Paged.Provider)))))
+        .Message,
+        StringComparison.Ordinal);
 
     [Fact]
     public Task Storage_ListedAsLocalButNotKept_IsRefused() =>
