@@ -16,7 +16,8 @@ internal sealed class SharedReminders(
     public IReadOnlyDictionary<string, bool> Types { get; } = grains.Classes.Where(c => c.IsAssignableTo(typeof(IRemindable)))
         .ToDictionary(
             c => TypeOf(names.GetGrainType(c)),
-            c => grains.Of(c) is { Activations: GrainActivations.Single or GrainActivations.Replicated } or { SharesStorage: true });
+            c => grains.Of(c) is { Activations: GrainActivations.Single } or { SharesStorage: true }
+                || (grains.Of(c).Activations == GrainActivations.Replicated && !GrainSharing.IsMeantLocal(c, options.Value)));
 
     public SharingImport Import => options.Value.Import;
 
