@@ -33,6 +33,7 @@ public static class StrongStateHostingExtensions
         services.AddMetrics();
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<SharedGrains>();
+        services.TryAddSingleton<ProviderClaims>();
         services.TryAddSingleton<StrongMetrics>();
         services.TryAddSingleton<StrongDiagnostics>();
         services.TryAddSingleton<IStrongStateCodec, JsonStrongStateCodec>();

@@ -34,7 +34,9 @@ internal sealed class StrongGrainActivator(
         activation.IsRelay = true;
         if (takesTurns) _interleave.Value(context);
         context.ObservableLifecycle.Subscribe(nameof(StrongRelay), GrainLifecycleStage.Last, new Leaving(context, here));
-        _otherStates.Value?.CreateArguments(context);
+        // Its shared states are blank, and a grain that it migrates into must not take them for read.
+        if (_otherStates.Value?.CreateArguments(context) is not null && _sharesStorage)
+            context.ObservableLifecycle.AddMigrationParticipant(new ActivationLease(runtime.Engine, context, group.Id));
         return _relay.Value;
     }
 

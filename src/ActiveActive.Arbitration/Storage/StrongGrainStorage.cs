@@ -100,7 +100,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     {
         try
         {
-            return Former is not null && await Former.ReadAsync<T>(provider, state, grain) is not null;
+            return Former is not null && (Former.IsUnread(provider) || await Former.ReadAsync<T>(provider, state, grain) is not null);
         }
         catch (ActiveActiveException)
         {
@@ -115,14 +115,13 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     {
         if (own?.Lease is not { } lease)
         {
+            services.GetRequiredService<ProviderClaims>().Claim(grain, state, provider);
             var group = Runtime.GroupOf(grain);
             return Groups[group.Value] ??= GroupRecordsGrain.Of(services.GetRequiredService<IGrainFactory>(), group, Runtime.Groups);
         }
 
         if (!own.Providers.TryAdd(state, provider) && own.Providers[state] != provider)
-            throw new StateUnreadableException(
-                $"{grain} has a state '{state}' in both '{own.Providers[state]}' and '{provider}', and strong state would make them one. "
-                + "Give one of them another name, or list its provider in Sharing:KeepProviders.");
+            throw ProviderClaims.Refusal(grain, state, own.Providers[state], provider);
         return own.Records ??= new(Runtime.Engine, lease);
     }
 
@@ -135,6 +134,9 @@ internal interface IFormerStorage
     /// <returns>Null if it has no such state.</returns>
     /// <exception cref="SiteUnavailableException">That is not known now.</exception>
     Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain);
+
+    /// <summary>Whether it is a database that this silo does not import from, as one with older settings still may.</summary>
+    bool IsUnread(string provider);
 
     /// <summary>The forms in which strong state keeps a provider's states.</summary>
     StorageForms FormsOf(string provider);

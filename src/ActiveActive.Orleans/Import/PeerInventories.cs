@@ -13,6 +13,7 @@ internal sealed partial class PeerInventories(
     IServiceProvider services, SiloSettings settings, SharedGrains grains, SiteProviders providers, TimeProvider time,
     ILogger<PeerInventories> logger) : BackgroundService
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
@@ -34,7 +35,7 @@ internal sealed partial class PeerInventories(
     public async ValueTask<bool> MayHaveAsync(SiteId site, FormerState state)
     {
         // The sites may be starting together, and a start-up task that is refused stops its silo.
-        for (var began = time.GetTimestamp(); !_known.ContainsKey(site) && time.GetElapsedTime(began) < ProviderReader.Patience
+        for (var began = time.GetTimestamp(); !_known.ContainsKey(site) && time.GetElapsedTime(began) < Patience
             && time.GetElapsedTime(_started) < Period;)
             await Task.Delay(FirstPause, time);
         return !_known.TryGetValue(site, out var inventory) || inventory.MayHave(state, grains.Of(state.Grain.Type) is null);
@@ -42,7 +43,22 @@ internal sealed partial class PeerInventories(
 
     /// <inheritdoc/>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(Peers.Select(site => FollowAsync(site, stoppingToken)));
+        Task.WhenAll(providers.AreShared ? Peers.Select(site => FollowAsync(site, stoppingToken)) : settings.Peers.Select(ForgetAsync));
+
+    private string KeyOf(SiteId site) => $"{settings.Silo.ServiceId}/import/inventory/{site}";
+
+    /// <summary>While nothing is shared, that site's store gets records that the inventory does not have.</summary>
+    private async Task ForgetAsync(SiteId site)
+    {
+        try
+        {
+            await services.GetRequiredService<IConnectionMultiplexer>().GetDatabase().KeyDeleteAsync(KeyOf(site));
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // Every silo tries at every start, and the health check reports the store.
+        }
+    }
 
     private async Task FollowAsync(SiteId site, CancellationToken stopping)
     {
@@ -66,17 +82,20 @@ internal sealed partial class PeerInventories(
     private async Task LearnAsync(SiteId site)
     {
         var store = services.GetRequiredService<IConnectionMultiplexer>().GetDatabase();
-        var key = $"{settings.Silo.ServiceId}/import/inventory/{site}";
+        var key = KeyOf(site);
         try
         {
-            var answer = await Link.GetPeer(site).CallAsync(SiteInventoryHandler.Name, ReadOnlyMemory<byte>.Empty, ProviderReader.Patience);
+            var answer = await Link.GetPeer(site).CallAsync(SiteInventoryHandler.Name, ReadOnlyMemory<byte>.Empty, Patience);
             var inventory = SiteInventory.Decode(answer.Span);
             await store.StringSetAsync(key, answer);
             _known[site] = inventory;
         }
         catch (ActiveActiveException) when (!_known.ContainsKey(site))
         {
-            if ((byte[]?)await store.StringGetAsync(key) is { } kept) _known[site] = SiteInventory.Decode(kept);
+            if ((byte[]?)await store.StringGetAsync(key) is not { } kept) throw;
+            var inventory = SiteInventory.Decode(kept);
+            inventory.NoDatabases.RemoveWhere(providers.IsDatabase); // that site may have got one too since
+            _known[site] = inventory;
             throw;
         }
     }

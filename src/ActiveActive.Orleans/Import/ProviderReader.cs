@@ -14,9 +14,6 @@ namespace ActiveActive.Silo.Import;
 /// <summary>Reads a former state through a provider of this site, which knows its own keys and formats.</summary>
 internal sealed class ProviderReader(IServiceProvider services, StateCodec states, StoredTypes types)
 {
-    /// <summary>Long enough for a slow database, but below the callers' timeout.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
     private static readonly AsyncLocal<bool> Reading = new();
 
     /// <summary>It has stricter type constraints than other states.</summary>
@@ -25,6 +22,10 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
 
     /// <summary>Whether the caller is a provider that is read for an import: it may be built on another, which has a stand-in.</summary>
     public static bool IsReading => Reading.Value;
+
+    /// <summary>Long enough for a slow database, but below the callers' timeout.</summary>
+    public TimeSpan Patience =>
+        TimeSpan.FromSeconds(Math.Max(5, services.GetRequiredService<SiloSettings>().Silo.ResponseTimeout.TotalSeconds / 2));
 
     private JsonGrainStorageSerializer Json => field ??= ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
 

@@ -21,6 +21,9 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
     public StorageForms FormsOf(string provider) => providers.FormsOf(provider);
 
     /// <inheritdoc/>
+    public bool IsUnread(string provider) => grains.Options.Import == SharingImport.None && providers.IsDatabase(provider);
+
+    /// <inheritdoc/>
     public async Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain)
     {
         foreach (var site in Link.Peers.Select(peer => peer.Site).Prepend(Link.Site))
@@ -38,7 +41,7 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
         var request = new SharedStateRequest(state, RuntimeTypeNameFormatter.Format(typeof(T)));
         try
         {
-            var answer = await Link.GetPeer(site).CallAsync(SharedStateHandler.Name, request.Encode(), ProviderReader.Patience);
+            var answer = await Link.GetPeer(site).CallAsync(SharedStateHandler.Name, request.Encode(), reader.Patience);
             return answer.IsEmpty ? null : new GrainState<T>(providers.FormsOf(state).Decode<T>(answer));
         }
         catch (Exception error) when (error is ActiveActiveException or FormatException)

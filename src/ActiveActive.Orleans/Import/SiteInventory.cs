@@ -86,7 +86,9 @@ internal sealed class SiteInventoryHandler(IServiceProvider services, SharedGrai
 
     private async Task<byte[]> TakeAsync()
     {
-        var inventory = new SiteInventory([.. services.GetRequiredService<StandIns>().Names.Where(n => !providers.IsDatabase(n))], []);
+        var names = services.GetRequiredService<StandIns>().Names
+            .Concat(grains.Classes.SelectMany(DeclaredState.Of).Select(state => state.Provider));
+        var inventory = new SiteInventory([.. names.Where(n => !providers.IsDatabase(n))], []);
         if (providers.Named(SiteProviders.Default) is not StrongGrainStorage) inventory.InStore.UnionWith(KeptPerSite());
         if (!inventory.NoDatabases.Contains(SiteProviders.Default)) return inventory.Encode();
         await foreach (var (record, _) in services.GetRequiredService<StoredKeys>().ListSiteStoreAsync("", ""))

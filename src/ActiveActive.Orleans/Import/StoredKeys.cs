@@ -55,20 +55,21 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
 
     /// <summary>What stands between two parts of <c>type/key/state</c>, for each such record in the site's store.</summary>
     public IAsyncEnumerable<StoredKey> ListSiteStoreAsync(string before, string after) =>
-        ListRedisAsync(Options<RedisStorageOptions>(StoreHosting.RedisName), $"{serviceId}/state/{before}", after);
+        ListRedisAsync(Options<RedisStorageOptions>(StoreHosting.RedisName), $"{serviceId}/state/{before}", after, hasOneMaster: true);
 
     private T Options<T>(string name) => services.GetRequiredService<IOptionsMonitor<T>>().Get(name);
 
     public static InvalidRequestException Silent(string storage) =>
         new("storage", $"{storage} cannot list its grains: list them with --keys FILE, one key per line.");
 
-    private static async IAsyncEnumerable<StoredKey> ListRedisAsync(RedisStorageOptions options, string before, string after)
+    private static async IAsyncEnumerable<StoredKey> ListRedisAsync(
+        RedisStorageOptions options, string before, string after, bool hasOneMaster = false)
     {
         if (options.GetStorageKey is not null) throw Silent("a Redis with application-defined keys");
         var (redis, isShared) = await options.CreateMultiplexer(options);
         try
         {
-            var servers = redis.GetServers().Where(server => !server.IsReplica).ToArray();
+            var servers = redis.GetServers().Where(server => !server.IsReplica && (server.IsConnected || !hasOneMaster)).ToArray();
             if (servers.Length == 0 || Array.Find(servers, server => !server.IsConnected) is not null)
                 throw new SiteUnavailableException(
                     $"not every server of the Redis {redis.GetServers().FirstOrDefault()?.EndPoint} can be reached: "

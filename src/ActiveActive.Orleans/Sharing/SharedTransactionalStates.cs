@@ -17,6 +17,7 @@ internal sealed class SharedTransactionalStates(
         var (context, provider) = (contexts.GrainContext, DeclaredState.ProviderOf(config.StorageName));
         if (grains.Of(context.GrainId.Type) is not { Activations: GrainActivations.Single } sharing || !sharing.Shares(config.StateName)
             || grains.Options.KeepProviders.Contains(provider)) return _orleans.Create<TState>(config);
+        context.ActivationServices.GetRequiredService<ProviderClaims>().Claim(context.GrainId, config.StateName, provider);
         return (ITransactionalState<TState>)StrongStateFactory.Create<TState>(
             context, new(config.StateName) { ImportFrom = provider, IsStandIn = true }, StrongStateForm.Transactional,
             providers.TransactionalForms);

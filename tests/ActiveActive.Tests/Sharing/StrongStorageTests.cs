@@ -129,6 +129,48 @@ public sealed class StrongStorageTests(SharedSites shared) : IClassFixture<Share
         StringComparison.Ordinal);
 
     [Fact]
+    public async Task State_CopiedToAnotherProviderFromOutside_IsRefused()
+    {
+        var (grain, state) = (GrainId.Create("made-up", _key), new GrainState<Page>(new()));
+        await StorageOf(_sites.B, Paged.Provider).WriteStateAsync("s", grain, state);
+
+        await Assert.ThrowsAsync<StateUnreadableException>(() => StorageOf(_sites.B, "strong").WriteStateAsync("s", grain, state));
+    }
+
+    /// <summary>A silo with the former setting would import it again.</summary>
+    [Fact]
+    public async Task Clear_ImportIsOffButTheDatabaseIsThere_LeavesAMark()
+    {
+        await using var sites = await ScriptedSites.StartSharedAsync(
+            silo => silo.Services.AddKeyedSingleton<IGrainStorage, Untouched>(Paged.Provider), ("Sharing:Import", "None"));
+        var grain = sites.B.Grains.Script<Declared>(_key);
+
+        await grain.DoAsync(g => g.Page.ClearStateAsync());
+
+        var record = await GroupRecordsGrain.Of(sites.B.Grains, new(0), 1).ReadAsync(StateRecord.CellOf(grain.Grain.GetGrainId(), "page"));
+        Assert.Equal(StorageForms.Cleared, record.Bytes.ToArray());
+    }
+
+    /// <summary>Orleans carries states along with a migration, and skips their read.</summary>
+    [Fact]
+    public async Task State_GrainsRelayMigratesToTheHolder_IsRead()
+    {
+        await using var sites = await ScriptedSites.StartAsync(silo => silo.AddMemoryGrainStorage(Paged.Provider), silos: 2);
+        var grain = sites.A.Grains.Script<HalfMerging>(_key);
+        await StorageOf(sites.B, Paged.Provider)
+            .WriteStateAsync("page", grain.Grain.GetGrainId(), new GrainState<Page>(new() { Count = 4 }));
+        var other = new[] { sites.A.ServicesOf(0), sites.A.ServicesOf(1) }
+            .First(silo => silo.GetRequiredService<IGroupOwnership>().Find(new(0)) is not { IsServedHere: true });
+
+        // As a silo does that has cached an address from before a handover.
+        var locator = other.GetRequiredService(Type.GetType("Orleans.Runtime.GrainDirectory.GrainLocator, Orleans.Runtime", true)!);
+        locator.GetType().GetMethod("UpdateCache", [typeof(GrainId), typeof(SiloAddress)])!
+            .Invoke(locator, [grain.Grain.GetGrainId(), other.GetRequiredService<ILocalSiloDetails>().SiloAddress]);
+
+        Assert.Equal("4", await other.GetRequiredService<IGrainFactory>().Script<HalfMerging>(_key).ReadAsync(g => g.Page.State.Count));
+    }
+
+    [Fact]
     public async Task State_CannotBeRead_FailsItsGrainByName()
     {
         var grain = _sites.B.Grains.Script<Declared>(_key).Grain.GetGrainId();
@@ -153,6 +195,15 @@ public sealed class StrongStorageTests(SharedSites shared) : IClassFixture<Share
 
     private Task<string> IncrementAsync<TGrain>(TestSite site) where TGrain : Paged =>
         site.Grains.Script<TGrain>(_key).AskAsync(g => g.IncrementAsync());
+
+    public sealed class Untouched : IGrainStorage
+    {
+        public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => throw new NotSupportedException();
+
+        public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => throw new NotSupportedException();
+
+        public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => throw new NotSupportedException();
+    }
 
     [GenerateSerializer, Alias("test.sharing.Subscribed")]
     public sealed class Subscribed

@@ -1,3 +1,4 @@
+using ActiveActive.Replication;
 using ActiveActive.Tests.Habits;
 using Orleans.Concurrency;
 using Orleans.Providers;
@@ -53,6 +54,14 @@ public abstract class Paged(IPersistentState<Page> page) : Scripted
 
 [GrainType($"test.{nameof(Declared)}")]
 public sealed class Declared([PersistentState("page", Paged.Provider)] IPersistentState<Page> page) : Paged(page);
+
+[GrainType($"test.{nameof(HalfMerging)}"), GlobalSingleInstance]
+public sealed class HalfMerging(
+    [PersistentState("page", Paged.Provider)] IPersistentState<Page> page, [ReplicatedState("sheet")] IReplicatedState<SheetOfSets> sheet)
+    : Paged(page)
+{
+    internal IReplicatedState<SheetOfSets> Sheet => sheet;
+}
 
 [GrainType($"test.{nameof(Unnamed)}")]
 public sealed class Unnamed(IPersistentStateFactory states, IGrainContext context)
