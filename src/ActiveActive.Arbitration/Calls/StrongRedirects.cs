@@ -105,8 +105,8 @@ internal sealed class StrongRedirects(StrongStateRuntime runtime, IEnumerable<IS
         return await Engine.Locator.RedirectAsync(owner.Group) is NotOwnerException now && now.Epoch > owner.Epoch
             ? now.BeforeCall()
             : new OwnerUnreachableException(
-                $"site {owner.OwnerSite} owns group {owner.Group} and cannot be reached from site {Engine.Site}. Try again, or call in "
-                + $"site {owner.OwnerSite}.");
+                $"site {owner.OwnerSite} owns group {owner.Group} and cannot be reached from site {Engine.Site}. If it is down, "
+                + "this site takes over. Try again, or call in that site.");
     }
 
     /// <summary>Nobody would hear a redirect of a one-way call, so this silo follows it.</summary>

@@ -1,6 +1,7 @@
 using ActiveActive.Arbitration;
 using Orleans.Providers;
 using Orleans.Storage;
+using Orleans.Streams;
 
 namespace ActiveActive.Silo;
 
@@ -69,7 +70,7 @@ internal sealed partial class SharingReport(
         if (!grains.SharesStorage) return new("storage", name, "per site");
         return new("storage", name, "strong state for shared grains" + (isMemory ? SharingImport.None : Options.Import) switch
         {
-            SharingImport.AnySite when provider is null => "; imports what either site's store has (Sharing:Import=AnySite)",
+            SharingImport.AnySite when provider is null => "; imports site-local records, if a site's store has any",
             SharingImport.AnySite => "; a new grain needs both sites, since either may have its old data (Sharing:Import=AnySite)",
             SharingImport.OwnSite => "; imports from this site's provider (Sharing:Import=OwnSite)",
             _ => "; imports nothing",
@@ -97,10 +98,14 @@ internal sealed partial class SharingReport(
 
     private SharingEntry OfStream(string name) =>
         !settings.StreamProviders.Contains(name) ? PerSite("stream", name, $"stream:{name}", MissedEvents)
-        : !grains.SharesStorage ? new("stream", name, "each site reads all its events (Streams:Hub)")
+        : !grains.Classes.Any(MaySubscribeOnce) ? new("stream", name, "each site reads all its events (Streams:Hub)")
         : PerSite(
             "stream", name, $"stream:{name}",
             "Each site reads all its events, so a subscriber with one activation can get them twice, or miss some. Mark it [SiteLocal].");
+
+    /// <summary>An explicit subscription cannot be seen, but the compiler records only the assemblies that the code uses.</summary>
+    private bool MaySubscribeOnce(Type grain) => grains.Of(grain) is { Activations: GrainActivations.Single, SharesStorage: true }
+        && grain.Assembly.GetReferencedAssemblies().Any(used => used.Name == typeof(IAsyncStream).Assembly.GetName().Name);
 
     private IEnumerable<SharingEntry> OfDurable(string[] withCollections)
     {
