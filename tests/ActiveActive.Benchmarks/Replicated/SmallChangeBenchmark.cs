@@ -64,7 +64,8 @@ internal static class SmallChangeBenchmark
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2), TimeProvider.System);
         foreach (var runtime in sites.Runtimes)
             for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
-                while (!(await runtime.Store.Inbox.ReadAsync(partition, runtime.Peers.Single())).IsWhole) await Task.Delay(20, deadline.Token);
+                while (!(await runtime.Store.Inbox.ReadAsync(partition, runtime.Peers.Single())).IsWhole)
+                    await Task.Delay(20, deadline.Token);
     }
 
     private static async Task ShippedAsync(ReplicationRuntime home)

@@ -31,7 +31,9 @@ public sealed partial class GettingStartedTests(ShopSilo silo)
 
         Assert.EndsWith(printed, sample, StringComparison.Ordinal);
         // The page says in words which lines stand above.
-        Assert.All(sample[..^printed.Length].Split('\n', StringSplitOptions.RemoveEmptyEntries), line => Assert.StartsWith("using ", line, StringComparison.Ordinal));
+        Assert.All(
+            sample[..^printed.Length].Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            line => Assert.StartsWith("using ", line, StringComparison.Ordinal));
     }
 
     [Fact]
