@@ -34,7 +34,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
                 ? Through(services.GetRequiredService<OtherSiteCalls>(), model, options)
                 : isOnHolder ? Through(services.GetRequiredService<RedirectedCalls>(), model, options) : ordinary;
             if (model is IGrainObserver) activator = new Adopting(activator, services.GetRequiredService<ObserverIds>());
-            return true;
+            return activator != ordinary;
         }
 
         return false;
