@@ -18,6 +18,7 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
     private T? _stored;
 
     private ExceptionDispatchInfo? _failure;
+    private (long Index, ReadOnlyMemory<byte> State, string Text) _eTag;
 
     /// <inheritdoc/>
     public T State
@@ -32,7 +33,7 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
     }
 
     /// <inheritdoc/>
-    public string? Etag => state.Readable().LastWrite is var (index, bytes) && Exists(bytes) ? StateRecord.ETagOf(index, bytes.Span) : null;
+    public string? Etag => state.Readable().LastWrite is var (index, bytes) && Exists(bytes) ? ETagOf(index, bytes) : null;
 
     /// <inheritdoc/>
     public bool RecordExists => Exists(state.Readable().Committed);
@@ -71,6 +72,13 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
         await state.ClearAsync();
         _copy = _stored = new T();
         _failure = null;
+    }
+
+    /// <summary>Kept, since it takes a digest of the whole state.</summary>
+    private string ETagOf(long index, ReadOnlyMemory<byte> bytes)
+    {
+        if (index != _eTag.Index || !bytes.Equals(_eTag.State)) _eTag = (index, bytes, StateRecord.ETagOf(index, bytes.Span));
+        return _eTag.Text;
     }
 
     private bool Exists(ReadOnlyMemory<byte> bytes) => codec is JsonStrongStateCodec ? StorageForms.HasState(bytes.Span) : !bytes.IsEmpty;
