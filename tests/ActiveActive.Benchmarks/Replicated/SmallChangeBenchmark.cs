@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using ActiveActive.Benchmarks.Method;
 using ActiveActive.Replication;
@@ -61,18 +62,21 @@ internal static class SmallChangeBenchmark
     /// <summary>New stores are compared once, which must not be counted.</summary>
     private static async Task ComparedAsync(RepairSites sites)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2), TimeProvider.System);
+        var began = Stopwatch.GetTimestamp();
         foreach (var runtime in sites.Runtimes)
             for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
                 while (!(await runtime.Store.Inbox.ReadAsync(partition, runtime.Peers.Single())).IsWhole)
-                    await Task.Delay(20, deadline.Token);
+                    await PauseAsync(20, began, $"the sites to compare partition {partition}");
     }
 
     private static async Task ShippedAsync(ReplicationRuntime home)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2), TimeProvider.System);
-        while (home.Relay.Owned.Any(relay => relay.Depth > 0)) await Task.Delay(1, deadline.Token);
+        var began = Stopwatch.GetTimestamp();
+        while (home.Relay.Owned.Any(relay => relay.Depth > 0)) await PauseAsync(1, began, "the outbox to be sent");
     }
+
+    private static Task PauseAsync(int milliseconds, long began, string what) => Stopwatch.GetElapsedTime(began) < TimeSpan.FromMinutes(2)
+        ? Task.Delay(milliseconds) : throw new TimeoutException($"waited 2 min for {what}");
 
     private static async Task<long[]> CountAsync(ReplicationRuntime home, ReplicatedServices services) =>
     [
