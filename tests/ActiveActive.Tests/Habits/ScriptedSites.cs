@@ -43,6 +43,13 @@ public sealed class ScriptedSites : IAsyncLifetime
         return sites;
     }
 
+    /// <summary>Otherwise the group moves 10 s after a second silo has joined, which on a busy machine is during a test.</summary>
+    internal static ISiloBuilder WithoutRebalancing(ISiloBuilder silo) => silo.Configure<StrongStateOptions>(o => o.Timings = new()
+    {
+        Duration = o.Timings.Duration, PeerSilence = o.Timings.PeerSilence, SiteGrace = o.Timings.SiteGrace,
+        ArbiterTimeout = o.Timings.ArbiterTimeout, RebalanceAfter = TimeSpan.Zero,
+    });
+
     public async ValueTask InitializeAsync()
     {
         Sites = await TwoSites.StartAsync(_configure, _options);

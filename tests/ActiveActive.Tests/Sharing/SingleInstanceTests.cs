@@ -20,7 +20,7 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
     [Fact]
     public async Task Field_DefaultIsSiteLocal_IsOneOnlyIfMarked()
     {
-        await using var sites = await ScriptedSites.StartAsync(silos: 2);
+        await using var sites = await ScriptedSites.StartAsync(silo => ScriptedSites.WithoutRebalancing(silo), silos: 2);
 
         Assert.Equal("1 1", await CountAsync<InField>(sites));
         Assert.Equal("1 2", await CountAsync<MarkedSingle>(sites));
