@@ -15,7 +15,7 @@ internal sealed class ObserverIds(ISiteIdentity identity, IServiceProvider servi
     public static readonly GrainType Tagged = GrainType.Create("aa.other-site");
 
     /// <summary>Only silos that find a client without a tag have this grain.</summary>
-    private static readonly GrainType OfNewerSilos = GrainType.Create("aa.strong-records");
+    private static readonly GrainType OfNewerSilos = GrainType.Create(GroupRecordsGrain.Type);
 
     // Orleans' serializer makes references through a factory that takes no context.
     [ThreadStatic]

@@ -7,7 +7,6 @@ using Orleans.CodeGeneration;
 using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
-using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
 
@@ -72,7 +71,12 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
         CallCycles.GiveUp(reference.GrainId);
         for (var followed = 0; ; followed++)
         {
-            if (redirect.IsRejection) redirect = CountAsAnswered(request, redirect);
+            if (redirect.IsRejection)
+            {
+                TransactionCalls.CountAsAnswered(request);
+                redirect = redirect.BeforeCall();
+            }
+
             var isHere = redirect.OwnerSite == Runtime.Site;
             if (redirect.IsBeforeCall ? !isHere && stays : !isHere || hasRunTwice) ExceptionDispatchInfo.Throw(redirect);
             hasRunTwice |= !redirect.IsBeforeCall;
@@ -89,13 +93,6 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
                 redirect = next;
             }
         }
-    }
-
-    /// <summary>A rejection does not carry the call's transaction, so Orleans would count the call as still running, and abort.</summary>
-    private static NotOwnerException CountAsAnswered(IInvokable request, NotOwnerException rejection)
-    {
-        if (TransactionCalls.Joins(request) && TransactionContext.GetTransactionInfo() is { } attempt) attempt.Join(new(attempt));
-        return rejection.BeforeCall();
     }
 
     /// <summary>Records the owner; returns whether it owns the called grain. Any other redirect comes from a nested call.</summary>

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Hosting;
-using Orleans.Metadata;
 using Orleans.Runtime;
 using Orleans.Timers;
 
@@ -12,8 +11,7 @@ namespace ActiveActive.Arbitration;
 /// Implements Orleans' own reminders (<see cref="IRemindable"/>, <c>RegisterOrUpdateReminder</c>) as strong ones, so migrated grains need
 /// no changes. Beside a reminder service of the application, <see cref="StandInReminders"/> chooses for each grain.
 /// </summary>
-internal sealed class OrleansReminders(
-    StrongStateRuntime runtime, IGrainFactory grains, GrainPropertiesResolver types, IServiceProvider services) : IReminderRegistry
+internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory grains, IServiceProvider services) : IReminderRegistry
 {
     private readonly string?[] _keys = new string?[runtime.Groups];
     private readonly TimeSpan _shortest = ShortestPeriod(services);
@@ -43,8 +41,7 @@ internal sealed class OrleansReminders(
     }
 
     /// <summary>The <see cref="StrongReminder.Home"/> of what a grain sets in this site.</summary>
-    public string HomeOf(GrainId grain) =>
-        types.TryGetGrainProperties(grain.Type, out var found) && found.HasStrongState() ? string.Empty : runtime.Site.Value;
+    public string HomeOf(GrainId grain) => runtime.IsStrong(grain) ? string.Empty : runtime.Site.Value;
 
     /// <inheritdoc/>
     public Task UnregisterReminder(GrainId callingGrainId, IGrainReminder reminder)

@@ -20,7 +20,7 @@ internal interface IGroupRecordsGrain : IGrainWithStringKey
 [GrainType(Type), GlobalSingleInstance, Reentrant]
 internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGroupRecordsGrain
 {
-    private const string Type = "aa.strong-records";
+    public const string Type = "aa.strong-records";
 
     /// <summary>The records of a group, wherever it is held.</summary>
     public static IStateRecords Of(IGrainFactory grains, GroupId group, int groups) =>

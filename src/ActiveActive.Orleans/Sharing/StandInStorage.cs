@@ -9,18 +9,15 @@ namespace ActiveActive.Silo;
 internal sealed class StandInStorage : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>, IControllable
 {
     private readonly SharedGrains _grains;
+    private readonly StrongGrainStorage _strong;
 
     public StandInStorage(string name, IGrainStorage original, IServiceProvider services)
     {
-        (Name, Original, _grains) = (name, original, services.GetRequiredService<SharedGrains>());
-        Strong = new(name, SiteProviders.FormsOf(original, services), services);
+        (Original, _grains) = (original, services.GetRequiredService<SharedGrains>());
+        _strong = new(name, SiteProviders.FormsOf(original, services), services);
     }
 
-    public string Name { get; }
-
     public IGrainStorage Original { get; }
-
-    public StrongGrainStorage Strong { get; }
 
     /// <summary>The provider itself, whether or not it has a stand-in.</summary>
     public static IGrainStorage Behind(IGrainStorage storage) => (storage as StandInStorage)?.Original ?? storage;
@@ -55,5 +52,6 @@ internal sealed class StandInStorage : IGrainStorage, ILifecycleParticipant<ISil
     /// <inheritdoc/>
     public Task<object?> ExecuteCommand(int command, object? arg) => ((IControllable)Original).ExecuteCommand(command, arg);
 
-    private IGrainStorage For(string state, GrainId grain) => _grains.Shares(grain, state) && !ProviderReader.IsReading ? Strong : Original;
+    private IGrainStorage For(string state, GrainId grain) =>
+        _grains.Shares(grain, state) && !ProviderReader.IsReading ? _strong : Original;
 }

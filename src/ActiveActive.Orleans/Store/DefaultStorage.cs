@@ -49,7 +49,7 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     /// <summary>Whether the application has registered both defaults, which may then be two providers.</summary>
     public bool AreBothOwn => LastNamed != _named && LastUnnamed != _unnamed;
 
-    /// <summary>Its registration.</summary>
+    /// <summary>The registration of the application's default provider; null if it has none.</summary>
     public ServiceDescriptor? Own => LastUnnamed != _unnamed ? LastUnnamed : LastNamed != _named ? LastNamed : _earlier;
 
     private ServiceDescriptor? LastNamed =>
