@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
@@ -39,6 +37,8 @@ internal sealed class InMemoryWorld : IAsyncDisposable
 
     public VolatileArbiter Arbiter { get; } = new();
 
+    public ReservedPorts Ports { get; } = new();
+
     /// <summary>The keys that sign events.</summary>
     public EnvelopeKeys Keys { get; } = new(RandomNumberGenerator.GetBytes(EnvelopeKeys.MinBytes));
 
@@ -70,6 +70,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
         foreach (var site in Sites.Values) await site.Store.DisposeAsync();
         Links.Network.Dispose();
         Hubs.Dispose();
+        Ports.Dispose();
     }
 }
 
@@ -95,8 +96,8 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
         silo.Site = site.Value;
         if (silo.Name.Length == 0) silo.Name = $"{site}-1";
         if (silo.ClusterId.Length == 0) silo.ClusterId = $"{silo.ServiceId}-{site}";
-        silo.SiloPort ??= FreePort.Take();
-        silo.GatewayPort ??= FreePort.Take();
+        silo.SiloPort ??= world.Ports.Take();
+        silo.GatewayPort ??= world.Ports.Take();
         store.ConnectionString = Store.ConnectionString;
     }
 
@@ -106,37 +107,5 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
         (options.Hub, options.PartitionCount) = ("replication", hubPartitions);
         options.Memory = world.Sites[hub].Hub;
         options.WayToMemory = hub == site ? null : world.Hubs;
-    }
-}
-
-/// <summary>
-/// Ports for silos that are only used inside this process. They are below the ephemeral range, where an outgoing connection could take a
-/// port between choosing and binding it.
-/// </summary>
-internal static class FreePort
-{
-    private const int First = 20_000;
-    private const int Count = 10_000;
-    private static readonly HashSet<int> Given = [];
-
-    /// <summary>Takes a port. None is returned twice in this process.</summary>
-    public static int Take()
-    {
-        while (true)
-        {
-            var port = First + RandomNumberGenerator.GetInt32(Count);
-            try
-            {
-                using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-                probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            }
-            catch (SocketException)
-            {
-                continue;
-            }
-
-            lock (Given)
-                if (Given.Add(port)) return port;
-        }
     }
 }

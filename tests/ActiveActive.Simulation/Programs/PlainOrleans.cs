@@ -1,6 +1,5 @@
-using System.Net;
-using System.Net.Sockets;
 using ActiveActive.Simulation.Judging;
+using ActiveActive.Store.InMemory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -16,10 +15,11 @@ internal sealed class PlainOrleans(IHost host, Runs runs) : IAsyncDisposable
 
     public static async Task<PlainOrleans> StartAsync(Runs runs)
     {
+        using var ports = new ReservedPorts();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddSingleton(runs);
         builder.UseOrleans(silo => silo
-            .UseLocalhostClustering(FreePort(), gatewayPort: 0)
+            .UseLocalhostClustering(ports.Take(), gatewayPort: 0)
             .AddMemoryGrainStorageAsDefault()
             .Configure<SiloMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromMinutes(5)));
         var host = builder.Build();
@@ -75,13 +75,6 @@ internal sealed class PlainOrleans(IHost host, Runs runs) : IAsyncDisposable
     {
         await host.StopAsync();
         host.Dispose();
-    }
-
-    private static int FreePort()
-    {
-        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        probe.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)probe.LocalEndPoint!).Port;
     }
 
     /// <summary>Makes one entry happen, and completes when it has.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.NetworkInformation;
 using ActiveActive.Tests.Gateway;
 
 namespace ActiveActive.Tests.Dns;
@@ -24,7 +25,7 @@ public sealed class PowerDnsTests(ShopGateway shop) : IAsyncLifetime
     [Fact]
     public async Task Dig_OfTheShop_FollowsNetworkAndDrain()
     {
-        var (dns, port) = (FreePorts.Take(), FreePorts.Take());
+        var (dns, port) = (FreePorts.Take(), UnusedPort());
         await using var gateway = await RunningGateway.StartAsync(
             shop.Sites, null, $"Dns:Url=http://127.0.0.1:{dns}", "Dns:Zone=shop.example",
             "Dns:NameServer=ns1.shop.example 192.0.2.53,ns2.example",
@@ -47,6 +48,14 @@ public sealed class PowerDnsTests(ShopGateway shop) : IAsyncLifetime
         Assert.Equal("""{"site":"a","share":0}""", await gateway.Public.GetStringOfAsync("/readyz/site", 503));
         await Answer.SendAsync(gateway.Admin, "POST", "/admin/sites/a/undrain");
         Assert.Equal("""{"site":"a","share":100}""", await gateway.Public.GetStringOfAsync("/readyz/site", 200));
+    }
+
+    /// <summary>A UDP port cannot be reserved for another process, so this one is below those that the system hands out.</summary>
+    private static int UnusedPort()
+    {
+        var machine = IPGlobalProperties.GetIPGlobalProperties();
+        var used = machine.GetActiveUdpListeners().Concat(machine.GetActiveTcpListeners()).Select(listener => listener.Port);
+        return Enumerable.Range(5_400, 1_000).Except(used).First();
     }
 
     private async Task StartServerAsync(int gateway, int port)
