@@ -8,4 +8,8 @@ internal interface IStateKinds
     /// <summary>Checks a state before it is used.</summary>
     /// <exception cref="StateUnreadableException">It was of the other kind.</exception>
     void Require(GrainId grain, string state);
+
+    /// <summary>Checks a state before strong state stands in for its provider, and remembers one that its class does not declare.</summary>
+    /// <exception cref="StateUnreadableException">It was replicated.</exception>
+    Task RequireSharedAsync(GrainId grain, string state);
 }

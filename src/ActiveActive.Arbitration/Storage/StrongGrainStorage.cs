@@ -67,7 +67,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
 
     private async Task<StateRecord> ReadAsync<T>(StrongActivation? own, string state, GrainId grain)
     {
-        services.GetService<IStateKinds>()?.Require(grain, state);
+        if (services.GetService<IStateKinds>() is { } kinds) await kinds.RequireSharedAsync(grain, state);
         var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
         var record = await records.ReadAsync(cell);
         if (record.Bytes.IsEmpty && Former is not null && await Former.ReadAsync<T>(provider, state, grain) is { } found)

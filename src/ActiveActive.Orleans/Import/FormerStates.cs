@@ -34,7 +34,7 @@ internal sealed class FormerStates(
         if ((wasShared || providers.AreShared) && await ReadStrongAsync(state) is { IsEmpty: false } stored)
             return site == Sites[0] && StorageForms.HasState(stored.Span) ? Decode<T>(state, stored) : null;
         // Under that setting a cleared state may have left no mark.
-        if (wasShared && grains.Options.Import == SharingImport.None) return null;
+        if (wasShared && grains.Options.Import == SharingImport.None && !grains.Options.KeepProviders.Contains(state.Provider)) return null;
         if (site == Link.Site) return await ReadAsync<T>(from, grain);
         var request = JsonSerializer.SerializeToUtf8Bytes(new string[] { grain.ToString(), from.Name });
         try

@@ -14,7 +14,7 @@ internal sealed class SiteProviders(
     public const string Default = ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
 
     /// <summary>Stands for the names and providers of the states that a grain makes with a factory.</summary>
-    public const string Undeclared = "*";
+    public const string Undeclared = StateKinds.Undeclared;
 
     private readonly ConcurrentDictionary<string, StorageForms> _forms = new();
     private bool? _areShared;

@@ -16,8 +16,14 @@ internal sealed partial class StateKinds(
     public const string Replicated = "ReplicatedState";
     public const string Strong = "StrongState";
 
+    /// <summary>Stands for the names of the states that a class does not declare, such as those that it makes with a factory.</summary>
+    public const string Undeclared = "*";
+
+    private readonly ConcurrentDictionary<GrainType, (Type Class, string[] States)> _declared = new();
+    private readonly ConcurrentDictionary<GrainType, bool> _haveUndeclared = new();
     private volatile FrozenDictionary<(GrainType, string), string> _refused = FrozenDictionary<(GrainType, string), string>.Empty;
-    private volatile FrozenSet<string> _noted = [];
+    private volatile FrozenDictionary<string, string> _notes = FrozenDictionary<string, string>.Empty;
+    private volatile ReplicatedStore? _store;
 
     public static IEnumerable<(string Name, string Kind)> DeclaredBy(Type grainClass) =>
         AttributesOf(grainClass).Select(state => (state.Name, KindOf(state)));
@@ -27,18 +33,19 @@ internal sealed partial class StateKinds(
     public async Task CompareAsync(ReplicatedStore store, IReadOnlyDictionary<string, string> notes, CancellationToken cancellationToken)
     {
         var (refused, noting) = (new ConcurrentDictionary<(GrainType, string), string>(), new List<Task>());
+        (_store, _notes) = (store, notes.ToFrozenDictionary());
         foreach (var grain in grains.Value.Classes)
         {
             var (type, marked) = (types.GetGrainType(grain), AttributesOf(grain).ToLookup(state => state.Name));
+            var ordinary = (providers?.Of(grain) ?? []).Where(state => !marked.Contains(state.Name)).ToLookup(state => state.Name);
+            _declared[type] = (grain, [.. marked.Select(named => named.Key), .. ordinary.Select(named => named.Key).Except([Undeclared])]);
             // A name that a class has in two kinds has not changed.
             foreach (var named in marked.Where(named => named.DistinctBy(KindOf).Count() == 1))
                 noting.Add(CompareMarkedAsync(grain, type, named.First()));
-            foreach (var named in (providers?.Of(grain) ?? []).Where(state => !marked.Contains(state.Name)).GroupBy(state => state.Name))
-                noting.Add(CompareOrdinaryAsync(grain, type, named.MaxBy(state => state.IsShared)));
+            foreach (var named in ordinary) noting.Add(CompareOrdinaryAsync(grain, type, named.MaxBy(state => state.IsShared)));
         }
 
         await Task.WhenAll(noting);
-        _noted = notes.Keys.ToFrozenSet();
         _refused = refused.ToFrozenDictionary();
         foreach (var reason in _refused.Values) LogRefused(logger, reason);
 
@@ -46,10 +53,8 @@ internal sealed partial class StateKinds(
         async Task CompareMarkedAsync(Type grain, GrainType type, IImportedState state)
         {
             var (kind, was) = (KindOf(state), notes.GetValueOrDefault(KindNote(type, state.Name)));
-            if (was is null && kind == Replicated && state.ImportFrom is null
-                && notes.TryGetValue(SharedNote(type, state.Name), out var from))
-                refused[(type, state.Name)] = $"the state '{state.Name}' of {grain} was shared as strong state and is a [{kind}] now, so "
-                    + $"its data would seem gone. Add ImportFrom = \"{from}\", or give it another name to start empty.";
+            if (was is null && kind == Replicated && state.ImportFrom is null && WasShared(type, state.Name))
+                refused[(type, state.Name)] = NotImported(grain, state.Name, notes.GetValueOrDefault(SharedNote(type, state.Name)));
             else if ((was ??= await store.NoteClassAsync(KindNote(type, state.Name), kind, cancellationToken)) != kind)
                 refused[(type, state.Name)] = Changed(grain, state.Name, was, $"[{kind}]");
         }
@@ -59,21 +64,56 @@ internal sealed partial class StateKinds(
             var wasShared = notes.ContainsKey(SharedNote(type, state.Name));
             if (state.IsShared && notes.GetValueOrDefault(KindNote(type, state.Name)) == Replicated)
                 refused[(type, state.Name)] = Changed(grain, state.Name, Replicated, "shared state");
+            else if (state is { IsShared: true, Name: Undeclared }) await NoteUndeclaredAsync(type, cancellationToken);
             else if (state.IsShared && !wasShared)
                 await store.NoteClassAsync(SharedNote(type, state.Name), state.Provider, cancellationToken);
             // Not refused: it is also the way back to the provider.
             else if (!state.IsShared && wasShared) LogUnshared(logger, state.Name, grain, state.Provider);
+            else if (!state.IsShared && WasShared(type, state.Name))
+                await store.NoteClassAsync(DeclaredNote(type, state.Name), "", cancellationToken);
         }
     }
 
-    /// <summary>Whether strong state stood in for a state's provider before this silo started.</summary>
-    public bool WasShared(GrainType type, string state) => _noted.Contains(SharedNote(Unconstructed(type), state));
+    /// <summary>Whether strong state stood in for a state's provider, or may have, before this silo started.</summary>
+    public bool WasShared(GrainType type, string state)
+    {
+        type = Unconstructed(type);
+        return _notes.ContainsKey(SharedNote(type, state))
+            || (_notes.ContainsKey(SharedNote(type, Undeclared)) && !_notes.ContainsKey(DeclaredNote(type, state)));
+    }
 
     /// <inheritdoc/>
     public void Require(GrainId grain, string state)
     {
         if (_refused.Count > 0 && _refused.TryGetValue((Unconstructed(grain.Type), state), out var reason))
             throw new StateUnreadableException($"{reason} Nothing was changed.");
+    }
+
+    /// <inheritdoc/>
+    public async Task RequireSharedAsync(GrainId grain, string state)
+    {
+        Require(grain, state);
+        var type = Unconstructed(grain.Type);
+        if (!_declared.TryGetValue(type, out var declared) || declared.States.Contains(state)) return;
+        if (_notes.GetValueOrDefault(KindNote(type, state)) == Replicated)
+            throw new StateUnreadableException($"{Changed(declared.Class, state, Replicated, "shared state")} Nothing was changed.");
+        try
+        {
+            await NoteUndeclaredAsync(type, CancellationToken.None);
+        }
+        catch (ActiveActiveException)
+        {
+            // Strong state may serve without this site's store. The next use tries again.
+            _haveUndeclared.TryRemove(type, out _);
+        }
+    }
+
+    /// <summary>Such states can have any number of names, so what is noted are the names that they do not have.</summary>
+    private async Task NoteUndeclaredAsync(GrainType type, CancellationToken cancellationToken)
+    {
+        if (!_haveUndeclared.TryAdd(type, true) || _notes.ContainsKey(SharedNote(type, Undeclared))) return;
+        foreach (var state in _declared[type].States) await _store!.NoteClassAsync(DeclaredNote(type, state), "", cancellationToken);
+        await _store!.NoteClassAsync(SharedNote(type, Undeclared), Undeclared, cancellationToken);
     }
 
     private static IEnumerable<IImportedState> AttributesOf(Type grainClass) =>
@@ -87,8 +127,16 @@ internal sealed partial class StateKinds(
 
     private static string SharedNote(GrainType type, string state) => $"shared/{type}/{state}";
 
+    private static string DeclaredNote(GrainType type, string state) => $"declared/{type}/{state}";
+
     private static GrainType Unconstructed(GrainType type) =>
         GenericGrainType.TryParse(type, out var generic) ? generic.GetUnconstructedGrainType().GrainType : type;
+
+    private static string NotImported(Type grain, string state, string? provider) => provider is null
+        ? $"{grain} has shared states that it did not declare, and its new [{Replicated}] '{state}' may be one, whose data would seem "
+            + "gone. Add ImportFrom with its provider. If the state is new, name \"Default\", and remove it once both sites have started."
+        : $"the state '{state}' of {grain} was shared as strong state and is a [{Replicated}] now, so its data would seem gone. "
+            + $"Add ImportFrom = \"{provider}\", or give it another name to start empty.";
 
     private static string Changed(Type grain, string state, string was, string now) =>
         $"the state '{state}' of {grain} was a [{was}] and is a {now} now, so its data would seem gone. Give the {now} another name. "

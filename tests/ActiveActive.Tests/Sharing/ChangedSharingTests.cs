@@ -14,19 +14,42 @@ public sealed class ChangedSharingTests
 
     private Type _release = typeof(AsPersistent);
 
-    [Fact]
-    public async Task SharedState_BecomesReplicated_ImportsTheStrongRecordOrIsRefused()
+    [Theory]
+    [InlineData(typeof(AsPersistent), "Add ImportFrom = \"db\"")]
+    [InlineData(typeof(FromFactory), "Add ImportFrom with")]
+    [InlineData(typeof(FromServices), "Add ImportFrom with")]
+    public async Task SharedState_BecomesReplicated_ImportsTheStrongRecordOrIsRefused(Type first, string remedy)
     {
+        _release = first;
         await using var sites = await StartAsync();
+        // A site learns of a state that no constructor shows when it serves one.
+        await sites.HandOverAsync();
+        await ReadAsync(sites, "written");
 
         await DeployAsync<AsReplicated>(sites);
-        Assert.Contains("Add ImportFrom = \"db\"", await RefusalAsync(sites), StringComparison.Ordinal);
+        Assert.Contains(remedy, await RefusalAsync(sites), StringComparison.Ordinal);
 
         await DeployAsync<AsImportingReplicated>(sites);
         await AssertCurrentAsync(sites);
 
-        await DeployAsync<AsPersistent>(sites);
+        _release = first;
+        await DeployAsync(sites);
         Assert.Contains("was a [ReplicatedState] and is a shared state", await RefusalAsync(sites), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task FactoryState_BecomesReplicatedWhenNothingIsSharedAnyMore_ImportsTheStrongRecord()
+    {
+        _release = typeof(FromFactory);
+        await using var sites = await StartAsync();
+        sites.A.Settings["Sharing:Import"] = sites.B.Settings["Sharing:Import"] = "None";
+        await DeployAsync(sites);
+        sites.A.Settings["Sharing:Default"] = sites.B.Settings["Sharing:Default"] = "SiteLocal";
+
+        await DeployAsync<AsImportingReplicated>(sites);
+
+        // Under that setting the shared grain would not have had the provider's state either.
+        Assert.Equal(["(True, 6)", "(False, 0)"], [await ReadAsync(sites, "written"), await ReadAsync(sites, "untouched")]);
     }
 
     [Fact]
@@ -111,6 +134,12 @@ public sealed class ChangedSharingTests
 }
 
 public sealed class AsPersistent([PersistentState("sheet", "db")] IPersistentState<Sheet> sheet) : Counting(sheet);
+
+public sealed class FromFactory(IPersistentStateFactory states, IGrainContext context)
+    : Counting(states.Create<Sheet>(context, new PersistentStateAttribute("sheet", "db")));
+
+public sealed class FromServices(IServiceProvider services, IGrainContext context)
+    : Counting(services.GetRequiredService<IPersistentStateFactory>().Create<Sheet>(context, new PersistentStateAttribute("sheet", "db")));
 
 public sealed class AsReplicated([ReplicatedState("sheet")] IPersistentState<Sheet> sheet) : Counting(sheet);
 
