@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActiveActive.Store;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans;
 
 namespace ActiveActive.Arbitration;
 
@@ -12,7 +11,7 @@ namespace ActiveActive.Arbitration;
 /// <param name="services">The silo's services, for grain references; without them, a state with references is refused.</param>
 internal sealed class JsonStrongStateCodec(IServiceProvider? services = null) : IStrongStateCodec
 {
-    private readonly StateCodec _states = new(services is null ? null : services.GetRequiredService<IGrainFactory>);
+    private readonly StateCodec _states = services is null ? new() : StateCodec.Of(services);
     private readonly ConcurrentDictionary<string, JsonStrongStateCodec> _after = new();
 
     /// <summary>Reads what a grain stored through a provider before its state got the attribute.</summary>

@@ -19,7 +19,7 @@ internal sealed class StorageForms(IServiceProvider services, IGrainStorageSeria
     private const byte OrleansBinary = 2;
     private const byte OwnSerializer = 3;
 
-    private readonly StateCodec _states = new(services.GetRequiredService<IGrainFactory>);
+    private readonly StateCodec _states = StateCodec.Of(services);
 
     /// <summary>The form of a state that was cleared and must not be imported again.</summary>
     public static byte[] Cleared => [Format, Nothing];

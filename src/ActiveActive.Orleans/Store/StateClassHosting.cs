@@ -18,7 +18,7 @@ internal static class StateClassHosting
     public static ISiloBuilder AddStateClasses(this ISiloBuilder silo, StoreOptions options)
     {
         var services = silo.Services;
-        services.AddSingleton(provider => new StateCodec(provider.GetRequiredService<IGrainFactory>));
+        services.AddSingleton(StateCodec.Of);
         services.AddSingleton<IPostConfigureOptions<RedisStorageOptions>>(provider => new RedisSerializers(provider, options));
         services.AddSingleton<IConfigurationValidator, StateClassCheck>();
         var store = services.Last(s => s.ServiceType == typeof(IGrainStorage) && DefaultStorage.SiteStore.Equals(s.ServiceKey));
@@ -75,26 +75,26 @@ internal sealed class StateClassCheck(
     public void ValidateConfiguration()
     {
         if (storage is { IsOwn: true }) return;
-        var problems = grains.Value.Classes.Where(c => !c.IsAbstract && shared?.Of(c).SharesStorage != true)
-            .SelectMany(c => Problems(c, states)).ToArray();
+        var problems = grains.Value.Classes.Where(c => !c.IsAbstract).SelectMany(Problems).ToArray();
         if (problems.Length > 0) throw new OrleansConfigurationException(string.Join(Environment.NewLine, problems));
     }
 
     /// <summary>What is wrong with the states that a grain class keeps in the site's store.</summary>
-    public static IEnumerable<string> Problems(Type grainClass, StateCodec states)
+    private IEnumerable<string> Problems(Type grainClass)
     {
         // Orleans handles its own states.
         if (grainClass.Assembly.GetName().Name!.StartsWith("Orleans.", StringComparison.Ordinal)) yield break;
+        var isShared = shared?.Of(grainClass).SharesStorage == true;
         foreach (var parameter in grainClass.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .SelectMany(c => c.GetParameters()))
         {
             if (parameter.GetCustomAttribute<PersistentStateAttribute>() is not { } named || !IsOurs(named.StorageName)
-                || !parameter.ParameterType.IsGenericType) continue;
+                || !parameter.ParameterType.IsGenericType || (isShared && !parameter.IsDefined(typeof(SiteLocalAttribute)))) continue;
             foreach (var problem in states.Problems(parameter.ParameterType.GetGenericArguments()[0]))
                 yield return $"{grainClass.FullName}, [PersistentState(\"{named.StateName}\")]: {problem}";
         }
 
-        if (!IsOurs(grainClass.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName)) yield break;
+        if (isShared || !IsOurs(grainClass.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName)) yield break;
         for (var type = grainClass.BaseType; type is not null; type = type.BaseType)
         {
             if (!type.IsGenericType || type.GetGenericTypeDefinition() != typeof(Grain<>)) continue;

@@ -50,7 +50,7 @@ public static class ReplicatedStateHostingExtensions
         builder.AddIncomingGrainCallFilter<RememberedStateFilter>();
         services.AddSingleton<ReplicationRuntime>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ReplicationRuntime>());
-        services.TryAddSingleton(provider => new StateCodec(provider.GetRequiredService<IGrainFactory>));
+        services.TryAddSingleton(StateCodec.Of);
         services.AddSingleton<MergedClass>();
         services.AddSingleton<ReplicatedStateMapper>();
         services.AddSingleton<IAttributeToFactoryMapper<ReplicatedStateAttribute>>(

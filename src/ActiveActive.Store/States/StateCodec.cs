@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans;
+using Orleans.Serialization;
 
 namespace ActiveActive.Store;
 
@@ -13,7 +15,7 @@ namespace ActiveActive.Store;
 /// </summary>
 /// <remarks>
 /// <para>The reader supplies the type; the bytes name none (X2). So a class can be renamed or moved, and bytes cannot make the reader load
-/// a type.</para>
+/// a type. Only Orleans' own handles name their class, which Orleans checks as it does in a call.</para>
 /// <para>Thread-safe. Each type is checked once; checks that depend on the value run while it is written, without a second pass.</para>
 /// </remarks>
 public sealed class StateCodec
@@ -34,18 +36,22 @@ public sealed class StateCodec
     /// <summary>Creates a codec.</summary>
     /// <param name="grains">Creates the grain references in states; first called when one is met. Without it such states are
     /// refused.</param>
-    public StateCodec(Func<IGrainFactory>? grains = null) : this(grains, writesComputed: true)
+    public StateCodec(Func<IGrainFactory>? grains = null) : this(grains, handles: null, writesComputed: true)
     {
     }
 
-    private StateCodec(Func<IGrainFactory>? grains, bool writesComputed) =>
-        (_grains, _json) = (grains, StateContract.Create(grains, writesComputed));
+    private StateCodec(Func<IGrainFactory>? grains, Func<Serializer>? handles, bool writesComputed) =>
+        (_grains, _json) = (grains, StateContract.Create(grains, handles, writesComputed));
 
     /// <summary>The codec for states that are compared, where a computed member such as an age would look like a change.</summary>
-    internal StateCodec WithoutComputed => field ??= new(_grains, writesComputed: false);
+    internal StateCodec WithoutComputed => field ??= new(_grains, handles: null, writesComputed: false);
 
     /// <summary>The contract of state classes.</summary>
     internal JsonSerializerOptions Json => _json;
+
+    /// <summary>The codec of a silo, which also keeps grain references and Orleans' handles.</summary>
+    internal static StateCodec Of(IServiceProvider silo) =>
+        new(silo.GetRequiredService<IGrainFactory>, silo.GetRequiredService<Serializer>, writesComputed: true);
 
     /// <summary>Checks a state class without needing an instance.</summary>
     /// <returns>Each member that cannot be stored, with reason and remedy; empty if there is none.</returns>

@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Orleans;
+using Orleans.Serialization;
 
 namespace ActiveActive.Store;
 
@@ -17,13 +18,14 @@ internal static class StateContract
         new DefaultJsonTypeInfoResolver(), new JsonStringEnumConverter(JsonNamingPolicy.CamelCase));
 
     /// <summary>Creates the contract.</summary>
-    public static JsonSerializerOptions Create(Func<IGrainFactory>? grains, bool writesComputed) => Base(
+    public static JsonSerializerOptions Create(Func<IGrainFactory>? grains, Func<Serializer>? handles, bool writesComputed) => Base(
         new DefaultJsonTypeInfoResolver
         {
             Modifiers =
             { RefusedTypes.Or(info => StateMembers.Complete(info, writesComputed)), RefusedTypes.Or(StateCollections.Complete) }
         },
-        new EnumConverters(), new GrainReferenceConverters(grains), new TextConverters(), new RebuiltConverters());
+        new EnumConverters(), new GrainReferenceConverters(grains), new HandleConverters(handles), new TextConverters(),
+        new RebuiltConverters());
 
     private static JsonSerializerOptions Base(IJsonTypeInfoResolver resolver, params JsonConverter[] converters)
     {

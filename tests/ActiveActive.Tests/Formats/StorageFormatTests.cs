@@ -3,6 +3,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Silo.Import;
 using ActiveActive.Tests.Sharing;
 using Microsoft.Extensions.Options;
+using Orleans.Providers.Streams.Common;
 using Orleans.Serialization;
 using Orleans.Serialization.TypeSystem;
 using Orleans.Storage;
@@ -26,6 +27,14 @@ public sealed class StorageFormatTests
         new StorageForms(Services, (IGrainStorageSerializer)ActivatorUtilities.CreateInstance(Services, serializer))
             .Encode(new Purse { Coins = 7 }),
         bytes => Forms.Decode<Purse>(bytes).Coins, 7);
+
+    [Fact]
+    public void Handles_InAStateClass_AreAsCaptured()
+    {
+        var states = ActiveActive.Store.StateCodec.Of(Services);
+        var handles = new Handles { Position = new EventSequenceTokenV2(7, 2), Reminder = new StrongGrainReminder("daily") };
+        Capture.Holds("state-handles", 1, states.Write(handles), bytes => states.Read<Handles>(bytes)!.ToString(), handles.ToString());
+    }
 
     [Fact]
     public void Mark_OfAClearedState_IsAsCaptured() =>

@@ -17,6 +17,10 @@ internal static class StorageTargets
             // Orleans looks through the assemblies for a type that it does not know.
             SpareBytes = 1 << 20,
         },
+        new("state-handles", SamplesOf("state-handles"), b => StorageFormatTests.Forms.Decode<Handles>(b), typeof(FormatException))
+        {
+            SpareBytes = 1 << 20,
+        },
         Codec("import-request", SamplesOf("import-request"), b => SharedStateRequest.Decode(b), r => r.Encode(), typeof(JsonException)),
         Codec("import-inventory", SamplesOf("import-inventory"), b => SiteInventory.Decode(b), i => i.Encode(), typeof(JsonException)),
     ];

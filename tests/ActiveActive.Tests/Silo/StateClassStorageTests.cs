@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Silo;
 using ActiveActive.Store;
 using Microsoft.Extensions.Options;
@@ -80,6 +81,19 @@ public sealed class StateClassStorageTests
         Assert.Contains("Old: Anything.Value cannot be stored", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void SharedClass_WithASiteLocalStateThatCannotBeKept_DoesNotStart()
+    {
+        var grains = Options.Create(new GrainTypeOptions { Classes = { typeof(PartlyLocal) } });
+        using var services = new ServiceCollection().BuildServiceProvider();
+        var shared = new SharedGrains(Options.Create(new SharingOptions { Default = SharingMode.Strong }), grains, services);
+
+        var refusal = Assert.Throws<OrleansConfigurationException>(
+            new StateClassCheck(grains, new StateCodec(), shared: shared).ValidateConfiguration);
+
+        Assert.Contains("[PersistentState(\"local\")]", Assert.Single(refusal.Message.Split('\n')), StringComparison.Ordinal);
+    }
+
     private sealed record Measure
     {
         public double Weight { get; set; }
@@ -94,6 +108,10 @@ public sealed class StateClassStorageTests
     private sealed class Careless([PersistentState("careless")] IPersistentState<Anything> state);
 
     private sealed class Elsewhere([PersistentState("elsewhere", "another-store")] IPersistentState<Anything> state);
+
+    private sealed class PartlyLocal(
+        [PersistentState("shared")] IPersistentState<Anything> shared,
+        [PersistentState("local"), SiteLocal] IPersistentState<Anything> local);
 #pragma warning restore CS9113
 
     private sealed class Old : Grain<Anything>;
