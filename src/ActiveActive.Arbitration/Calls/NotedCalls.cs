@@ -58,11 +58,11 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     /// <returns>Null if there is nothing to note.</returns>
     private Sender? SenderOf(GrainReference reference, IInvokable request)
     {
-        if (reference.GrainId.IsSystemTarget() || TransactionCalls.IsOfAnyProtocol(request)) return null;
+        if (reference.GrainId.IsSystemTarget()) return null;
         var turn = CallCycles.Turn.Current;
         var sender = new Sender(
             CallEffects.Current, turn, turn?.Activation ?? activations.Running, TransactionContext.GetTransactionInfo());
-        return sender == default && request is not TransactionRequestBase ? null : sender;
+        return (sender == default && request is not TransactionRequestBase) || TransactionCalls.IsOfAnyProtocol(request) ? null : sender;
     }
 
     /// <remarks>What it puts into the request context ends with it.</remarks>

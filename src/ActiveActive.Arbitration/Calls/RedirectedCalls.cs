@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,7 +14,7 @@ namespace ActiveActive.Arbitration;
 /// grain's code ran is followed until the call's time is up; any other once, and only within the cluster.
 /// </summary>
 /// <remarks>A silo that runs a request in-process clears its arguments afterwards, so resending it would make a call with only default
-/// values. The arguments are therefore saved and restored. A call without arguments allocates nothing here.</remarks>
+/// values. The arguments are therefore saved and restored.</remarks>
 internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
     // Resolved late: they depend on the services that make references.
@@ -31,7 +30,7 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
         followed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(100, 2 << Math.Min(followed, 6)));
 
     /// <inheritdoc/>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    /// <remarks>Not pooled: most proxies need a task, and this way the state machine is that task.</remarks>
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         if (!WorkAge.IsNoted && Contexts.GrainContext?.GrainId.IsClient() == false) WorkAge.NoteGrain();
@@ -50,9 +49,8 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     }
 
     /// <inheritdoc/>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    public async ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        await InvokeMethodAsync<object>(reference, request, options).ConfigureAwait(false);
+    public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        new(InvokeMethodAsync<object>(reference, request, options).AsTask());
 
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>

@@ -12,7 +12,8 @@ namespace ActiveActive.Arbitration;
 /// <param name="group">The grain's group.</param>
 internal sealed class StrongActivation(IGrainContext context, GroupActivations group)
 {
-    private readonly List<IStrongFacet> _facets = [];
+    // Most grains have none, and share one empty array.
+    private IStrongFacet[] _facets = [];
     private volatile bool _isLookedAt;
     private volatile bool _isLocked;
     private bool _isProbed;
@@ -56,9 +57,9 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
         }
     }
 
-    public bool IsInDoubt => _facets.Exists(static facet => facet.IsInDoubt);
+    public bool IsInDoubt => Array.Exists(_facets, static facet => facet.IsInDoubt);
 
-    public bool IsWriting => Records is { IsWriting: true } || _facets.Exists(static facet => facet.IsWriting);
+    public bool IsWriting => Records is { IsWriting: true } || Array.Exists(_facets, static facet => facet.IsWriting);
 
     /// <summary>Whether it waits for another grain's answer, or had a transaction's lock when a handover last looked. Any thread.</summary>
     public bool WaitsForOthers => _isLocked || Volatile.Read(ref _calling) > 0;
@@ -68,14 +69,14 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Counts a call that it makes out (1) and back (-1). Any thread.</summary>
     public void OnCalling(int change) => Interlocked.Add(ref _calling, change);
 
-    public void Add(IStrongFacet facet) => _facets.Add(facet);
+    public void Add(IStrongFacet facet) => _facets = [.. _facets, facet];
 
-    public IStrongFacet? Find(string name) => _facets.Find(facet => facet.Name == name);
+    public IStrongFacet? Find(string name) => Array.Find(_facets, facet => facet.Name == name);
 
     /// <summary>Waits until no transaction has any of them prepared; throws, known not applied, when that takes too long.</summary>
     public async ValueTask WhenCertainAsync()
     {
-        while (_facets.Find(static facet => facet.IsInDoubt) is { } facet) await facet.Participant.WhenCertainAsync();
+        while (Array.Find(_facets, static facet => facet.IsInDoubt) is { } facet) await facet.Participant.WhenCertainAsync();
     }
 
     /// <summary>Makes them ready for a call; throws, known not applied, when they are not owned here.</summary>
@@ -99,7 +100,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
             _isLookedAt = false;
             if (group.Departure is not { } departure) return;
             foreach (var facet in _facets) facet.ParticipantIfAny?.RewriteNow();
-            _isLocked = _facets.Exists(static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
+            _isLocked = Array.Exists(_facets, static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
             if (!HasStarted) Probe();
             else if ((IsQuiet || !whenQuiet) && !departure.IsWanted(context.GrainId)) context.Deactivate(reason, late);
         });
