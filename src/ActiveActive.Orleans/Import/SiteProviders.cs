@@ -62,6 +62,9 @@ internal sealed class SiteProviders(
     public IEnumerable<(string Name, string Provider, bool IsShared)> Of(Type grainClass) =>
         StatesOf(grainClass).Select(state => (state.Name, state.Provider, IsShared(grainClass, state)));
 
+    /// <inheritdoc/>
+    public bool StandsInFor(Type grainClass) => AreShared && grains.Of(grainClass).SharesStorage;
+
     private static IEnumerable<DeclaredState> StatesOf(Type grainClass) =>
         grainClass.IsAbstract || GrainSharing.IsOfRuntime(grainClass) ? []
         : grainClass.GetConstructors().SelectMany(c => c.GetParameters()).Any(p => p.ParameterType == typeof(IPersistentStateFactory))

@@ -11,7 +11,8 @@ namespace ActiveActive.Replication;
 /// <summary>Remembers in the site's store whether each state of each grain type is replicated or strong. The first answer stays.</summary>
 /// <remarks>So code that has changed the kind is refused for every grain, and cannot write beside old code that still runs.</remarks>
 internal sealed partial class StateKinds(
-    IOptions<GrainTypeOptions> grains, GrainTypeResolver types, ILogger<StateKinds> logger, IProviderStates? providers = null) : IStateKinds
+    IOptions<GrainTypeOptions> grains, GrainTypeResolver types, UndeclaredStates otherSites, ILogger<StateKinds> logger,
+    IProviderStates? providers = null) : IStateKinds
 {
     public const string Replicated = "ReplicatedState";
     public const string Strong = "StrongState";
@@ -43,6 +44,10 @@ internal sealed partial class StateKinds(
             foreach (var named in marked.Where(named => named.DistinctBy(KindOf).Count() == 1))
                 noting.Add(CompareMarkedAsync(grain, type, named.First()));
             foreach (var named in ordinary) noting.Add(CompareOrdinaryAsync(grain, type, named.MaxBy(state => state.IsShared)));
+            // A class that has marked states may have imported them all.
+            if (notes.GetValueOrDefault(SharedNote(type, Undeclared)) == Undeclared && providers?.StandsInFor(grain) == false
+                && (marked.Count == 0 || ordinary.Contains(Undeclared)))
+                LogUnshared(logger, Undeclared, grain, Undeclared);
         }
 
         await Task.WhenAll(noting);
@@ -67,10 +72,10 @@ internal sealed partial class StateKinds(
             else if (state is { IsShared: true, Name: Undeclared }) await NoteUndeclaredAsync(type, cancellationToken);
             else if (state.IsShared && !wasShared)
                 await store.NoteClassAsync(SharedNote(type, state.Name), state.Provider, cancellationToken);
+            else if (state.IsShared || state.Name == Undeclared) return;
             // Not refused: it is also the way back to the provider.
-            else if (!state.IsShared && wasShared) LogUnshared(logger, state.Name, grain, state.Provider);
-            else if (!state.IsShared && WasShared(type, state.Name))
-                await store.NoteClassAsync(DeclaredNote(type, state.Name), "", cancellationToken);
+            else if (wasShared) LogUnshared(logger, state.Name, grain, state.Provider);
+            else if (WasShared(type, state.Name)) LogMaybeUnshared(logger, state.Name, grain, state.Provider);
         }
     }
 
@@ -97,9 +102,10 @@ internal sealed partial class StateKinds(
         if (!_declared.TryGetValue(type, out var declared) || declared.States.Contains(state)) return;
         if (_notes.GetValueOrDefault(KindNote(type, state)) == Replicated)
             throw new StateUnreadableException($"{Changed(declared.Class, state, Replicated, "shared state")} Nothing was changed.");
+        if (!_haveUndeclared.TryAdd(type, true)) return;
         try
         {
-            await NoteUndeclaredAsync(type, CancellationToken.None);
+            await Task.WhenAll(NoteUndeclaredAsync(type, CancellationToken.None), otherSites.TellAsync(type));
         }
         catch (ActiveActiveException)
         {
@@ -109,11 +115,13 @@ internal sealed partial class StateKinds(
     }
 
     /// <summary>Such states can have any number of names, so what is noted are the names that they do not have.</summary>
-    private async Task NoteUndeclaredAsync(GrainType type, CancellationToken cancellationToken)
+    /// <exception cref="ActiveActiveException">The store did not answer.</exception>
+    public async Task NoteUndeclaredAsync(GrainType type, CancellationToken cancellationToken)
     {
-        if (!_haveUndeclared.TryAdd(type, true) || _notes.ContainsKey(SharedNote(type, Undeclared))) return;
-        foreach (var state in _declared[type].States) await _store!.NoteClassAsync(DeclaredNote(type, state), "", cancellationToken);
-        await _store!.NoteClassAsync(SharedNote(type, Undeclared), Undeclared, cancellationToken);
+        if (!_declared.TryGetValue(type, out var declared) || _notes.ContainsKey(SharedNote(type, Undeclared))) return;
+        foreach (var state in declared.States) await _store!.NoteClassAsync(DeclaredNote(type, state), "", cancellationToken);
+        var standsIn = providers?.StandsInFor(declared.Class) == true; // otherwise its provider is strong state, whatever is set
+        await _store!.NoteClassAsync(SharedNote(type, Undeclared), standsIn ? Undeclared : "", cancellationToken);
     }
 
     private static IEnumerable<IImportedState> AttributesOf(Type grainClass) =>
@@ -149,6 +157,11 @@ internal sealed partial class StateKinds(
         "The state '{State}' of {Grain} was shared and no longer is. Its grains now use the provider '{Provider}', which lacks all that "
         + "they wrote while it was shared. Put section Sharing and the class's attributes back; if this is meant, rename the state")]
     private static partial void LogUnshared(ILogger logger, string state, Type grain, string provider);
+
+    [LoggerMessage(3, LogLevel.Error,
+        "The state '{State}' of {Grain} is not shared, and may be one that the class has shared without declaring it. If so, the provider "
+        + "'{Provider}' lacks all that was written meanwhile: put section Sharing and the class's attributes back. A new state is safe")]
+    private static partial void LogMaybeUnshared(ILogger logger, string state, Type grain, string provider);
 }
 
 /// <summary>Knows the states that grains keep through storage providers.</summary>
@@ -156,4 +169,7 @@ internal interface IProviderStates
 {
     /// <summary>Those of a class, each with whether strong state stands in for its provider.</summary>
     IEnumerable<(string Name, string Provider, bool IsShared)> Of(Type grainClass);
+
+    /// <summary>Whether strong state stands in for the providers of the states that a class does not declare.</summary>
+    bool StandsInFor(Type grainClass);
 }

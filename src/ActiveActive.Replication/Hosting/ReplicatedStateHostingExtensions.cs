@@ -45,6 +45,7 @@ public static class ReplicatedStateHostingExtensions
         services.AddSingleton<RememberedStates>();
         services.AddSingleton<BothSitesWarnings>();
         services.AddSingleton<StateKinds>().AddSingleton<IStateKinds>(provider => provider.GetRequiredService<StateKinds>());
+        services.AddSingleton<UndeclaredStates>().AddSiteLinkHandler<UndeclaredStatesHandler>(UndeclaredStatesHandler.Name);
         services.AddSingleton<IGrainPropertiesProvider, ClassFormatProperty>();
         services.AddSiteLinkHandler<ClassFormatHandler>(ClassFormatHandler.Name);
         builder.AddIncomingGrainCallFilter<RememberedStateFilter>();

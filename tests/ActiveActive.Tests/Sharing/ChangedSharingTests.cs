@@ -1,5 +1,6 @@
 using ActiveActive.Replication;
 using ActiveActive.Silo;
+using ActiveActive.Testing;
 using ActiveActive.Tests.Formats;
 using ActiveActive.Tests.Habits;
 using Orleans.Metadata;
@@ -22,12 +23,10 @@ public sealed class ChangedSharingTests
     {
         _release = first;
         await using var sites = await StartAsync();
-        // A site learns of a state that no constructor shows when it serves one.
-        await sites.HandOverAsync();
-        await ReadAsync(sites, "written");
 
         await DeployAsync<AsReplicated>(sites);
-        Assert.Contains(remedy, await RefusalAsync(sites), StringComparison.Ordinal);
+        foreach (var site in new[] { sites.A, sites.B })
+            Assert.Contains(remedy, await RefusalAsync(sites, site), StringComparison.Ordinal);
 
         await DeployAsync<AsImportingReplicated>(sites);
         await AssertCurrentAsync(sites);
@@ -66,6 +65,24 @@ public sealed class ChangedSharingTests
         await AssertCurrentAsync(sites);
     }
 
+    [Theory]
+    [InlineData(typeof(FromFactory), typeof(AsPersistent), "'sheet' of {0} is not shared, and may be one")]
+    [InlineData(typeof(FromServices), typeof(AsPersistent), "'sheet' of {0} is not shared, and may be one")]
+    [InlineData(typeof(FromServices), typeof(FromServices), "'*' of {0} was shared and no longer is")]
+    public async Task FactoryState_IsNoLongerShared_IsLoggedAndStillCannotBecomeReplicated(Type first, Type next, string error)
+    {
+        _release = first;
+        using var log = new TestLog();
+        await using var sites = await StartAsync(log);
+
+        (_release, sites.A.Settings["Sharing:Default"], sites.B.Settings["Sharing:Default"]) = (next, "SiteLocal", "SiteLocal");
+        await DeployAsync(sites);
+        Assert.Contains(string.Format(null, error, next), log.ToString(), StringComparison.Ordinal);
+
+        await DeployAsync<AsReplicated>(sites);
+        Assert.Contains("Add ImportFrom with", await RefusalAsync(sites), StringComparison.Ordinal);
+    }
+
     internal static async Task DeployAsync(ScriptedSites sites)
     {
         var token = TestContext.Current.CancellationToken;
@@ -80,14 +97,14 @@ public sealed class ChangedSharingTests
             .WaitAsync(LastResort.Limit, token);
     }
 
-    private static Script<Counting> Grain(ScriptedSites sites, string key) =>
-        new(sites.B.Grains.GetGrain<IScripted>(GrainId.Create(OneType, key)));
+    private static Script<Counting> Grain(ScriptedSites sites, string key, TestSite? site = null) =>
+        new((site ?? sites.B).Grains.GetGrain<IScripted>(GrainId.Create(OneType, key)));
 
-    private static Task<string> ReadAsync(ScriptedSites sites, string key) =>
-        Grain(sites, key).ReadAsync(g => (g.Sheet.RecordExists, g.Sheet.State.Count));
+    private static Task<string> ReadAsync(ScriptedSites sites, string key, TestSite? site = null) =>
+        Grain(sites, key, site).ReadAsync(g => (g.Sheet.RecordExists, g.Sheet.State.Count));
 
-    private static async Task<string> RefusalAsync(ScriptedSites sites) =>
-        (await Assert.ThrowsAsync<StateUnreadableException>(() => ReadAsync(sites, "written"))).Message;
+    private static async Task<string> RefusalAsync(ScriptedSites sites, TestSite? site = null) =>
+        (await Assert.ThrowsAsync<StateUnreadableException>(() => ReadAsync(sites, "written", site))).Message;
 
     private static async Task AssertCurrentAsync(ScriptedSites sites) => Assert.Equal(
         ["(True, 6)", "(False, 0)", "(True, 5)"],

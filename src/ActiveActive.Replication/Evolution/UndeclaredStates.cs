@@ -1,0 +1,56 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using ActiveActive.SiteLink;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActiveActive.Replication;
+
+/// <summary>
+/// Tells the other sites that a grain type has shared states which its class does not declare. Only the site that serves one can see that,
+/// and <see cref="StateKinds"/> has to know it in all. Thread-safe.
+/// </summary>
+internal sealed class UndeclaredStates(IServiceProvider services, TimeProvider time)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private readonly ConcurrentDictionary<GrainType, bool> _told = new();
+
+    // Resolved late: it depends on this class.
+    private ReplicationRuntime Runtime => field ??= services.GetRequiredService<ReplicationRuntime>();
+
+    /// <summary>Waits for one attempt. A site that is away is told when it returns.</summary>
+    public Task TellAsync(GrainType type) => !_told.TryAdd(type, true) ? Task.CompletedTask : Task.WhenAll(
+        Runtime.Link.Peers.Select(async peer =>
+        {
+            if (!await TryTellAsync(peer, type)) _ = Task.Run(() => KeepTellingAsync(peer, type));
+        }));
+
+    private static async Task<bool> TryTellAsync(ISiteLinkPeer peer, GrainType type)
+    {
+        try
+        {
+            await peer.CallAsync(UndeclaredStatesHandler.Name, type.Value.Value, Patience);
+            return true;
+        }
+        catch (ActiveActiveException)
+        {
+            return false;
+        }
+    }
+
+    private async Task KeepTellingAsync(ISiteLinkPeer peer, GrainType type)
+    {
+        do await Task.Delay(Patience, time, Runtime.Stopping);
+        while (!await TryTellAsync(peer, type));
+    }
+}
+
+/// <summary>Hears <see cref="UndeclaredStates"/>. The request is the grain type.</summary>
+internal sealed class UndeclaredStatesHandler(StateKinds kinds) : ISiteLinkHandler
+{
+    public const string Name = "classes.undeclared";
+
+    /// <inheritdoc/>
+    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken) =>
+        await kinds.NoteUndeclaredAsync(new(request.Payload.ToArray()), cancellationToken);
+}
