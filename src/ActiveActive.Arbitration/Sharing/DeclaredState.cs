@@ -10,9 +10,14 @@ namespace ActiveActive.Arbitration;
 /// <param name="Type">Its class.</param>
 internal sealed record DeclaredState(string Name, string Provider, Type Type)
 {
+    private const string EventSourcing = "Orleans.EventSourcing";
+
     public bool IsSiteLocal { get; private init; }
 
     public bool IsTransactional { get; private init; }
+
+    /// <summary>Whether it is what Orleans' LogStorage or StateStorage keep for a journaled grain.</summary>
+    public bool IsJournal { get; private init; }
 
     public static IEnumerable<DeclaredState> Of(Type grainClass) => OfParameters(grainClass).Concat(OfBase(grainClass)).Distinct();
 
@@ -38,10 +43,12 @@ internal sealed record DeclaredState(string Name, string Provider, Type Type)
 
     private static IEnumerable<DeclaredState> OfBase(Type grainClass)
     {
+        var provider = ProviderOf(grainClass.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName);
         for (var type = grainClass.BaseType; type is not null; type = type.BaseType)
             if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(Grain<>))
-                yield return new(
-                    "state", ProviderOf(grainClass.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName),
-                    type.GetGenericArguments()[0]);
+                yield return new("state", provider, type.GetGenericArguments()[0]);
+            else if (type is { Namespace: EventSourcing, Name: "LogConsistentGrain`1" }
+                && !grainClass.GetInterfaces().Any(own => own.Namespace == $"{EventSourcing}.CustomStorage"))
+                yield return new(grainClass.FullName!, provider, type.GetGenericArguments()[0]) { IsJournal = true };
     }
 }

@@ -3,7 +3,10 @@ using Orleans.Storage;
 namespace ActiveActive.Arbitration;
 
 /// <summary>The records of a group under one lease, kept in memory until this is disposed of. Used in one activation's turns.</summary>
-internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease) : IStateRecords, IDisposable
+/// <param name="engine">The engine.</param>
+/// <param name="lease">The activation's.</param>
+/// <param name="within">Records with whose end these end at the latest.</param>
+internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease, HeldRecords? within = null) : IStateRecords, IDisposable
 {
     private readonly Dictionary<string, StrongCell<Opaque>> _cells = [];
     private int _writes;
@@ -90,6 +93,7 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease)
 
     private void RequireActive(string name)
     {
+        within?.RequireActive(name);
         if (_isOver) throw new OwnerUnreachableException($"the activation that had {name} has ended: call the grain again.");
     }
 

@@ -53,10 +53,18 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     /// <inheritdoc/>
     public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
-        var mark = await MayBeImportedAsync<T>(stateName, grainId) ? StorageForms.Cleared : [];
-        await StoreAsync<T>(stateName, grainId, mark, grainState.ETag);
+        await StoreAsync<T>(stateName, grainId, await MarkOfClearedAsync<T>(stateName, grainId), grainState.ETag);
         Set(grainState, New<T>(), eTag: null);
     }
+
+    /// <summary>What a cleared state leaves in its cell, which may be nothing.</summary>
+    public async Task<byte[]> MarkOfClearedAsync<T>(string state, GrainId grain) =>
+        await MayBeImportedAsync<T>(state, grain) ? StorageForms.Cleared : [];
+
+    /// <summary>The state in a record, or else the provider's, for a caller that imports it in another form; null if none.</summary>
+    public async Task<T?> PeekAsync<T>(string state, GrainId grain, StateRecord record) where T : class =>
+        record.ETag is not null ? forms.Read<T>(record.Bytes, state, grain)
+        : record.Bytes.IsEmpty && Former is not null ? (await Former.ReadAsync<T>(provider, state, grain))?.State : null;
 
     private static void Set<T>(IGrainState<T> holder, T state, string? eTag)
     {

@@ -3,6 +3,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.InMemory;
+using ActiveActive.Silo.Journals;
 using ActiveActive.Silo.Trials;
 using ActiveActive.SiteLink;
 using ActiveActive.SiteLink.InMemory;
@@ -64,6 +65,7 @@ internal static class SiloSetup
         CallTraces.Restrict(services);
         StandIns.Install(services);
         StandInReminders.Install(services);
+        StandInJournals.Install(services);
     }
 
     private static OperationsKey? ReadKey(SiloOptions options)

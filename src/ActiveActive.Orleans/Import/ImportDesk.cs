@@ -122,7 +122,7 @@ internal sealed class ImportDesk(
         foreach (var state in providers.SharedOf(grain))
             yield return new(state.Name, state.Provider, state.Name, providers.DurableOf(state.Provider), state.IsTransactional)
             {
-                Type = state.IsTransactional || state.Name == SiteProviders.Undeclared ? null : state.Type,
+                Type = state.IsTransactional || state.IsJournal || state.Name == SiteProviders.Undeclared ? null : state.Type,
             };
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Reflection;
 using System.Text.Json;
 using ActiveActive.Arbitration;
+using ActiveActive.Silo.Journals;
 using ActiveActive.SiteLink;
 using Orleans.Metadata;
 using Orleans.Serialization.TypeSystem;
@@ -104,7 +105,7 @@ internal sealed class SharedStateHandler(SiteProviders providers, ProviderReader
         typeof(Orleans.Core.IStorage).IsAssignableFrom(type) ? type.GenericTypeArguments : type.GenericTypeArguments.SelectMany(Within);
 
     private Type? Declared(FormerState state, string name) => classes.TryGetGrainClass(state.Grain.Type, out var grain)
-        ? DeclaredState.Of(grain).Select(declared => declared.Type).Concat(InFields(grain))
+        ? DeclaredState.Of(grain).Select(declared => declared.Type).Concat(InFields(grain)).Concat(StandInJournals.StoredTypesOf(grain))
             .FirstOrDefault(type => RuntimeTypeNameFormatter.Format(type) == name)
         : null;
 

@@ -1,7 +1,6 @@
 using System.Reflection;
 using ActiveActive.Arbitration;
 using Orleans.Placement;
-using Orleans.Providers;
 
 namespace ActiveActive.Silo;
 
@@ -13,7 +12,8 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
     private readonly bool _isMeantLocal = GrainSharing.IsMeantLocal(grain, options);
 
     /// <summary>Its states in providers, with the log of a journaled grain.</summary>
-    public IReadOnlyList<DeclaredState> States => field ??= [.. DeclaredState.Of(grain), .. Journal()];
+    public IReadOnlyList<DeclaredState> States =>
+        field ??= [.. DeclaredState.Of(grain).Select(state => state.IsJournal ? state with { Name = "journal" } : state)];
 
     /// <summary>Whether it expects durable collections to be shared. A class that is split anyway has its own warning.</summary>
     public bool NeedsCollections => !_isMeantLocal && sharing.Activations != GrainActivations.Split
@@ -54,7 +54,8 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
         if (sharing.Activations != GrainActivations.Single) yield break;
         foreach (var attribute in grain.GetCustomAttributes().Where(found => found is PlacementAttribute or PlacementFilterAttribute))
             yield return $"[{attribute.GetType().Name.Replace("Attribute", "", StringComparison.Ordinal)}] no longer decides where it runs";
-        if (Inherits(EventSourcing) && !Journal().Any()) yield return "it stores its events itself, where both sites must reach them";
+        if (Inherits(EventSourcing) && !States.Any(state => state.IsJournal))
+            yield return "it stores its events itself, where both sites must reach them";
     }
 
     private IEnumerable<string> Warnings()
@@ -89,14 +90,6 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
 
     private bool LacksProvider(DeclaredState state) => !registered.Storage.ContainsKey(state.Provider)
         && !(state.IsTransactional && (IsStrong(state) || registered.TransactionalStorage.Contains(state.Provider)));
-
-    /// <summary>Orleans' LogStorage and StateStorage write to the class's storage provider.</summary>
-    private IEnumerable<DeclaredState> Journal()
-    {
-        if (Inherits(EventSourcing) && !grain.GetInterfaces().Any(type => type.Namespace == $"{EventSourcing}.CustomStorage"))
-            yield return new(
-                "journal", DeclaredState.ProviderOf(grain.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName), typeof(object));
-    }
 
     private bool Inherits(string fromNamespace)
     {

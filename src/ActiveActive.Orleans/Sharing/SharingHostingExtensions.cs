@@ -2,6 +2,7 @@ using ActiveActive;
 using ActiveActive.Arbitration;
 using ActiveActive.Silo;
 using ActiveActive.Silo.Import;
+using ActiveActive.Silo.Journals;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime.Hosting;
@@ -33,6 +34,7 @@ public static class SharingHostingExtensions
     internal static ISiloBuilder AddSharing(this ISiloBuilder silo, SharingOptions section)
     {
         silo.Services.TryAddSingleton<SharedGrains>();
+        silo.Services.AddSingleton<JournalSnapshots>();
         silo.Services.AddTransient<IConfigurationValidator, SharingCheck>();
         silo.Services.AddSingleton<SharingReport>()
             .AddSingleton(services => ActivatorUtilities.CreateInstance<Registrations>(services, silo.Services));

@@ -52,6 +52,7 @@ internal sealed class StandInStorage : IGrainStorage, ILifecycleParticipant<ISil
     /// <inheritdoc/>
     public Task<object?> ExecuteCommand(int command, object? arg) => ((IControllable)Original).ExecuteCommand(command, arg);
 
-    private IGrainStorage For(string state, GrainId grain) =>
+    /// <summary>The one that has a state.</summary>
+    public IGrainStorage For(string state, GrainId grain) =>
         _grains.Shares(grain, state) && !ProviderReader.IsReading ? _strong : Original;
 }

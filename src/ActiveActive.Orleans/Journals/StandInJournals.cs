@@ -1,0 +1,71 @@
+using System.Reflection;
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Logs;
+using Orleans.EventSourcing;
+using Orleans.Storage;
+using LogStorage = Orleans.EventSourcing.LogStorage.LogConsistencyProvider;
+using StateStorage = Orleans.EventSourcing.StateStorage.LogConsistencyProvider;
+
+namespace ActiveActive.Silo.Journals;
+
+/// <summary>Takes the place of Orleans' two log-consistency providers, for the grains whose storage is strong state.</summary>
+/// <param name="original">Null if the application has no default, so that each grain class brings its own.</param>
+/// <param name="silo">The silo's services.</param>
+internal sealed class StandInJournals(ILogViewAdaptorFactory? original, IServiceProvider silo) : ILogViewAdaptorFactory
+{
+    /// <inheritdoc/>
+    public bool UsesStorageProvider => original is not null;
+
+    /// <summary>Covers the providers that have been registered so far. Safe to call again.</summary>
+    public static void Install(IServiceCollection services)
+    {
+        for (var i = 0; i < services.Count; i++)
+        {
+            var provider = services[i];
+            if (provider.ServiceType != typeof(ILogViewAdaptorFactory)) continue;
+            if (provider is { IsKeyedService: true, KeyedImplementationType: { } type } && IsStorageBased(type))
+                services[i] = ServiceDescriptor.KeyedSingleton<ILogViewAdaptorFactory>(
+                    provider.ServiceKey, (silo, _) => new StandInJournals((ILogViewAdaptorFactory)Activator.CreateInstance(type)!, silo));
+            else if (provider.ImplementationFactory is { } find && GrainSharing.IsOrleans(find.Method.Module.Assembly))
+                services[i] = ServiceDescriptor.Singleton(provider.ServiceType, silo => find(silo) ?? new StandInJournals(null, silo));
+        }
+    }
+
+    /// <summary>The classes in which Orleans' providers store the journal of a grain class.</summary>
+    public static IEnumerable<Type> StoredTypesOf(Type grain) =>
+        grain.GetInterface(typeof(ILogViewAdaptorHost<,>).FullName!)?.GenericTypeArguments is [var view, var raised]
+            ?
+            [
+                typeof(Orleans.EventSourcing.LogStorage.LogStateWithMetaData<>).MakeGenericType(raised),
+                typeof(Orleans.EventSourcing.StateStorage.GrainStateWithMetaData<>).MakeGenericType(view),
+            ]
+            : [];
+
+    /// <inheritdoc/>
+    public ILogViewAdaptor<TView, TEvent> MakeLogViewAdaptor<TView, TEvent>(
+        ILogViewAdaptorHost<TView, TEvent> hostGrain, TView initialState, string grainTypeName, IGrainStorage? grainStorage,
+        ILogConsistencyProtocolServices services)
+        where TView : class, new()
+        where TEvent : class
+    {
+        var provider = original ?? DefaultOf(hostGrain);
+        if (provider.UsesStorageProvider) grainStorage ??= GrainStorageHelpers.GetGrainStorage(hostGrain.GetType(), silo);
+        if (!IsStorageBased(provider.GetType())
+            || ((grainStorage as StandInStorage)?.For(grainTypeName, services.GrainId) ?? grainStorage) is not StrongGrainStorage strong
+            || silo.GetRequiredService<StrongActivations>().Running is not { } activation)
+            return provider.MakeLogViewAdaptor(hostGrain, initialState, grainTypeName, grainStorage, services);
+        var cells = new GrainCells(silo.GetRequiredService<StrongStateRuntime>().Engine, activation);
+        var place = new JournalPlace(grainTypeName, strong, activation, cells, services);
+        return provider is LogStorage
+            ? new EventJournal<TView, TEvent>(hostGrain, initialState, place, silo.GetRequiredService<JournalSnapshots>())
+            : new StateJournal<TView, TEvent>(hostGrain, initialState, place);
+    }
+
+    /// <summary>The default of <c>JournaledGrain</c> is an internal class beside <see cref="StateStorage"/>.</summary>
+    private static bool IsStorageBased(Type provider) =>
+        provider == typeof(LogStorage) || provider.Namespace == typeof(StateStorage).Namespace;
+
+    private static ILogViewAdaptorFactory DefaultOf(object grain) =>
+        grain.GetType().GetProperty("DefaultAdaptorFactory", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(grain)
+            as ILogViewAdaptorFactory ?? throw new BadProviderConfigException($"{grain.GetType()} has no log-consistency provider.");
+}

@@ -1,0 +1,74 @@
+using ActiveActive.Arbitration;
+
+namespace ActiveActive.Silo.Logs;
+
+/// <summary>The cells of one activation with a lease, by the names of states. Writes wait for room. Used in its turns.</summary>
+internal sealed class GrainCells(OwnershipEngine engine, StrongActivation activation)
+{
+    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
+
+    private readonly HeldRecords _kept = activation.Records ??= new(engine, activation.Lease!);
+
+    public GrainId Grain => activation.Context.GrainId;
+
+    public int MaxBytes => engine.Format.MaxStateBytes;
+
+    /// <summary>The setting that limits it.</summary>
+    public string Limit => engine.Format.StateLimit;
+
+    /// <summary>Whether the activation or its hold has ended, so that no write will ever succeed.</summary>
+    public bool AreGone => activation.Lease!.Held.IsClosed || activation.Context.Deactivated.IsCompleted;
+
+    /// <summary>Reads a cell, which then stays in memory.</summary>
+    public Task<StateRecord> ReadAsync(string state) => _kept.ReadAsync(StateRecord.CellOf(Grain, state));
+
+    /// <returns>The new ETag.</returns>
+    public Task<string?> WriteAsync(string state, byte[] bytes, string? eTag) =>
+        WithRoomAsync(() => _kept.WriteAsync(StateRecord.CellOf(Grain, state), bytes, eTag));
+
+    /// <summary>Reads a cell that does not stay in memory.</summary>
+    public async Task<ReadOnlyMemory<byte>> ReadAsideAsync(string state) =>
+        (await AsideAsync(records => records.ReadAsync(StateRecord.CellOf(Grain, state)))).Bytes;
+
+    /// <summary>Overwrites such a cell, or deletes it.</summary>
+    public Task WriteAsideAsync(string state, byte[] bytes) =>
+        AsideAsync(records => records.WriteAsync(StateRecord.CellOf(Grain, state), bytes, StateRecord.AnyETag));
+
+    /// <summary>Uses any cells of the grain's group.</summary>
+    public Task<T> AsideAsync<T>(Func<HeldRecords, Task<T>> use) => WithRoomAsync(async () =>
+    {
+        using var records = new HeldRecords(engine, activation.Lease!, _kept);
+        return await use(records);
+    });
+
+    /// <exception cref="StateUnreadableException">The decoder has refused it.</exception>
+    public T Decode<T>(string state, ReadOnlyMemory<byte> bytes, Func<ReadOnlyMemory<byte>, T> decode)
+    {
+        try
+        {
+            return decode(bytes);
+        }
+        catch (FormatException error)
+        {
+            throw Unreadable(state, error.Message);
+        }
+    }
+
+    public StateUnreadableException Unreadable(string state, string reason) =>
+        new($"the state '{state}' of {Grain} cannot be read and is left as it is: {reason}");
+
+    private async Task<T> WithRoomAsync<T>(Func<Task<T>> write)
+    {
+        for (var began = engine.Clock.GetTimestamp(); ; await Task.Delay(RoomPause, engine.Clock))
+        {
+            try
+            {
+                return await write();
+            }
+            catch (OverloadedException) when (engine.Clock.GetElapsedTime(began) < engine.Options.Timings.Duration)
+            {
+                // Not applied: the group has too much in flight.
+            }
+        }
+    }
+}

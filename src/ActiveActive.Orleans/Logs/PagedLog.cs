@@ -1,0 +1,116 @@
+using ActiveActive.Arbitration;
+
+namespace ActiveActive.Silo.Logs;
+
+/// <summary>
+/// A log of any length in strong state: a <see cref="LogHead"/> and its pages. All are ordinary cells, so stores, copies and backups know
+/// nothing of logs. Used in one activation's turns, by one writer and any number of readers.
+/// </summary>
+internal sealed class PagedLog(GrainCells cells, string name)
+{
+    private const int MostCached = 4;
+    private const int DeletedAtOnce = 32;
+
+    private readonly List<(long Number, LogPage Page)> _cached = [];
+    private string? _eTag;
+
+    /// <summary>As committed.</summary>
+    public LogHead Head { get; private set; } = LogHead.EmptyAt(0);
+
+    /// <summary>A page has to fit into a cell.</summary>
+    public int MaxEntryBytes => cells.MaxBytes - LogHead.PageBytes - 64;
+
+    /// <summary>Reads the head.</summary>
+    /// <param name="start">Where the log begins if there is none.</param>
+    /// <returns>What is stored in its place, which may be nothing; null if there is a log.</returns>
+    public async Task<StateRecord?> OpenAsync(long start)
+    {
+        var record = await cells.ReadAsync(name);
+        var isLog = record.Bytes.Span is [>= LogHead.Format, ..];
+        (_eTag, Head) = (record.ETag, isLog ? cells.Decode(name, record.Bytes, LogHead.Decode) : LogHead.EmptyAt(start));
+        _cached.Clear();
+        return isLog ? null : record;
+    }
+
+    /// <summary>Commits all of the entries and the note, or nothing.</summary>
+    public async Task AppendAsync(IEnumerable<ReadOnlyMemory<byte>> entries, ReadOnlyMemory<byte> note = default)
+    {
+        var (first, (next, pages)) = (Head.NextPage, Head.Append(entries));
+        for (var i = 0; i < pages.Count; i++) await cells.WriteAsideAsync(PageName(first + i), pages[i].Encode());
+        await CommitAsync(next with { Note = note });
+        if (pages.Count > 0) Cache(next.NextPage - 1, pages[^1]);
+    }
+
+    /// <summary>The page or the tail that has a position; null if it is not in the log, or no longer.</summary>
+    public async ValueTask<LogPage?> FindAsync(long position)
+    {
+        var head = Head;
+        if (position < head.Start || position >= head.End) return null;
+        if (head.Tail.Has(position)) return head.Tail;
+        if (_cached.Find(cached => cached.Page.Has(position)).Page is { } known) return known;
+        var (low, high) = (head.FirstPage, head.NextPage - 1);
+        // Most readers begin at the start, or go on where a page has ended.
+        var number = _cached.Find(cached => cached.Page.End == position) is (var before, not null) ? before + 1 : low;
+        for (; low <= high; number = low + ((high - low) / 2))
+        {
+            var page = await ReadPageAsync(number);
+            if (page is null || page.End <= position) low = number + 1;
+            else if (position < page.Start) high = number - 1;
+            else return Cache(number, page);
+        }
+
+        return position < Head.Start ? null : throw cells.Unreadable(name, $"no page has entry {position}.");
+    }
+
+    /// <summary>Drops the oldest pages, and at last the tail, as long as they are over.</summary>
+    /// <param name="isOver">Gets what is left of the log, and its oldest page.</param>
+    public async Task TrimAsync(Func<LogHead, LogPage, bool> isOver)
+    {
+        var next = Head;
+        while (await FindAsync(next.Start) is { } oldest && isOver(next, oldest)) next = next.Without(oldest);
+        if (next.Start > Head.Start) await CommitAsync(next);
+        await SweepAsync();
+    }
+
+    /// <summary>Drops all entries in one commit. <see cref="SweepAsync"/> frees their room.</summary>
+    public Task EmptyAsync() => CommitAsync(Head.Emptied());
+
+    /// <summary>Deletes the dropped pages. The next commit records that; until then a new activation would do it again.</summary>
+    public async Task SweepAsync()
+    {
+        while ((int)Math.Min(DeletedAtOnce, Head.FirstPage - Head.Swept) is > 0 and var count)
+        {
+            await Task.WhenAll(Enumerable.Range(0, count).Select(i => cells.WriteAsideAsync(PageName(Head.Swept + i), [])));
+            Head = Head with { Swept = Head.Swept + count };
+        }
+    }
+
+    /// <summary>Deletes an empty log, with the pages of an append that never committed. The next append stores it again.</summary>
+    /// <param name="mark">What is left in its place.</param>
+    public async Task DeleteAsync(byte[] mark)
+    {
+        await SweepAsync();
+        var end = Head.NextPage;
+        while (!(await cells.ReadAsideAsync(PageName(end))).IsEmpty) end++;
+        while (end > Head.NextPage) await cells.WriteAsideAsync(PageName(--end), []);
+        _eTag = await cells.WriteAsync(name, mark, _eTag);
+    }
+
+    private string PageName(long number) => FormattableString.Invariant($"{name}#{number}");
+
+    private async Task CommitAsync(LogHead next)
+    {
+        _eTag = await cells.WriteAsync(name, next.Encode(), _eTag);
+        Head = next;
+    }
+
+    private async Task<LogPage?> ReadPageAsync(long number) =>
+        await cells.ReadAsideAsync(PageName(number)) is { IsEmpty: false } bytes ? cells.Decode(name, bytes, LogPage.Decode) : null;
+
+    private LogPage Cache(long number, LogPage page)
+    {
+        if (_cached.Count == MostCached) _cached.RemoveAt(0);
+        _cached.Add((number, page));
+        return page;
+    }
+}
