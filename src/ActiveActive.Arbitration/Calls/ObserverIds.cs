@@ -35,6 +35,8 @@ internal sealed class ObserverIds(ISiteIdentity identity, IServiceProvider servi
         return default;
     }
 
+    public static GrainId Tag(SiteId site, GrainId id) => GrainId.Create(Tagged, $"{site}/{id}");
+
     public static (SiteId Site, GrainId Observer) Untag(GrainId id)
     {
         var key = id.Key.ToString()!;
@@ -67,7 +69,7 @@ internal sealed class ObserverIds(ISiteIdentity identity, IServiceProvider servi
         var id = sent.GrainId;
         if (id.Type == Tagged) return Untag(id) is var (site, plain) && site == identity.Site ? With(sent, plain) : sent;
         return id.IsClient() || (sent is IGrainObserver && !services.GetRequiredService<StrongStateRuntime>().IsStrong(id))
-            ? With(sent, GrainId.Create(Tagged, $"{from}/{id}")) : sent;
+            ? With(sent, Tag(from, id)) : sent;
     }
 
     /// <summary>Another silo of this version drops the tag again when it deserializes the call.</summary>

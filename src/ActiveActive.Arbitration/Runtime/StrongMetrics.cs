@@ -24,6 +24,7 @@ internal sealed class StrongMetrics
     private readonly Counter<long> _reminders;
     private readonly Counter<long> _copies;
     private readonly Counter<long> _lookups;
+    private readonly Counter<long> _streamEvents;
     private long _applied;
     private long _refused;
 
@@ -57,6 +58,8 @@ internal sealed class StrongMetrics
             "activeactive.strong.copies", "{group}", "Copies begun for a returning store: full, or of the changes that it missed.");
         _lookups = Meter.CreateCounter<long>(
             "activeactive.strong.result_lookups", "{read}", "Reads of the store for operation ids that the filter could not rule out.");
+        _streamEvents = Meter.CreateCounter<long>(
+            "activeactive.strong.stream_events", "{event}", "Events of shared streams: accepted, and per subscriber delivered or skipped.");
     }
 
     /// <summary>For instruments that observe an object's state.</summary>
@@ -97,6 +100,9 @@ internal sealed class StrongMetrics
     public void LookedUp() => _lookups.Add(1);
 
     public void Reminded() => _reminders.Add(1);
+
+    public void StreamEvents(string provider, string outcome, long count) =>
+        _streamEvents.Add(count, new("provider", provider), Outcome(outcome));
 
     private static KeyValuePair<string, object?> Outcome(string outcome) => new("outcome", outcome);
 

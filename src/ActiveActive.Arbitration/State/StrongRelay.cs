@@ -18,7 +18,9 @@ internal class StrongRelay : DispatchProxy
     /// <summary>Creates one stand-in, shared by all grains of a class.</summary>
     public static object Of(Type grainClass)
     {
-        Type[] interfaces = [.. grainClass.GetInterfaces().Where(typeof(IAddressable).IsAssignableFrom)];
+        // Orleans refuses a broadcast to a class without that interface, before any filter can forward it.
+        Type[] interfaces = [.. grainClass.GetInterfaces().Where(
+            own => own.IsAssignableTo(typeof(IAddressable)) || own.FullName == "Orleans.BroadcastChannel.IOnBroadcastChannelSubscribed")];
         // Dashboards and the like list grains by the names of their classes.
         var name = (grainClass.IsGenericType ? grainClass.GetGenericTypeDefinition() : grainClass).FullName!;
         var relay = Create(Join(interfaces, name), typeof(StrongRelay)).GetType();

@@ -46,6 +46,10 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease,
         }
     }
 
+    /// <summary>Commits a function of the stored form, whoever else is writing it.</summary>
+    public Task<StateRecord> ChangeAsync(string cell, Func<ReadOnlyMemory<byte>, byte[]> change) =>
+        StoreAsync(cell, (_, pending) => change(pending));
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -46,8 +46,8 @@ public sealed record SiloSettings(
 
     /// <summary>The stream providers for the application's events, the local site's first.</summary>
     public IReadOnlyList<string> StreamProviders => Streams.Hub.Length == 0 ? [] :
-        [.. Replication.Hubs.Keys.OrderBy(site => site != Site.Value).ThenBy(site => site, StringComparer.Ordinal)
-            .Select(StreamsHosting.NameOf)];
+        [.. (Memory?.World.Sites.Keys.Select(site => site.Value) ?? Replication.Hubs.Keys)
+            .OrderBy(site => site != Site.Value).ThenBy(site => site, StringComparer.Ordinal).Select(StreamsHosting.NameOf)];
 
     /// <summary>Where Orleans' ports listen.</summary>
     internal IPAddress ListenAddress => Silo.ListenAddress.Length == 0 ? Address : IPAddress.Parse(Silo.ListenAddress);

@@ -4,6 +4,7 @@ using ActiveActive.Operations;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.InMemory;
 using ActiveActive.Silo.Journals;
+using ActiveActive.Silo.Streams;
 using ActiveActive.Silo.Trials;
 using ActiveActive.SiteLink;
 using ActiveActive.SiteLink.InMemory;
@@ -66,6 +67,8 @@ internal static class SiloSetup
         StandIns.Install(services);
         StandInReminders.Install(services);
         StandInJournals.Install(services);
+        StandInQueues.Install(services);
+        SharedBroadcasts.Install(services);
     }
 
     private static OperationsKey? ReadKey(SiloOptions options)

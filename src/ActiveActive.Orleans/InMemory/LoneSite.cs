@@ -14,7 +14,7 @@ internal sealed partial class LoneSite(
 
     /// <summary>Sections that configure a site or its storage.</summary>
     private static readonly string[] Sections =
-        ["Silo:Site", "Silo:ClusterId", "Membership", "Store", "Arbiter", "Replication", "SiteLink", "Streams"];
+        ["Silo:Site", "Silo:ClusterId", "Membership", "Store", "Arbiter", "Replication", "SiteLink", "Streams:Hub"];
 
     /// <summary>Whether no site setting is given.</summary>
     public static bool IsMeant(IConfiguration configuration) => !Sections.Any(section => configuration.GetSection(section).Exists());

@@ -1,5 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
+using ActiveActive.Silo.Streams;
 using Orleans.Services;
 using Orleans.Storage;
 using Orleans.Streams;
@@ -32,7 +33,10 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         .Except(settings.Replication.Hubs.Keys.Select(site => ReplicationStreams.ReaderName(SiteId.Parse(site))))
         .Except([ReplicationStreams.WriterName]);
 
-    public IEnumerable<string> Channels => NamesOf("Orleans.BroadcastChannel.IBroadcastChannelProvider");
+    public IEnumerable<string> Channels => NamesOf(SharedBroadcasts.Provider);
+
+    /// <summary>Stream providers and broadcast channels, as settings name them.</summary>
+    public IEnumerable<string> EventNames => [.. Streams.Select(name => $"stream:{name}"), .. Channels.Select(name => $"broadcast:{name}")];
 
     public IEnumerable<Type> GrainServices =>
         services.Where(s => s.ServiceType == typeof(IGrainService)).Select(ClassOf).Where(c => !GrainSharing.IsOfRuntime(c)).Distinct();
@@ -50,8 +54,8 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
     /// <remarks>Providers have a prefix: one that is named like a namespace would otherwise split all grains in it.</remarks>
     public IEnumerable<string> LocalNames =>
     [
-        .. Storage.Keys.Select(name => $"storage:{name}"), .. Streams.Select(name => $"stream:{name}"),
-        .. Channels.Select(name => $"broadcast:{name}"), .. GrainServices.SelectMany(GrainSharing.NamesOf), Jobs, Collections, Reminders,
+        .. Storage.Keys.Select(name => $"storage:{name}"), .. EventNames,
+        .. GrainServices.SelectMany(GrainSharing.NamesOf), Jobs, Collections, Reminders,
     ];
 
     /// <summary>Orleans registers closures: that of a provider is generic over its class, that of a grain service holds it.</summary>

@@ -22,6 +22,10 @@ internal sealed class SharingCheck(
     private IEnumerable<string> OfNames()
     {
         var (options, known) = (grains.Options, grains.Classes.SelectMany(GrainSharing.NamesOf).ToHashSet());
+        foreach (var name in registered.Streams.Where(name => options.Strong.Contains($"stream:{name}")))
+            if (services.GetRequiredService<Streams.SharedStreams>().ObstacleOf(name) is { } obstacle)
+                yield return $"Sharing:Strong has 'stream:{name}'. {obstacle} Remove the name.";
+        known.UnionWith(registered.EventNames);
         foreach (var name in options.Strong.Except(known))
             yield return Unknown("Strong", name, "grain class, or namespace or assembly of a grain class,", known);
         known.UnionWith(registered.LocalNames);

@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Silo.Streams;
 using Orleans.Providers;
 using Orleans.Storage;
 using Orleans.Streams;
@@ -10,10 +11,9 @@ namespace ActiveActive.Silo;
 /// unnoticed otherwise: each site answers from its own copy. It needs no running silo.
 /// </summary>
 internal sealed partial class SharingReport(
-    SharedGrains grains, Registrations registered, SiloSettings settings, ILogger<SharingReport> logger)
+    SharedGrains grains, Registrations registered, SharedStreams streams, SiloSettings settings, ILogger<SharingReport> logger)
 {
-    private const string MissedEvents =
-        "Events do not cross the sites or follow a shared grain, so a subscriber can miss them. Call the grain instead.";
+    private const string MissedEvents = "Events do not cross the sites or follow a shared grain, so a subscriber can miss them.";
 
     private SharingOptions Options => grains.Options;
 
@@ -39,7 +39,7 @@ internal sealed partial class SharingReport(
             .. registered.TransactionalStorage.Except(registered.Storage.Keys).Select(OfTransactionalStorage),
             OfReminders(),
             .. registered.Streams.Select(OfStream),
-            .. registered.Channels.Select(name => PerSite("broadcast", name, $"broadcast:{name}", MissedEvents)),
+            .. registered.Channels.Select(OfChannel),
             .. OfDurable([.. classes.Where(grain => grain.NeedsCollections).Select(grain => grain.Name)]),
         ];
     }
@@ -66,7 +66,9 @@ internal sealed partial class SharingReport(
                 "storage", name, $"storage:{name}",
                 $"It is {(isMemory ? "memory storage" : "the site's store")}, so a grain that moves to the other site leaves its state "
                 + "behind. Remove it from Sharing:KeepProviders.");
-        if (name == ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME) return new("storage", name, "stream subscriptions are per site");
+        if (name == ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME)
+            return new("storage", name,
+                streams.Names.Count > 0 ? "shared streams only import from it" : "stream subscriptions are per site");
         if (!grains.SharesStorage) return new("storage", name, "per site");
         return new("storage", name, "strong state for shared grains" + (isMemory ? SharingImport.None : Options.Import) switch
         {
@@ -96,16 +98,36 @@ internal sealed partial class SharingReport(
         (false, false) => new("reminders", "built-in", "refused, since Arbiter:Kind is not set"),
     };
 
-    private SharingEntry OfStream(string name) =>
-        !settings.StreamProviders.Contains(name) ? PerSite("stream", name, $"stream:{name}", MissedEvents)
-        : !grains.Classes.Any(MaySubscribeOnce) ? new("stream", name, "each site reads all its events (Streams:Hub)")
+    private static string HowToShare(string setting) => $"Set Sharing:Default=Strong, or add '{setting}' to Sharing:Strong.";
+
+    private SharingEntry OfChannel(string name) => SharedStreams.IsWanted(Options, $"broadcast:{name}")
+        ? new("broadcast", name, "reaches subscribers in both sites")
         : PerSite(
-            "stream", name, $"stream:{name}",
-            "Each site reads all its events, so a subscriber with one activation can get them twice, or miss some. Mark it [SiteLocal].");
+            "broadcast", name, $"broadcast:{name}",
+            $"A subscriber that is per site misses the other site's events. {HowToShare($"broadcast:{name}")}");
+
+    private SharingEntry OfStream(string name)
+    {
+        var (setting, obstacle) = ($"stream:{name}", streams.ObstacleOf(name));
+        if (obstacle is null && SharedStreams.IsWanted(Options, setting))
+            return new("stream", name, "events and subscriptions are strong state");
+        var remedy = obstacle ?? HowToShare(setting);
+        return !settings.StreamProviders.Contains(name) ? PerSite("stream", name, setting, $"{MissedEvents} {remedy}")
+            : !grains.Classes.Any(MaySubscribeOnce) ? new("stream", name, "each site reads all its events (Streams:Hub)")
+            : PerSite(
+                "stream", name, setting,
+                $"Each site reads all its events, so a subscriber that is not site-local can get them twice, or miss some. {remedy}");
+    }
 
     /// <summary>An explicit subscription cannot be seen, but the compiler records only the assemblies that the code uses.</summary>
-    private bool MaySubscribeOnce(Type grain) => grains.Of(grain) is { Activations: GrainActivations.Single, SharesStorage: true }
-        && grain.Assembly.GetReferencedAssemblies().Any(used => used.Name == typeof(IAsyncStream).Assembly.GetName().Name);
+    private bool MaySubscribeOnce(Type grain) => grains.Of(grain) switch
+    {
+        { Activations: GrainActivations.Single, SharesStorage: true } =>
+            grain.Assembly.GetReferencedAssemblies().Any(used => used.Name == typeof(IAsyncStream).Assembly.GetName().Name),
+        { Activations: GrainActivations.Single or GrainActivations.Replicated } =>
+            grain.IsDefined(typeof(ImplicitStreamSubscriptionAttribute), inherit: true),
+        _ => false,
+    };
 
     private IEnumerable<SharingEntry> OfDurable(string[] withCollections)
     {

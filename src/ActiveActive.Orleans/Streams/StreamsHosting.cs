@@ -31,8 +31,11 @@ internal static class StreamsHosting
     {
         var section = settings.Streams;
         if (section.Hub.Length == 0) return silo;
-        foreach (var (site, hub) in settings.Replication.Hubs)
-            AddProvider(silo, site, settings, hub, ReplicationHosting.FollowPassword(site, hub));
+        if (settings.Memory is not null)
+            foreach (var name in settings.StreamProviders) silo.AddMemoryStreams(name, Configure);
+        else
+            foreach (var (site, hub) in settings.Replication.Hubs)
+                AddProvider(silo, site, settings, hub, ReplicationHosting.FollowPassword(site, hub));
         return silo;
     }
 
@@ -48,13 +51,17 @@ internal static class StreamsHosting
         silo.Services.AddKeyedSingleton<IStreamQueueCheckpointerFactory>(name, (services, _) => new StoreCheckpoints(
             services.GetRequiredService<IConnectionMultiplexer>(), $"{{{settings.Silo.ServiceId}:streams}}/{name}/{section.Hub}",
             async () => (await AskAsync(section, hub, password, new EventHubsRetryOptions(), CancellationToken.None)).CreatedOn));
-        silo.AddPersistentStreams(name, (services, _) => ApplicationHub.Create(services, name, new HubPartitions(
+        silo.AddPersistentStreams(name, Create, Configure);
+
+        ApplicationHub Create(IServiceProvider services, string _) => ApplicationHub.Create(services, name, new HubPartitions(
             site, section, async stop => (await AskAsync(section, hub, password, Once, stop)).PartitionIds.Length,
-            services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<HubPartitions>>())), streams =>
-        {
-            streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly);
-            streams.ConfigurePullingAgent(agent => agent.Configure(options => options.MaxEventDeliveryTime = MaxDeliveryTime));
-        });
+            services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<HubPartitions>>()));
+    }
+
+    private static void Configure(ISiloPersistentStreamConfigurator streams)
+    {
+        streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly);
+        streams.ConfigurePullingAgent(agent => agent.Configure(options => options.MaxEventDeliveryTime = MaxDeliveryTime));
     }
 
     private static void Reach(EventHubOptions options, StreamsSection section, HubSection hub, Func<string>? password)
@@ -130,6 +137,10 @@ public sealed class StreamsSection
     /// <summary>The consumer group this site reads in.</summary>
     [Description("this site's consumer group; with more than two sites, give each its own")]
     public string ConsumerGroup { get; set; } = "$Default";
+
+    /// <summary>What one shared stream keeps, in bytes; default 64 MiB, at least 64 KiB.</summary>
+    [Description("bytes of events that one shared stream keeps for its subscribers")]
+    public int MaxBacklogBytes { get; set; } = 64 << 20;
 }
 
 /// <summary>Validates section <c>Streams</c>.</summary>
@@ -137,6 +148,7 @@ internal static class StreamsSectionValidator
 {
     public static void Validate(StreamsSection section, ReplicationSection replication, ConfigurationProblems problems)
     {
+        problems.Require(section.MaxBacklogBytes >= 64 << 10, "Streams:MaxBacklogBytes", section.MaxBacklogBytes, "at least 65536.");
         if (section.Hub.Length == 0) return;
         problems.Require(section.Partitions is >= 1 and <= 2000, "Streams:Partitions", section.Partitions, "1 to 2000, matching the hub.");
         problems.Require(section.ConsumerGroup.Length > 0, "Streams:ConsumerGroup", section.ConsumerGroup, "the name of a consumer group.");

@@ -1,0 +1,211 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Logs;
+using Orleans.Streams;
+
+namespace ActiveActive.Silo.Streams;
+
+/// <summary>
+/// Brings a stream's events to one subscriber, in order and one call at a time, so that it holds up no other. Used in the stream's turns.
+/// </summary>
+internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, long position, bool isImplicit)
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+
+    private readonly (IAddressable First, IAddressable? Second) _consumers = stream.Audience.ConsumersOf(subscriber);
+    private object? _token;
+    private Exception? _untold;
+    private long? _lastGood;
+    private long? _throwingSince;
+    private long _reportedAt;
+    private int _failures;
+
+    public Subscriber Subscriber => subscriber;
+
+    public bool IsImplicit => isImplicit;
+
+    /// <summary>That of the next entry that it gets.</summary>
+    public long Position { get; private set; } = position;
+
+    /// <summary>Whether it has just subscribed, and may want earlier events although no new one comes.</summary>
+    public bool IsNew { get; set; }
+
+    public bool IsOver { get; set; }
+
+    /// <summary>Whether it has taken nothing for longer than Orleans would try one event.</summary>
+    public bool IsFailing => _lastGood is { } since && stream.Time.GetElapsedTime(since) >= Patience;
+
+    /// <summary>Ends when there is nothing to deliver.</summary>
+    public Task Running { get; private set; } = Task.CompletedTask;
+
+    private TimeSpan Patience => stream.Provider.Delivery.MaxEventDeliveryTime is { Ticks: > 0 } limit ? limit : TimeSpan.MaxValue;
+
+    private bool HasWork => !IsOver && !stream.Stopping.IsCancellationRequested
+        && (IsNew || _untold is not null || Position < stream.Log.Head.End);
+
+    public void Wake()
+    {
+        if (Running.IsCompleted && HasWork) Running = RunAsync();
+    }
+
+    private async Task RunAsync()
+    {
+        // It is no part of the call that has woken it.
+        RequestContext.Clear();
+        (CallEffects.Current, System.Diagnostics.Activity.Current) = (null, null);
+        while (HasWork && !stream.Activation.Lease!.Held.IsClosed)
+        {
+            var mayCall = stream.Activation is { Lease.IsValid: true, Group.Departure: null };
+            if ((mayCall ? await AttemptAsync() : FirstPause) is { } pause)
+                await Task.Delay(pause, stream.Time, stream.Stopping)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+    }
+
+    /// <returns>How long to pause, if it has failed.</returns>
+    private async Task<TimeSpan?> AttemptAsync()
+    {
+        // A handover waits for it, so that the next holder knows whether the event has arrived.
+        stream.Activation.Running++;
+        try
+        {
+            return await StepAsync();
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            return Wait(error);
+        }
+        finally
+        {
+            stream.Activation.Running--;
+            stream.OnProgress();
+        }
+    }
+
+    private async Task<TimeSpan?> StepAsync()
+    {
+        if (Position < stream.Log.Head.Start) Skip(stream.Log.Head.Start, "the backlog was full (Streams:MaxBacklogBytes).");
+        var (batches, end) = IsNew || _untold is not null ? ([], Position) : await ReadAsync();
+        try
+        {
+            if (IsNew) await GreetAsync();
+            else if (_untold is not null) await TellAsync(_untold);
+            else if (batches.Count == 0) Position = end;
+            else await OfferAsync(batches, end);
+            return null;
+        }
+        catch (ClientNotAvailableException) when (subscriber.Consumer.IsClient())
+        {
+            await stream.OnGone(subscriber);
+            return null;
+        }
+        catch (Exception error) when (batches.Count > 0 && !CallEffects.InvitesRetry(error))
+        {
+            var left = Patience - stream.Time.GetElapsedTime(_throwingSince ??= stream.Time.GetTimestamp());
+            _lastGood ??= _throwingSince;
+            if (left > TimeSpan.Zero) return TimeSpan.FromTicks(Math.Min(left.Ticks, stream.Provider.PauseAfter(++_failures).Ticks));
+            Skip(end, error.Message);
+            return null;
+        }
+    }
+
+    /// <summary>A subscriber that cannot be reached has not failed on its event, so it is never given up for that.</summary>
+    private TimeSpan Wait(Exception error)
+    {
+        if (_lastGood is null) _lastGood = _reportedAt = stream.Time.GetTimestamp();
+        if (stream.Time.GetElapsedTime(_reportedAt) >= StreamReports.Patience)
+        {
+            _reportedAt = stream.Time.GetTimestamp();
+            stream.Reports.OnStuck(stream.Id, $"subscriber {subscriber.Consumer}", error);
+        }
+
+        _throwingSince = null;
+        return FirstPause * Math.Pow(2, Math.Min(_failures++, 7));
+    }
+
+    private async ValueTask<(List<IBatchContainer> Batches, long End)> ReadAsync()
+    {
+        var (batches, end, most) = (new List<IBatchContainer>(), Position, Math.Max(1, stream.Provider.Delivery.BatchContainerBatchSize));
+        for (var page = await stream.Log.FindAsync(end); end < page?.End && batches.Count < most; end++)
+        {
+            var batch = stream.Provider.Decode(stream.Id, end, StreamEntry.Decode(page[end]));
+            if (stream.Provider.Passes(batch, subscriber)) batches.Add(batch);
+        }
+
+        return (batches, end);
+    }
+
+    private async Task OfferAsync(List<IBatchContainer> batches, long end)
+    {
+        var batch = batches is [var only] ? only : new BatchContainerBatch(batches);
+        batch.ImportRequestContext();
+        if (await CallAsync(consumer => stream.Orleans.DeliverAsync(consumer, subscriber.Id, stream.Id, batch, _token)) is { } other)
+        {
+            Follow(other);
+            return;
+        }
+
+        (Position, _token, _lastGood, _throwingSince, _failures) = (end, stream.Orleans.TokenAfter(batch), null, null, 0);
+        stream.Reports.OnDelivered(stream.Id, batches.Count);
+    }
+
+    private async Task GreetAsync()
+    {
+        var wish = await CallAsync(consumer => stream.Orleans.AskAsync(consumer, subscriber.Id));
+        (IsNew, _lastGood) = (false, null);
+        if (wish is not null) Follow(wish);
+        else if (stream.Provider.Delivery.InitialSubscriptionStartPosition != StreamSubscriptionStartPosition.Latest)
+            Position = stream.Log.Head.Start;
+        if (wish is { Kind: HandshakeKind.Start } && wish.Position != Position)
+            _untold = new QueueCacheMissException($"stream {stream.Id} does not have the event {wish.Position}; it goes on at {Position}.");
+    }
+
+    private async Task TellAsync(Exception error)
+    {
+        try
+        {
+            await CallAsync(async consumer =>
+            {
+                await stream.Orleans.FailAsync(consumer, subscriber.Id, error);
+                return null;
+            });
+        }
+        catch (Exception thrown) when (!CallEffects.InvitesRetry(thrown))
+        {
+            // As in Orleans, an observer hears of an error once, whatever it makes of it.
+        }
+
+        _untold = null;
+    }
+
+    private async Task<Handshake?> CallAsync(Func<IAddressable, Task<Handshake?>> call)
+    {
+        try
+        {
+            return await call(_consumers.First);
+        }
+        catch (SiteUnavailableException) when (_consumers.Second is { } twin)
+        {
+            return await call(twin);
+        }
+    }
+
+    private void Follow(Handshake wish)
+    {
+        var next = wish.Move(Position, stream.Log.Head.Start, stream.Log.Head.End, isImplicit);
+        if (next > Position) (_lastGood, _throwingSince, _failures) = (null, null, 0);
+        (Position, _token) = (next, wish.Token);
+    }
+
+    private void Skip(long to, string reason)
+    {
+        stream.Reports.OnSkipped(stream.Id, to - Position, $"{subscriber.Consumer} did not take them: {reason}");
+        _untold = new StreamEventDeliveryFailureException($"events of stream {stream.Id} before {to} were skipped: {reason}");
+        (Position, _throwingSince, _failures) = (to, null, 0);
+    }
+}
+
+/// <summary>What the deliveries of one stream's activation share.</summary>
+internal sealed record DeliveryContext(
+    QualifiedStreamId Id, SharedProvider Provider, StrongActivation Activation, PagedLog Log, OrleansStreams Orleans,
+    StreamAudience Audience, StreamReports Reports, TimeProvider Time, Action OnProgress, Func<Subscriber, Task> OnGone,
+    CancellationToken Stopping);

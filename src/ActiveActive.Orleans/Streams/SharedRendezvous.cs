@@ -1,0 +1,71 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Orleans.Metadata;
+using Orleans.Streams;
+using Orleans.Streams.Core;
+
+namespace ActiveActive.Silo.Streams;
+
+/// <summary>
+/// Answers in place of the grain at which Orleans' silos and clients subscribe, and passes that on to the shared stream. It runs in the
+/// subscriber's site and keeps nothing.
+/// </summary>
+[SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
+internal class SharedRendezvous : DispatchProxy
+{
+    private (IGrainFactory Grains, StreamAudience Audience) _silo;
+
+    public static object Of(IServiceProvider services)
+    {
+        var grain = (SharedRendezvous)Create(services.GetRequiredService<OrleansStreams>().Rendezvous, typeof(SharedRendezvous));
+        grain._silo = (services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<StreamAudience>());
+        return grain;
+    }
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => (targetMethod?.Name, args) switch
+    {
+        (nameof(IStreamPubSub.RegisterConsumer), [GuidId id, QualifiedStreamId stream, GrainId consumer, var filter, ..]) =>
+            StreamOf(stream).SubscribeAsync(new(id.Guid, consumer, _silo.Audience.SiteOf(consumer), (string?)filter)),
+        (nameof(IStreamPubSub.UnregisterConsumer), [GuidId id, QualifiedStreamId stream, ..]) => UnsubscribeAsync(stream, id.Guid),
+        (nameof(IStreamPubSub.GetAllSubscriptions), [QualifiedStreamId stream, GrainId consumer, ..]) => ListAsync(stream, consumer),
+        (nameof(IStreamPubSub.ConsumerCount), [QualifiedStreamId stream, ..]) => CountAsync(stream),
+        var (method, _) => throw new NotSupportedException(
+            $"a shared stream has no {method}. If another silo calls it, give all silos the same section Sharing."),
+    };
+
+    private ISharedStreamGrain StreamOf(QualifiedStreamId stream) => SharedStreamGrain.Of(_silo.Grains, stream);
+
+    private Task UnsubscribeAsync(QualifiedStreamId stream, Guid id) => StreamOf(stream).UnsubscribeAsync(id, _silo.Audience.Site);
+
+    private async Task<int> CountAsync(QualifiedStreamId stream) => (await ListAsync(stream, default)).Count;
+
+    private async Task<List<StreamSubscription>> ListAsync(QualifiedStreamId stream, GrainId consumer) =>
+    [
+        .. (await StreamOf(stream).ListAsync(consumer))
+            .Where(one => one.Site.Length == 0 || one.Site == _silo.Audience.Site || !_silo.Audience.IsPerSite(one.Consumer))
+            .Select(one => new StreamSubscription(one.Id, stream.ProviderName, stream.StreamId, one.Consumer)),
+    ];
+}
+
+/// <summary>Activates a <see cref="SharedRendezvous"/> for the streams of shared providers, and Orleans' own grain for others.</summary>
+internal sealed class RendezvousActivators(IServiceProvider services) : IConfigureGrainTypeComponents
+{
+    public static readonly GrainType Type = GrainType.Create("pubsubrendezvous");
+
+    /// <inheritdoc/>
+    public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
+    {
+        if (grainType == Type && services.GetRequiredService<SharedStreams>().Names is { Count: > 0 } names)
+            shared.SetComponent<IGrainActivator>(new Choice(shared.GetComponent<IGrainActivator>()!, names, SharedRendezvous.Of(services)));
+    }
+
+    private sealed class Choice(IGrainActivator orleans, IReadOnlySet<string> providers, object standIn) : IGrainActivator
+    {
+        public object CreateInstance(IGrainContext context) =>
+            providers.Any(name => $"{context.GrainId.Key}".StartsWith($"{name}/", StringComparison.Ordinal))
+                ? standIn : orleans.CreateInstance(context);
+
+        public ValueTask DisposeInstance(IGrainContext context, object instance) =>
+            instance == standIn ? ValueTask.CompletedTask : orleans.DisposeInstance(context, instance);
+    }
+}

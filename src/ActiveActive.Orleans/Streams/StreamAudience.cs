@@ -1,0 +1,62 @@
+using System.Reflection;
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Import;
+using Orleans.Providers;
+using Orleans.Streams;
+
+namespace ActiveActive.Silo.Streams;
+
+/// <summary>Finds the subscribers that a shared stream has not been told of, and decides in which site each is called. Thread-safe.</summary>
+internal sealed class StreamAudience(
+    SharedGrains grains, SiloSettings settings, OrleansStreams orleans, SiteProviders providers, ProviderReader reader,
+    IFormerStorage former)
+{
+    private static readonly MethodInfo Read =
+        typeof(StreamAudience).GetMethod(nameof(ReadAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
+
+    public string Site => settings.Site.Value;
+
+    /// <summary>What <see cref="Subscriber.Site"/> is for a consumer that subscribes in this site.</summary>
+    public string SiteOf(GrainId consumer) => KindOf(consumer) is GrainActivations.Single or GrainActivations.Workers ? "" : Site;
+
+    /// <summary>Whether each site's twin has its own subscriptions. Those of a replicated grain count for both, as its state does.</summary>
+    public bool IsPerSite(GrainId consumer) => KindOf(consumer) is GrainActivations.SiteLocal or GrainActivations.Split;
+
+    /// <summary>Where a subscriber is called, and where else while that site cannot be reached.</summary>
+    public (IAddressable First, IAddressable? Second) ConsumersOf(Subscriber subscriber)
+    {
+        var (id, here) = (subscriber.Consumer, orleans.ConsumerOf(subscriber.Consumer));
+        return subscriber.Site.Length == 0 || subscriber.Site == Site || KindOf(id) == GrainActivations.Single
+            ? (here, null) : (orleans.ConsumerOf(ObserverIds.Tag(SiteId.Parse(subscriber.Site), id)), IsPerSite(id) ? null : here);
+    }
+
+    public async Task<Subscriber[]> FindImplicitAsync(SharedProvider provider, QualifiedStreamId stream) =>
+        provider.PubSub == StreamPubSubType.ExplicitGrainBasedOnly
+            ? [] : InEachSite(await orleans.Implicit.RegisterProducer(stream, default, CancellationToken.None));
+
+    /// <summary>The subscriptions that Orleans has stored before the provider was shared. The clients of that time are gone.</summary>
+    /// <exception cref="SiteUnavailableException">They are not known now.</exception>
+    public async Task<Subscriber[]> FindFormerAsync(SharedProvider provider, QualifiedStreamId stream)
+    {
+        if (provider.PubSub == StreamPubSubType.ImplicitOnly) return [];
+        var state = new FormerState(
+            providers.Named(provider.Name) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : provider.Name,
+            "PubSubRendezvousGrain", GrainId.Create(RendezvousActivators.Type, stream.ToString()));
+        return await (Task<object?>)Read.MakeGenericMethod(orleans.RendezvousState).Invoke(this, [state])! is { } found
+            ? InEachSite(orleans.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient())) : [];
+    }
+
+    private GrainActivations KindOf(GrainId consumer) => grains.Of(consumer.Type)?.Activations ?? GrainActivations.SiteLocal;
+
+    private Subscriber[] InEachSite(IEnumerable<PubSubSubscriptionState> subscriptions) =>
+    [
+        .. from one in subscriptions
+           from site in IsPerSite(one.Consumer) ? settings.Peers.Append(settings.Site).Select(site => site.Value) : [""]
+           select new Subscriber(one.SubscriptionId.Guid, one.Consumer, site, one.FilterData),
+    ];
+
+    /// <summary>No bulk import covers subscriptions, so <see cref="SharingImport.None"/> cannot mean that they are all here.</summary>
+    private async Task<object?> ReadAsync<T>(FormerState state) where T : class => (await (grains.Options.Import == SharingImport.None
+        ? reader.ReadAsync<T>(providers.DurableOf(state.Provider), state)
+        : former.ReadAsync<T>(state.Provider, state.Name, state.Grain)))?.State;
+}

@@ -1,0 +1,82 @@
+namespace ActiveActive.Silo.Streams;
+
+/// <summary>
+/// Sends each publisher's events to their stream, one call at a time. So they keep their order even if they are not awaited, and those that
+/// wait share a commit. Thread-safe.
+/// </summary>
+/// <remarks>The calls are made in the publisher's turns: a handover serves the calls that a leaving grain waits for.</remarks>
+internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccessor contexts)
+{
+    /// <summary>As many as a queue of Orleans' memory streams takes.</summary>
+    private const int MostWaiting = 16_384;
+
+    private readonly Dictionary<(IGrainContext?, QualifiedStreamId), Queue<Waiting>> _lines = [];
+
+    public Task PublishAsync(QualifiedStreamId stream, Publication publication)
+    {
+        var (key, waiting, grain) = ((contexts.GrainContext, stream), new Waiting(publication), SharedStreamGrain.Of(grains, stream));
+        lock (_lines)
+        {
+            if (_lines.TryGetValue(key, out var line))
+            {
+                if (line.Count == MostWaiting)
+                    throw new OverloadedException($"{MostWaiting} events are waiting for {stream}: await them.", TimeSpan.FromSeconds(1));
+                line.Enqueue(waiting);
+                return waiting.Task;
+            }
+
+            _lines[key] = new([waiting]);
+        }
+
+        _ = SendAsync(key, grain);
+        return waiting.Task;
+    }
+
+    private async Task SendAsync((IGrainContext?, QualifiedStreamId) key, ISharedStreamGrain stream)
+    {
+        CallEffects.Current = null; // each event is a step of its own call
+        while (Take(key) is [_, ..] batch)
+        {
+            try
+            {
+                await stream.PublishAsync([.. batch.Select(waiting => waiting.Publication)]);
+                foreach (var waiting in batch) waiting.SetResult();
+            }
+            catch (Exception error)
+            {
+                foreach (var waiting in batch) waiting.SetException(error);
+            }
+        }
+    }
+
+    private Waiting[] Take((IGrainContext?, QualifiedStreamId) key)
+    {
+        lock (_lines)
+        {
+            var line = _lines[key];
+            if (line.Count == 0) _lines.Remove(key);
+            return [.. Publication.OneCallOf(line.Select(waiting => waiting.Publication)).Select(_ => line.Dequeue())];
+        }
+    }
+
+    private sealed class Waiting(Publication publication) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public Publication Publication => publication;
+    }
+}
+
+/// <summary>Events on their way to a shared stream.</summary>
+/// <param name="Body">See <see cref="StreamEntry.Body"/>.</param>
+/// <param name="Read">If they come from a hub: what their reader has read, up to them.</param>
+[GenerateSerializer, Immutable, Alias("aa.Publication")]
+internal sealed record Publication([property: Id(0)] byte[] Body, [property: Id(1)] HubRange? Read = null)
+{
+    private const int CallBytes = 128 << 10;
+
+    /// <summary>The first, and those after it that fit into the same call.</summary>
+    public static Publication[] OneCallOf(IEnumerable<Publication> waiting)
+    {
+        var bytes = 0L;
+        return [.. waiting.TakeWhile((next, i) => (bytes += next.Body.Length) <= CallBytes || i == 0)];
+    }
+}

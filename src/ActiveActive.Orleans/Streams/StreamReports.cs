@@ -1,0 +1,42 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Operations;
+
+namespace ActiveActive.Silo.Streams;
+
+/// <summary>The metrics, findings and log lines of shared streams. Thread-safe.</summary>
+internal sealed partial class StreamReports(StrongMetrics metrics, Checkup checkup, ILogger<StreamReports> logger)
+{
+    /// <summary>How long events may wait before that is reported: longer than a takeover.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private static readonly EventWatch Skipped = new(
+        "StreamEventsSkipped", (n, provider) => $"gave up on events of stream provider '{provider}' {Watches.Count(n, "time")}",
+        "the subscriber lacks them; fix it, or raise MaxEventDeliveryTime or Streams:MaxBacklogBytes");
+
+    private static readonly EventWatch Stuck = new(
+        "StreamStuck", (_, provider) => $"cannot pass on events of stream provider '{provider}'",
+        "they are kept; bring back the site or the grain that they wait for");
+
+    public void OnSkipped(QualifiedStreamId stream, long count, string reason)
+    {
+        metrics.StreamEvents(stream.ProviderName, "skipped", count);
+        checkup.Count(Skipped, stream.ProviderName, $"{reason.TrimEnd('.')} (stream {stream})");
+        LogSkipped(logger, count, stream, reason);
+    }
+
+    public void OnStuck(QualifiedStreamId stream, string what, Exception error)
+    {
+        checkup.Count(Stuck, stream.ProviderName, $"{error.Message.TrimEnd('.')} (stream {stream})");
+        LogStuck(logger, stream, what, error.Message);
+    }
+
+    public void OnAccepted(QualifiedStreamId stream, int count) => metrics.StreamEvents(stream.ProviderName, "accepted", count);
+
+    public void OnDelivered(QualifiedStreamId stream, int count) => metrics.StreamEvents(stream.ProviderName, "delivered", count);
+
+    [LoggerMessage(1, LogLevel.Error, "Skipped {Count} events of stream {Stream}: {Reason}")]
+    private static partial void LogSkipped(ILogger logger, long count, QualifiedStreamId stream, string reason);
+
+    [LoggerMessage(2, LogLevel.Warning, "Events of stream {Stream} are waiting ({What}): {Reason}")]
+    private static partial void LogStuck(ILogger logger, QualifiedStreamId stream, string what, string reason);
+}
