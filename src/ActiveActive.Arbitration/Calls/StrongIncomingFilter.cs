@@ -101,8 +101,9 @@ internal sealed class StrongIncomingFilter(
             return true;
         }
 
-        // A running call may be waiting for one that interleaves, as a long poll does for its event.
-        var mayRelease = activation.Running > 0 && (call.Request.Options & InvokeMethodOptions.AlwaysInterleave) != 0;
+        // A running call may be waiting for one that interleaves, as a long poll does for its event; or for the grain that calls.
+        var mayRelease = activation.Running > 0 && ((call.Request.Options & InvokeMethodOptions.AlwaysInterleave) != 0
+            || (departure.IsOpen && activation.WaitsForOthers && call.KeepsOthersBusy));
         return call.IsRepeated && !mayRelease ? throw runtime.Engine.Locator.Redirect(activation.Group.Id) : false;
     }
 

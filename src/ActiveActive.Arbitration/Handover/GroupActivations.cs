@@ -99,6 +99,9 @@ internal sealed class Departure(long since)
 
     public bool IsOver => _isOver;
 
+    /// <summary>Whether leaving grains are stuck (<see cref="Open"/>).</summary>
+    public bool IsOpen => _openExcept is not null;
+
     /// <summary>How many grains were activated since it began.</summary>
     public long Admitted => Interlocked.Read(ref _admitted);
 

@@ -102,6 +102,31 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
     }
 
     [Fact]
+    public async Task ReentrantGrain_WaitsForAGrainThatCallsItLater_ServesThatCall()
+    {
+        var (owner, busy, waiting) = (await sites.OwnerAsync(), new Signal(), new Signal());
+        var group = owner.Services.GetRequiredService<ActiveActive.Arbitration.StrongStateRuntime>().Activations[new(0)];
+        var later = owner.Grains.Script<Bare>(_key).AskAsync(async g =>
+        {
+            busy.SetResult();
+            await Until.TrueAsync("the handover to begin", () => group.Departure is not null);
+            return await g.Other<Owned>().AskAsync(called => called.IncrementAsync());
+        });
+        await busy.WaitAsync();
+        var leaving = owner.Grains.Script<Owned>(_key).AskAsync(async g =>
+        {
+            waiting.SetResult();
+            await g.Other<Bare>().ReadAsync(_ => "");
+            return await g.IncrementAsync();
+        });
+        await waiting.WaitAsync();
+
+        await sites.HandOverAsync();
+
+        Assert.Equal(["1", "2"], await Task.WhenAll(later, leaving));
+    }
+
+    [Fact]
     public async Task RunningCall_CallsItsGroupAndItselfAfterTheHandOverBegan_Finishes()
     {
         var goOn = new Signal();
