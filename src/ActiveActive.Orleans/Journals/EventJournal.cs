@@ -37,21 +37,12 @@ internal sealed class EventJournal<TView, TEvent>(
             await _log.AppendAsync(former.Log.Select(raised => (ReadOnlyMemory<byte>)Encode(raised)));
     }
 
-    protected override async Task LoadAsync()
-    {
-        var head = _log.Head;
-        var stored = head.Bytes < LeastBetweenSnapshots ? default : await Place.Cells.ReadAsideAsync(SnapshotName);
-        var (view, from) = snapshots.Read<TView>(Host.GetType(), stored) ?? (InitialState, head.Start);
-        var replayed = await ReadAsync(from, head.End, raised => Apply(view, raised));
-        _untilSnapshot = Math.Max(LeastBetweenSnapshots, stored.Length) - replayed;
-        await SnapshotIfDueAsync(view);
-        Confirmed = (view, checked((int)(head.End - head.Start)));
-    }
+    protected override async Task LoadAsync() => Confirmed = (await ReplayAsync(), checked((int)(_log.Head.End - _log.Head.Start)));
 
     protected override async Task StoreAsync(RaisedEvent<TEvent>[] events)
     {
         // Before, because Orleans counts the events as pending until this returns: no other turn may find them confirmed as well.
-        await SnapshotIfDueAsync(Confirmed.View);
+        if (_untilSnapshot <= 0 && snapshots.Allows(Host.GetType())) await ReplayAsync();
         var version = checked(Confirmed.Version + events.Length);
         await _log.AppendAsync(events.Select(raised => raised.Bytes));
         foreach (var raised in events) Apply(Confirmed.View, raised.Entry!);
@@ -109,6 +100,9 @@ internal sealed class EventJournal<TView, TEvent>(
 
     private void Apply(TView view, TEvent raised)
     {
+        // In Orleans, State is the object to which confirmed events are applied, and a transition may use either.
+        var before = Confirmed;
+        Confirmed = (view, before.Version);
         try
         {
             Host.UpdateView(view, raised);
@@ -117,13 +111,21 @@ internal sealed class EventJournal<TView, TEvent>(
         {
             Services.CaughtUserCodeException(nameof(Host.UpdateView), nameof(Apply), error);
         }
+
+        Confirmed = before;
     }
 
-    private async Task SnapshotIfDueAsync(TView view)
+    /// <summary>Makes the state of what is stored, and a snapshot if one is due. The grain may have changed its own object.</summary>
+    private async Task<TView> ReplayAsync()
     {
-        if (_untilSnapshot > 0) return;
-        var snapshot = snapshots.Make(Host.GetType(), view, _log.Head.End, Place.Cells.MaxBytes);
+        var (head, grain) = (_log.Head, Host.GetType());
+        var stored = head.Bytes < LeastBetweenSnapshots ? default : await Place.Cells.ReadAsideAsync(SnapshotName);
+        var (view, from) = snapshots.Read<TView>(grain, stored) ?? (InitialState, head.Start);
+        _untilSnapshot = Math.Max(LeastBetweenSnapshots, stored.Length) - await ReadAsync(from, head.End, raised => Apply(view, raised));
+        if (_untilSnapshot > 0 || !snapshots.Allows(grain)) return view;
+        var snapshot = snapshots.Make(grain, view, head.End, Place.Cells.MaxBytes);
         if (snapshot is not null) await Place.Cells.WriteAsideAsync(SnapshotName, snapshot);
-        _untilSnapshot = Math.Max(LeastBetweenSnapshots, snapshot?.Length ?? _log.Head.Bytes);
+        _untilSnapshot = snapshot is null ? long.MaxValue : Math.Max(LeastBetweenSnapshots, snapshot.Length);
+        return view;
     }
 }

@@ -15,16 +15,25 @@ internal sealed partial class JournalSnapshots(IServiceProvider services, SitePr
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private readonly ConcurrentDictionary<Type, long> _codes = new();
+    private readonly ConcurrentDictionary<Type, bool> _allowed = new();
     private readonly ConcurrentDictionary<Type, bool> _warned = new();
 
     /// <summary>Orleans' serializer keeps shared objects, and that of state classes keeps members without <c>[Id]</c>.</summary>
     private StorageForms[] Forms => field ??= [providers.TransactionalForms, new(services, serializer: null)];
 
+    /// <summary>Whether a class's events can change nothing of the grain but its state. If they can, that is logged once.</summary>
+    public bool Allows(Type grain) => _allowed.GetOrAdd(grain, type =>
+    {
+        if (FindOtherEffects(type) is not { } obstacle) return true;
+        LogNone(logger, type, obstacle);
+        return false;
+    });
+
     /// <returns>Null if there can be none, which is logged once for each class.</returns>
     public byte[]? Make<TView>(Type grain, TView view, long position, int maxBytes) where TView : class
     {
-        var obstacle = FindOtherEffects(grain);
-        foreach (var forms in obstacle is null ? Forms : [])
+        string? obstacle = null;
+        foreach (var forms in Forms)
         {
             try
             {

@@ -98,6 +98,13 @@ public sealed class CountingDiary : Diary
     }
 }
 
+/// <summary>Ignores its argument, which works in Orleans while nobody asks for the tentative state.</summary>
+[GrainType($"test.{nameof(CarelessDiary)}"), LogConsistencyProvider(ProviderName = "LogStorage")]
+public sealed class CarelessDiary : Diary
+{
+    protected override void TransitionState(DiaryView state, IHappening @event) => State.Apply(@event);
+}
+
 internal static class Diaries
 {
     public static ISiloBuilder AddJournals(this ISiloBuilder silo) =>

@@ -53,14 +53,26 @@ public sealed class JournalTests(JournalTests.Fixture fixture) : IClassFixture<J
     public async Task Activation_AfterASnapshot_ReplaysOlderEventsOnlyInAnotherBuild()
     {
         var diary = Sites.B.Grains.Diary(_key);
-        DiaryView.Applied[_key] = 0;
         var before = await FillAndLeaveAsync(diary, _key);
-        Assert.Equal((before, 1), (await diary.ReadAsync(g => g.Now), DiaryView.Applied[_key]));
+        DiaryView.Applied[_key] = 0;
+        Assert.Equal((before, 0), (await diary.ReadAsync(g => g.Now), DiaryView.Applied[_key]));
 
-        var stored = await Records.ReadAsync(CellOf(diary, "#snapshot"));
-        await Records.WriteAsync(CellOf(diary, "#snapshot"), (JournalSnapshot.Decode(stored.Bytes) with { Code = 1 }).Encode(), stored.ETag);
+        var stored = JournalSnapshot.Decode((await Records.ReadAsync(CellOf(diary, "#snapshot"))).Bytes);
+        await Records.WriteAsync(CellOf(diary, "#snapshot"), (stored with { Code = 1 }).Encode(), StateRecord.AnyETag);
         await diary.LeaveAsync();
-        Assert.Equal((before, 2), (await diary.ReadAsync(g => g.Now), DiaryView.Applied[_key]));
+        Assert.Equal((before, 1), (await diary.ReadAsync(g => g.Now), DiaryView.Applied[_key]));
+    }
+
+    [Theory]
+    [InlineData(nameof(LogDiary))]
+    [InlineData(nameof(CarelessDiary))]
+    public async Task State_ChangedWithoutAnEvent_IsThatOfItsEventsAfterAnActivation(string type)
+    {
+        var diary = Sites.B.Grains.Diary(_key, type);
+        await diary.ReadAsync(g => g.View.Digest = 7);
+        await FillAndLeaveAsync(diary, "first");
+
+        Assert.Equal(await FillAndLeaveAsync(Sites.B.Grains.Diary($"{_key}-untouched"), "first"), await diary.ReadAsync(g => g.Now));
     }
 
     [Theory]
