@@ -32,7 +32,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
             var model = ordinary.CreateReference(GrainId.Create(grainType, "0"));
             activator = grainType == ObserverIds.Tagged || (grainType.IsClient() && model is IGrainObserver)
                 ? Through(services.GetRequiredService<OtherSiteCalls>(), model, options)
-                : isOnHolder ? Through(services.GetRequiredService<RedirectedCalls>(), model, options) : ordinary;
+                : isOnHolder ? Through(ToHolder(interfaceType), model, options) : ordinary;
             if (model is IGrainObserver) activator = new Adopting(activator, services.GetRequiredService<ObserverIds>());
             return activator != ordinary;
         }
@@ -52,6 +52,10 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
             && bool.TryParse(unordered, out var isUnordered) && isUnordered) options = InvokeMethodOptions.Unordered;
         return found.HasStrongState();
     }
+
+    private IGrainReferenceRuntime ToHolder(GrainInterfaceType interfaceType) =>
+        services.GetServices<ICallsToHolder>().FirstOrDefault(calls => calls.Interface == interfaceType)
+        ?? (IGrainReferenceRuntime)services.GetRequiredService<RedirectedCalls>();
 
     private Activator Through(IGrainReferenceRuntime calls, GrainReference model, InvokeMethodOptions options) =>
         new(model.GetType(), new GrainReferenceShared(
@@ -89,4 +93,10 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
 
         public GrainReference CreateReference(GrainId grainId) => _make(_shared, grainId.Key);
     }
+}
+
+/// <summary>Makes the calls of one interface to grains on holders, around <see cref="RedirectedCalls"/>.</summary>
+internal interface ICallsToHolder : IGrainReferenceRuntime
+{
+    GrainInterfaceType Interface { get; }
 }

@@ -1,6 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
-using ActiveActive.Silo.Streams;
+using Orleans.BroadcastChannel;
 using Orleans.Services;
 using Orleans.Storage;
 using Orleans.Streams;
@@ -33,7 +33,7 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         .Except(settings.Replication.Hubs.Keys.Select(site => ReplicationStreams.ReaderName(SiteId.Parse(site))))
         .Except([ReplicationStreams.WriterName]);
 
-    public IEnumerable<string> Channels => NamesOf(SharedBroadcasts.Provider);
+    public IEnumerable<string> Channels => NamesOf(typeof(IBroadcastChannelProvider).FullName!);
 
     /// <summary>Stream providers and broadcast channels, as settings name them.</summary>
     public IEnumerable<string> EventNames => [.. Streams.Select(name => $"stream:{name}"), .. Channels.Select(name => $"broadcast:{name}")];

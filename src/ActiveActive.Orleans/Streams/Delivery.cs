@@ -18,16 +18,14 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private long? _throwingSince;
     private long _reportedAt;
     private int _failures;
+    private bool _hasRewound;
 
     public Subscriber Subscriber => subscriber;
 
     public bool IsImplicit => isImplicit;
 
-    /// <summary>That of the next entry that it gets.</summary>
+    /// <summary>That of the next entry that it gets, or <see cref="StreamProgress.Undecided"/>.</summary>
     public long Position { get; private set; } = position;
-
-    /// <summary>Whether it has just subscribed, and may want earlier events although no new one comes.</summary>
-    public bool IsNew { get; set; }
 
     public bool IsOver { get; set; }
 
@@ -39,8 +37,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
 
     private TimeSpan Patience => stream.Provider.Delivery.MaxEventDeliveryTime is { Ticks: > 0 } limit ? limit : TimeSpan.MaxValue;
 
-    private bool HasWork => !IsOver && !stream.Stopping.IsCancellationRequested
-        && (IsNew || _untold is not null || Position < stream.Log.Head.End);
+    private bool IsNew => Position == StreamProgress.Undecided;
+
+    private bool HasWork => !IsOver && !stream.Stopping.IsCancellationRequested && (_untold is not null || Position < stream.Log.Head.End);
 
     public void Wake()
     {
@@ -83,7 +82,10 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
 
     private async Task<TimeSpan?> StepAsync()
     {
-        if (Position < stream.Log.Head.Start) Skip(stream.Log.Head.Start, "the backlog was full (Streams:MaxBacklogBytes).");
+        // The next holder would go on where it was before.
+        if (_hasRewound) await stream.SaveAsync();
+        _hasRewound = false;
+        if (!IsNew && Position < stream.Log.Head.Start) Skip(stream.Log.Head.Start, "the backlog was full (Streams:MaxBacklogBytes).");
         var (batches, end) = IsNew || _untold is not null ? ([], Position) : await ReadAsync();
         try
         {
@@ -145,16 +147,17 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         }
 
         (Position, _token, _lastGood, _throwingSince, _failures) = (end, stream.Orleans.TokenAfter(batch), null, null, 0);
-        stream.Reports.OnDelivered(stream.Id, batches.Count);
+        stream.Reports.OnDelivered(stream.Id, subscriber.Id, _consumers.First, batch);
     }
 
     private async Task GreetAsync()
     {
         var wish = await CallAsync(consumer => stream.Orleans.AskAsync(consumer, subscriber.Id));
-        (IsNew, _lastGood) = (false, null);
+        (Position, _lastGood) = (subscriber.From, null);
         if (wish is not null) Follow(wish);
         else if (stream.Provider.Delivery.InitialSubscriptionStartPosition != StreamSubscriptionStartPosition.Latest)
             Position = stream.Log.Head.Start;
+        _hasRewound = Position < subscriber.From;
         if (wish is { Kind: HandshakeKind.Start } && wish.Position != Position)
             _untold = new QueueCacheMissException($"stream {stream.Id} does not have the event {wish.Position}; it goes on at {Position}.");
     }
@@ -193,7 +196,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     {
         var next = wish.Move(Position, stream.Log.Head.Start, stream.Log.Head.End, isImplicit);
         if (next > Position) (_lastGood, _throwingSince, _failures) = (null, null, 0);
-        (Position, _token) = (next, wish.Token);
+        (Position, _token, _hasRewound) = (next, wish.Token, next < Position);
     }
 
     private void Skip(long to, string reason)
@@ -207,5 +210,5 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
 /// <summary>What the deliveries of one stream's activation share.</summary>
 internal sealed record DeliveryContext(
     QualifiedStreamId Id, SharedProvider Provider, StrongActivation Activation, PagedLog Log, OrleansStreams Orleans,
-    StreamAudience Audience, StreamReports Reports, TimeProvider Time, Action OnProgress, Func<Subscriber, Task> OnGone,
-    CancellationToken Stopping);
+    StreamAudience Audience, StreamReports Reports, TimeProvider Time, Action OnProgress, Func<Task> SaveAsync,
+    Func<Subscriber, Task> OnGone, CancellationToken Stopping);

@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using System.Reflection;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Providers;
+using Orleans.Streaming.Diagnostics;
 using Orleans.Streams;
 
 namespace ActiveActive.Silo.Streams;
@@ -35,6 +37,10 @@ internal sealed class OrleansStreams(IServiceProvider services)
     public Type Rendezvous { get; } = TypeOf("Streams.IPubSubRendezvousGrain");
 
     public Type RendezvousState { get; } = TypeOf("Streams.PubSubGrainState");
+
+    /// <summary>Where <see cref="StreamingEvents.AllEvents"/> come from.</summary>
+    public DiagnosticListener Diagnostics { get; } =
+        typeof(StreamingEvents).GetField("Listener", Any)?.GetValue(null) as DiagnosticListener ?? throw Changed(nameof(StreamingEvents));
 
     public IStreamPubSub Implicit => field ??=
         (IStreamPubSub)_pubSub.Invoke(services.GetService(TypeOf("Streams.IStreamProviderRuntime")), StreamPubSubType.ImplicitOnly)!;

@@ -3,8 +3,8 @@ using Orleans.Streams;
 namespace ActiveActive.Silo.Streams;
 
 /// <summary>
-/// Takes the place of a shared provider's adapter. Orleans still spreads the provider's queues over the silos, but its agents deliver
-/// nothing: a <see cref="QueueIntake"/> moves what they would read into the streams' grains.
+/// Takes the place of a shared provider's adapter. Orleans still spreads a hub's partitions over the silos, but its agents deliver nothing:
+/// a <see cref="HubIntake"/> moves what they would read into the streams' grains. Memory streams need no agents.
 /// </summary>
 internal sealed class SharedQueues(SharedProvider provider, IQueueAdapterFactory original, IServiceProvider services)
     : IQueueAdapterFactory, IQueueAdapter
@@ -19,7 +19,7 @@ internal sealed class SharedQueues(SharedProvider provider, IQueueAdapterFactory
     public bool IsRewindable => true;
 
     /// <inheritdoc/>
-    public StreamProviderDirection Direction => _adapter!.Direction;
+    public StreamProviderDirection Direction => provider.HasHub ? _adapter!.Direction : StreamProviderDirection.WriteOnly;
 
     /// <inheritdoc/>
     public Task<IQueueAdapter> CreateAdapter() => CreateAdapter(CancellationToken.None);
@@ -41,9 +41,8 @@ internal sealed class SharedQueues(SharedProvider provider, IQueueAdapterFactory
     public Task<IStreamFailureHandler> GetDeliveryFailureHandler(QueueId queueId) => original.GetDeliveryFailureHandler(queueId);
 
     /// <inheritdoc/>
-    public IQueueAdapterReceiver CreateReceiver(QueueId queueId) => new QueueIntake(
-        provider, queueId, provider.HasHub ? original.GetQueueAdapterCache().CreateQueueCache(queueId) : null,
-        _adapter!.CreateReceiver(queueId), services);
+    public IQueueAdapterReceiver CreateReceiver(QueueId queueId) => new HubIntake(
+        provider, queueId, original.GetQueueAdapterCache().CreateQueueCache(queueId), _adapter!.CreateReceiver(queueId), services);
 
     /// <summary>A hub may have other readers, so it still gets its events. A queue in memory would only be a place to lose them.</summary>
     public Task QueueMessageBatchAsync<T>(

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using Orleans.Metadata;
 using Orleans.Streams;
 using Orleans.Streams.Core;
 
@@ -45,27 +44,4 @@ internal class SharedRendezvous : DispatchProxy
             .Where(one => one.Site.Length == 0 || one.Site == _silo.Audience.Site || !_silo.Audience.IsPerSite(one.Consumer))
             .Select(one => new StreamSubscription(one.Id, stream.ProviderName, stream.StreamId, one.Consumer)),
     ];
-}
-
-/// <summary>Activates a <see cref="SharedRendezvous"/> for the streams of shared providers, and Orleans' own grain for others.</summary>
-internal sealed class RendezvousActivators(IServiceProvider services) : IConfigureGrainTypeComponents
-{
-    public static readonly GrainType Type = GrainType.Create("pubsubrendezvous");
-
-    /// <inheritdoc/>
-    public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
-    {
-        if (grainType == Type && services.GetRequiredService<SharedStreams>().Names is { Count: > 0 } names)
-            shared.SetComponent<IGrainActivator>(new Choice(shared.GetComponent<IGrainActivator>()!, names, SharedRendezvous.Of(services)));
-    }
-
-    private sealed class Choice(IGrainActivator orleans, IReadOnlySet<string> providers, object standIn) : IGrainActivator
-    {
-        public object CreateInstance(IGrainContext context) =>
-            providers.Any(name => $"{context.GrainId.Key}".StartsWith($"{name}/", StringComparison.Ordinal))
-                ? standIn : orleans.CreateInstance(context);
-
-        public ValueTask DisposeInstance(IGrainContext context, object instance) =>
-            instance == standIn ? ValueTask.CompletedTask : orleans.DisposeInstance(context, instance);
-    }
 }

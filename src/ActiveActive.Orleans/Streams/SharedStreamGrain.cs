@@ -62,11 +62,12 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         _cells = new(runtime.Engine, activation);
         _backlog = new(_cells, _deliveries.Values, settings.Streams.MaxBacklogBytes, time);
         _stream = new(
-            id, provider, activation, _backlog.Log, orleans, audience, reports, time, SaveSoon,
+            id, provider, activation, _backlog.Log, orleans, audience, reports, time, SaveSoon, () => WriteAsync(_backlog.SaveAsync),
             gone => UnsubscribeAsync(gone.Id, gone.Site), _stopping.Token);
     }
 
-    public static ISharedStreamGrain Of(IGrainFactory grains, QualifiedStreamId id) => grains.GetGrain<ISharedStreamGrain>(StreamKey.Of(id));
+    public static ISharedStreamGrain Of(IGrainFactory grains, QualifiedStreamId id) =>
+        grains.GetGrain<ISharedStreamGrain>(StreamKey.Of(id));
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -77,7 +78,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
             await _backlog.OpenAsync(_explicit.All.Select(one => one.From).DefaultIfEmpty().Max());
             // A stream that has events has looked before, and must not need the other site to deliver them.
             if (stored.IsEmpty && _backlog.Log.Head.Note.IsEmpty
-                && await _stream.Audience.FindFormerAsync(_stream.Provider, _stream.Id) is [_, ..] former)
+                && await _stream.Audience.FindFormerAsync(_stream.Provider, _stream.Id) is { } former)
                 await StoreAsync(new(IsImported: true, former));
         }
         catch (ActiveActiveException refusal)
@@ -124,7 +125,16 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         if (_deliveries.ContainsKey(subscriber.Key)) return;
         subscriber = subscriber with { From = _backlog.Log.Head.End };
         await StoreAsync(_explicit with { All = [.. _explicit.All, subscriber] });
-        Add(subscriber, isImplicit: false, isNew: true);
+        Add(subscriber, isImplicit: false, StreamProgress.Undecided);
+        _stream.Reports.OnSubscribed(_stream.Id, subscriber);
+        try
+        {
+            await _backlog.SaveAsync();
+        }
+        catch (ActiveActiveException error)
+        {
+            throw new OutcomeUnknownException($"the subscription is stored, but may lack earlier events: {error.Message}");
+        }
     });
 
     /// <inheritdoc/>
@@ -133,6 +143,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         if (_explicit.All.Where(one => one.Id == id).MaxBy(one => one.Site == site) is not { } leaving) return;
         await StoreAsync(_explicit with { All = [.. _explicit.All.Where(one => one != leaving)] });
         Remove(leaving.Key);
+        _stream.Reports.OnUnsubscribed(_stream.Id, id);
     });
 
     /// <inheritdoc/>
@@ -178,8 +189,8 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         _explicit = next;
     }
 
-    private void Add(Subscriber subscriber, bool isImplicit, bool isNew = false) =>
-        (_deliveries[subscriber.Key] = new(_stream, subscriber, _backlog.Progress.Of(subscriber), isImplicit) { IsNew = isNew }).Wake();
+    private void Add(Subscriber subscriber, bool isImplicit, long? position = null) =>
+        (_deliveries[subscriber.Key] = new(_stream, subscriber, position ?? _backlog.Progress.Of(subscriber), isImplicit)).Wake();
 
     private void Remove(string key)
     {

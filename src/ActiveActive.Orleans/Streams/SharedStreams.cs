@@ -47,8 +47,10 @@ internal sealed class StandInQueues(IServiceCollection services)
     {
         if (services.FirstOrDefault(s => s.ServiceType == typeof(StandInQueues))?.ImplementationInstance is not StandInQueues known)
             services.AddSingleton(known = new(services)).AddSingleton<SharedStreams>().AddSingleton<OrleansStreams>()
-                .AddSingleton<StreamPublishers>().AddSingleton<StreamReports>().AddSingleton<StreamAudience>()
-                .AddSingleton<IConfigureGrainTypeComponents, RendezvousActivators>().AddHostedService<BusyStreams>();
+                .AddSingleton<StreamPublishers>().AddSingleton<StreamAudience>().AddHostedService<BusyStreams>()
+                .AddSingleton<IConfigureGrainTypeComponents, StandInGrains>()
+                // Not by its type: a container that validates itself would miss the strong state of a silo without an arbiter.
+                .AddSingleton(silo => ActivatorUtilities.CreateInstance<StreamReports>(silo));
         for (var i = 0; i < services.Count; i++)
         {
             if (services[i] is not { ServiceKey: string name, KeyedImplementationFactory: { } make } provider

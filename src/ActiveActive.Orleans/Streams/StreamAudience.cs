@@ -35,15 +35,17 @@ internal sealed class StreamAudience(
             ? [] : InEachSite(await orleans.Implicit.RegisterProducer(stream, default, CancellationToken.None));
 
     /// <summary>The subscriptions that Orleans has stored before the provider was shared. The clients of that time are gone.</summary>
+    /// <returns>Null if there are none, and asking again costs little.</returns>
     /// <exception cref="SiteUnavailableException">They are not known now.</exception>
-    public async Task<Subscriber[]> FindFormerAsync(SharedProvider provider, QualifiedStreamId stream)
+    public async Task<Subscriber[]?> FindFormerAsync(SharedProvider provider, QualifiedStreamId stream)
     {
-        if (provider.PubSub == StreamPubSubType.ImplicitOnly) return [];
+        if (provider.PubSub == StreamPubSubType.ImplicitOnly) return null;
         var state = new FormerState(
             providers.Named(provider.Name) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : provider.Name,
-            "PubSubRendezvousGrain", GrainId.Create(RendezvousActivators.Type, stream.ToString()));
+            "PubSubRendezvousGrain", GrainId.Create(StandInGrains.Rendezvous, stream.ToString()));
         return await (Task<object?>)Read.MakeGenericMethod(orleans.RendezvousState).Invoke(this, [state])! is { } found
-            ? InEachSite(orleans.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient())) : [];
+            ? InEachSite(orleans.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient()))
+            : grains.Options.Import == SharingImport.AnySite && providers.IsDatabase(state.Provider) ? [] : null;
     }
 
     private GrainActivations KindOf(GrainId consumer) => grains.Of(consumer.Type)?.Activations ?? GrainActivations.SiteLocal;

@@ -25,8 +25,8 @@ internal sealed class StreamBacklog(GrainCells cells, IReadOnlyCollection<Delive
 
     private bool IsEmpty => Log.Head.Start == Log.Head.End;
 
-    private bool IsSaved =>
-        deliveries.Count == 0 ? Progress.Common == Log.Head.End : deliveries.All(one => one.Position == Progress.Of(one.Subscriber));
+    private bool IsSaved => IsEmpty
+        || (deliveries.Count == 0 ? Progress.Common == Log.Head.End : deliveries.All(one => one.Position == Progress.Of(one.Subscriber)));
 
     /// <param name="least">The least position at which a new log may begin.</param>
     public async Task OpenAsync(long least)

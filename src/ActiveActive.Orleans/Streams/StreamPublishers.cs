@@ -1,3 +1,5 @@
+using ActiveActive.Arbitration;
+
 namespace ActiveActive.Silo.Streams;
 
 /// <summary>
@@ -5,16 +7,17 @@ namespace ActiveActive.Silo.Streams;
 /// wait share a commit. Thread-safe.
 /// </summary>
 /// <remarks>The calls are made in the publisher's turns: a handover serves the calls that a leaving grain waits for.</remarks>
-internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccessor contexts)
+internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccessor contexts, StrongActivations activations)
 {
     /// <summary>As many as a queue of Orleans' memory streams takes.</summary>
     private const int MostWaiting = 16_384;
 
-    private readonly Dictionary<(IGrainContext?, QualifiedStreamId), Queue<Waiting>> _lines = [];
+    private readonly Dictionary<(GrainId?, QualifiedStreamId), Queue<Waiting>> _lines = [];
 
     public Task PublishAsync(QualifiedStreamId stream, Publication publication)
     {
-        var (key, waiting, grain) = ((contexts.GrainContext, stream), new Waiting(publication), SharedStreamGrain.Of(grains, stream));
+        var key = (contexts.GrainContext?.GrainId, stream);
+        var (waiting, grain) = (new Waiting(publication), SharedStreamGrain.Of(grains, stream));
         lock (_lines)
         {
             if (_lines.TryGetValue(key, out var line))
@@ -32,9 +35,12 @@ internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccess
         return waiting.Task;
     }
 
-    private async Task SendAsync((IGrainContext?, QualifiedStreamId) key, ISharedStreamGrain stream)
+    private async Task SendAsync((GrainId?, QualifiedStreamId) key, ISharedStreamGrain stream)
     {
         CallEffects.Current = null; // each event is a step of its own call
+        // A handover waits for them, or the grain's next activation could overtake them.
+        var publisher = activations.Running;
+        publisher?.Running += 1;
         while (Take(key) is [_, ..] batch)
         {
             try
@@ -47,9 +53,11 @@ internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccess
                 foreach (var waiting in batch) waiting.SetException(error);
             }
         }
+
+        publisher?.Running -= 1;
     }
 
-    private Waiting[] Take((IGrainContext?, QualifiedStreamId) key)
+    private Waiting[] Take((GrainId?, QualifiedStreamId) key)
     {
         lock (_lines)
         {

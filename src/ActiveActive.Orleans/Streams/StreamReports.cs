@@ -1,10 +1,13 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Operations;
+using Orleans.Streams;
+using static Orleans.Streaming.Diagnostics.StreamingEvents;
 
 namespace ActiveActive.Silo.Streams;
 
-/// <summary>The metrics, findings and log lines of shared streams. Thread-safe.</summary>
-internal sealed partial class StreamReports(StrongMetrics metrics, Checkup checkup, ILogger<StreamReports> logger)
+/// <summary>The metrics, findings and log lines of shared streams, and Orleans' diagnostic events. Thread-safe.</summary>
+internal sealed partial class StreamReports(
+    StrongMetrics metrics, Checkup checkup, OrleansStreams orleans, ILocalSiloDetails silo, ILogger<StreamReports> logger)
 {
     /// <summary>How long events may wait before that is reported: longer than a takeover.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -32,7 +35,27 @@ internal sealed partial class StreamReports(StrongMetrics metrics, Checkup check
 
     public void OnAccepted(QualifiedStreamId stream, int count) => metrics.StreamEvents(stream.ProviderName, "accepted", count);
 
-    public void OnDelivered(QualifiedStreamId stream, int count) => metrics.StreamEvents(stream.ProviderName, "delivered", count);
+    public void OnDelivered(QualifiedStreamId stream, Guid id, IAddressable consumer, IBatchContainer batch)
+    {
+        metrics.StreamEvents(stream.ProviderName, "delivered", (batch as IBatchContainerBatch)?.BatchContainers.Count ?? 1);
+        if (orleans.Diagnostics.IsEnabled()) Emit(new MessageDelivered(stream.ProviderName, stream, id, silo.SiloAddress, consumer, batch));
+    }
+
+    public void OnSubscribed(QualifiedStreamId stream, Subscriber who) => Emit(
+        new SubscriptionRegistered(stream.ProviderName, stream, who.Id, who.Consumer, silo.SiloAddress),
+        new SubscriptionAdded(stream.ProviderName, stream, who.Id, who.Consumer, silo.SiloAddress),
+        new SubscriptionAttached(stream.ProviderName, stream, who.Id, who.Consumer, silo.SiloAddress));
+
+    public void OnUnsubscribed(QualifiedStreamId stream, Guid id) => Emit(
+        new SubscriptionUnregistered(stream.ProviderName, stream, id, silo.SiloAddress),
+        new SubscriptionDetached(stream.ProviderName, stream, id, silo.SiloAddress),
+        new SubscriptionRemoved(stream.ProviderName, stream, id, silo.SiloAddress));
+
+    private void Emit(params ReadOnlySpan<StreamingEvent> events)
+    {
+        foreach (var one in events)
+            if (orleans.Diagnostics.IsEnabled(one.GetType().Name)) orleans.Diagnostics.Write(one.GetType().Name, one);
+    }
 
     [LoggerMessage(1, LogLevel.Error, "Skipped {Count} events of stream {Stream}: {Reason}")]
     private static partial void LogSkipped(ILogger logger, long count, QualifiedStreamId stream, string reason);

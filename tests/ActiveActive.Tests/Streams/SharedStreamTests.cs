@@ -95,6 +95,18 @@ public sealed class SharedStreamTests(SharedStreamTests.Fixture fixture) : IClas
     }
 
     [Fact]
+    public async Task Subscription_MadeWhileItsStreamLeaves_StillGetsTheEarlierEvents()
+    {
+        await _topic.In(Sites.A.Services, Topic.Chosen).OnNextAsync("earlier");
+        await Sites.A.Grains.Script<OneHearer>(_topic.Key).ReadAsync(g => g.OnDeactivate = () => g.Other<LocalHearer>().DoAsync(
+            local => local.Chosen.SubscribeAsync(new Observer(_topic, "late"), StreamSubscriptionStartPosition.EarliestAvailable)));
+
+        await Sites.HandOverAsync();
+
+        await _topic.ExpectAsync("earlier", "late");
+    }
+
+    [Fact]
     public async Task OrleansClient_OfTheSiteThatDoesNotHoldTheStream_PublishesAndSubscribes()
     {
         var owner = await Sites.OwnerAsync();
@@ -107,8 +119,9 @@ public sealed class SharedStreamTests(SharedStreamTests.Fixture fixture) : IClas
 
         await _topic.In(owner.Services).OnNextAsync("1");
         await _topic.In(host.Services).OnNextAsync("2");
+        await _topic.In(owner.Services).OnNextAsync("3");
 
-        await _topic.ExpectAsync("1 2", ["client", .. Topic.Everybody]);
+        await _topic.ExpectAsync("1 2 3", ["client", .. Topic.Everybody]);
         await host.StopAsync(TestContext.Current.CancellationToken);
     }
 
@@ -142,16 +155,18 @@ public sealed class SharedStreamTests(SharedStreamTests.Fixture fixture) : IClas
     }
 
     [Fact]
-    public async Task Broadcasts_FromBothSites_ReachEachKindOfSubscriberOnceInOrder()
+    public async Task Broadcasts_FromBothSitesDuringHandovers_ReachEachKindOfSubscriberOnceInOrder()
     {
         var sent = new List<string>();
         // Orleans itself may reorder calls that are not awaited while their grain is being activated.
-        foreach (var (site, count) in new[] { (Sites.A, 1), (Sites.B, 1), (Sites.A, 100), (Sites.B, 100) })
+        foreach (var (site, count) in new[] { (Sites.A, 1), (Sites.B, 1), (Sites.A, 100), (Sites.B, 100), (Sites.B, 100) })
         {
             var writer = site.Services.GetRequiredKeyedService<IBroadcastChannelProvider>("radio")
                 .GetChannelWriter<string>(ChannelId.Create(Topic.ForAll, _topic.Key));
             sent.AddRange(Enumerable.Range(sent.Count, count).Select(i => $"{i}"));
+            var moving = Sites.HandOverAsync();
             foreach (var item in sent[^count..]) await writer.Publish(item, TestContext.Current.CancellationToken);
+            await moving;
             await _topic.ExpectAsync(string.Join(' ', sent), "one", "merging", "local a", "local b");
         }
     }

@@ -35,6 +35,25 @@ public sealed class StreamFaultTests
     }
 
     [Fact]
+    public async Task Rewind_LosesItsSiteHalfway_SkipsNothing()
+    {
+        await using var sites = await StartAsync();
+        var halfway = new Signal();
+        foreach (var item in new[] { "1", "2", "3" }) await _topic.In(sites.A.Services, Topic.Chosen).OnNextAsync(item);
+        _topic.Before = (_, what) => what == "1" ? Task.CompletedTask : throw new SiteUnavailableException($"{halfway.TrySetResult()}");
+        await sites.B.Grains.Script<LocalHearer>(_topic.Key)
+            .DoAsync(g => g.Chosen.SubscribeAsync(g, StreamSubscriptionStartPosition.EarliestAvailable));
+        await halfway.WaitAsync();
+
+        sites.Sites.Cut();
+        await sites.A.KillAsync();
+        _topic.Before = (_, _) => Task.CompletedTask;
+        await sites.TakeOverAsync();
+
+        await _topic.ExpectAsync("1 2 3", "local b");
+    }
+
+    [Fact]
     public async Task Backlog_OfASlowSubscriber_RefusesPublishersAndLosesNothing()
     {
         await using var sites = await StartAsync();

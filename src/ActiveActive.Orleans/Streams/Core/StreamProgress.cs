@@ -11,6 +11,9 @@ internal sealed record StreamProgress(long Common, IReadOnlyDictionary<string, l
 {
     public const byte Format = 1;
 
+    /// <summary>In place of the position of a new subscriber that has yet to say where it wants to begin.</summary>
+    public const long Undecided = -1;
+
     /// <summary>Each start of a reader can add one. No reader lags behind so many starts of the other.</summary>
     private const int MostRanges = 32;
 
@@ -43,7 +46,8 @@ internal sealed record StreamProgress(long Common, IReadOnlyDictionary<string, l
     /// <param name="end">The end of the log.</param>
     public StreamProgress With(IReadOnlyCollection<(Subscriber Who, long At)> positions, long end)
     {
-        var common = positions.Count == 0 ? end : positions.CountBy(one => one.At).MaxBy(count => count.Value).Key;
+        var common = positions.Select(one => one.At).Where(at => at != Undecided).DefaultIfEmpty(end)
+            .CountBy(at => at).MaxBy(count => count.Value).Key;
         var others = positions.Where(one => one.At != Math.Max(common, one.Who.From));
         return new(common, others.ToDictionary(one => one.Who.Key, one => one.At), Taken);
     }

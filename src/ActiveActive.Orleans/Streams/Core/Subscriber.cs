@@ -20,7 +20,7 @@ internal sealed record Subscriber(
 }
 
 /// <summary>The explicit subscriptions of a stream.</summary>
-/// <param name="IsImported">Whether Orleans' store has some too, which must not be imported again.</param>
+/// <param name="IsImported">Whether Orleans' store must not be read again, even if there are none.</param>
 /// <param name="All">The subscriptions.</param>
 internal sealed record Subscribers(bool IsImported, IReadOnlyList<Subscriber> All)
 {

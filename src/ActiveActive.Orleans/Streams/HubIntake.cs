@@ -5,16 +5,16 @@ using Orleans.Streams;
 namespace ActiveActive.Silo.Streams;
 
 /// <summary>
-/// Moves the events of one of a provider's queues into their shared streams: a partition of a hub, or what clients have put into a memory
-/// queue. It reads and checkpoints no further until the streams have them. Used in its agent's turns.
+/// Moves the events of one partition of a hub into their shared streams. It reads and checkpoints no further until the streams have them.
+/// Used in its agent's turns.
 /// </summary>
 /// <param name="provider">The provider.</param>
-/// <param name="queue">The queue.</param>
-/// <param name="cache">Where a hub's receiver keeps the events; it returns only their positions.</param>
+/// <param name="queue">The partition.</param>
+/// <param name="cache">Where the receiver keeps the events; it returns only their positions.</param>
 /// <param name="receiver">The provider's own.</param>
 /// <param name="services">The silo's.</param>
-internal sealed class QueueIntake(
-    SharedProvider provider, QueueId queue, IQueueCache? cache, IQueueAdapterReceiver receiver, IServiceProvider services)
+internal sealed class HubIntake(
+    SharedProvider provider, QueueId queue, IQueueCache cache, IQueueAdapterReceiver receiver, IServiceProvider services)
     : IQueueAdapterReceiver
 {
     private const int MostRead = 500;
@@ -34,7 +34,7 @@ internal sealed class QueueIntake(
     /// <inheritdoc/>
     public Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount) => GetQueueMessagesAsync(maxCount, CancellationToken.None);
 
-    /// <summary>Returns nothing, once the queue is empty or a stream does not answer. The agent's timer asks again.</summary>
+    /// <summary>Returns nothing, once the partition is empty or a stream does not answer. The agent's timer asks again.</summary>
     public async Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount, CancellationToken cancellationToken)
     {
         while (await TrySendAsync())
@@ -42,13 +42,13 @@ internal sealed class QueueIntake(
             if (_read.Count == 0) _read = await receiver.GetQueueMessagesAsync(MostRead, cancellationToken);
             if (_read.Count == 0) break;
             // Numbers that begin again are those of a hub that was made anew.
-            if (cache is not null && _read[0].SequenceToken.SequenceNumber is var first && first != _range?.Last + 1)
+            if (_read[0].SequenceToken.SequenceNumber is var first && first != _range?.Last + 1)
                 _range = new(await NamePartitionAsync(cancellationToken), first, first - 1);
             foreach (var position in _read) Add(position);
             if (_unsent.Count == 0) Checkpoint();
         }
 
-        if (_read.Count == 0 && _range is not null) cache!.TryPurgeFromCache(out _);
+        if (_read.Count == 0 && _range is not null) cache.TryPurgeFromCache(out _);
         return [];
     }
 
@@ -56,12 +56,7 @@ internal sealed class QueueIntake(
     public Task MessagesDeliveredAsync(IList<IBatchContainer> messages) => Task.CompletedTask;
 
     /// <inheritdoc/>
-    public async Task Shutdown(TimeSpan timeout)
-    {
-        if (cache is null && !await TrySendAsync())
-            foreach (var (stream, lost) in _unsent) _reports.OnSkipped(new(provider.Name, stream), lost.Count, "a client's queue has moved.");
-        await receiver.Shutdown(timeout);
-    }
+    public Task Shutdown(TimeSpan timeout) => receiver.Shutdown(timeout);
 
     /// <summary>The sites may reach one hub by different addresses, or each have their own under one name.</summary>
     private async Task<string> NamePartitionAsync(CancellationToken cancellationToken)
@@ -76,13 +71,13 @@ internal sealed class QueueIntake(
     private void Add(IBatchContainer position)
     {
         var stream = new QualifiedStreamId(provider.Name, position.StreamId);
-        _range = _range is null ? null : _range with { Last = position.SequenceToken.SequenceNumber };
+        _range = _range! with { Last = position.SequenceToken.SequenceNumber };
         try
         {
             _ = StreamKey.Of(stream);
-            using var cursor = cache?.TryGetCacheCursor(position.StreamId, position.SequenceToken).Cursor;
-            cursor?.MoveNextWithResult();
-            var batch = cursor?.GetCurrent(out _) ?? position;
+            using var cursor = cache.TryGetCacheCursor(position.StreamId, position.SequenceToken).Cursor!;
+            cursor.MoveNextWithResult();
+            var batch = cursor.GetCurrent(out _)!;
             var context = batch.ImportRequestContext() ? RequestContext.Entries : null;
             var body = provider.Encode(batch.GetEvents<object>().Select(item => item.Item1), context);
             if (!_unsent.TryGetValue(position.StreamId, out var events)) _unsent[position.StreamId] = events = [];
@@ -130,8 +125,8 @@ internal sealed class QueueIntake(
     private void Checkpoint()
     {
         // In this order, because a purge checkpoints too, at an older event.
-        cache?.TryPurgeFromCache(out _);
-        cache?.UpdateDeliveryProgress(_read[^1].SequenceToken, _time.GetUtcNow().UtcDateTime);
+        cache.TryPurgeFromCache(out _);
+        cache.UpdateDeliveryProgress(_read[^1].SequenceToken, _time.GetUtcNow().UtcDateTime);
         (_read, _stuckSince) = ([], null);
     }
 }
