@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActiveActive.Simulation.Events;
 using ActiveActive.Simulation.Outcomes;
 using ActiveActive.Simulation.Programs;
 using ActiveActive.Simulation.Replicated;
@@ -14,7 +15,8 @@ var root = new RootCommand(
     StrongCommand.Create(),
     ReplicatedCommand.Create(),
     TransactionsCommand.Create(),
-    SitesCommand.Create(),
+    SitesCommand.Create("sites", "Whole silos of two sites in memory, with both kinds of state.", SitesSimulation.RunAsync),
+    SitesCommand.Create("events", "The same with publishers, subscribers and journals.", EventsSimulation.RunAsync),
     YearCommand.Create(),
     ProgramJudge.CreateCommand(),
     OutcomeJudge.CreateCommand(),

@@ -75,6 +75,6 @@ internal static class JudgedSites
         }
     }
 
-    private static GroupOwnership? Find(this TestSite site, int group) =>
+    public static GroupOwnership? Find(this TestSite site, int group) =>
         site.Services.GetRequiredService<IGroupOwnership>().Find(new GroupId(group));
 }

@@ -3,30 +3,33 @@ using System.Diagnostics;
 
 namespace ActiveActive.Simulation.Sites;
 
-/// <summary><c>sites</c>: runs schedules until a count or time limit is reached, or one fails.</summary>
+/// <summary><c>sites</c> and <c>events</c>: run schedules until a count or time limit is reached, or one fails.</summary>
 internal static class SitesCommand
 {
-    public static Command Create()
+    public delegate Task<SitesResult> Schedule(int seed, Action<string>? trace, CancellationToken cancellationToken);
+
+    public static Command Create(string name, string description, Schedule run)
     {
         var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: 60);
         var trace = new Option<bool>("--trace") { Description = "Print what breaks, and what the silos log." };
-        var command = new Command("sites", "Whole silos of two sites in memory, with both kinds of state.")
+        var command = new Command(name, description)
         {
             seed, schedules, seconds, trace
         };
         command.SetAction((result, cancellationToken) => RunAsync(
             result.GetValue(seed), result.GetValue(schedules), TimeSpan.FromSeconds(result.GetValue(seconds)), result.GetValue(trace),
-            cancellationToken));
+            run, cancellationToken));
         return command;
     }
 
-    private static async Task<int> RunAsync(int seed, int schedules, TimeSpan time, bool isTraced, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        int seed, int schedules, TimeSpan time, bool isTraced, Schedule run, CancellationToken cancellationToken)
     {
         var watch = Stopwatch.StartNew();
         var (count, calls, failed) = (0, 0, 0);
         while (count < schedules && watch.Elapsed < time)
         {
-            var result = await SitesSimulation.RunAsync(
+            var result = await run(
                 seed + count, isTraced ? step => Console.Out.WriteLine($"{watch.Elapsed.TotalSeconds,7:f1} {step}") : null,
                 cancellationToken);
             (count, calls, failed) = (count + 1, calls + result.Calls, failed + result.Failed);
