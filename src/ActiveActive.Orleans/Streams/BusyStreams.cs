@@ -43,7 +43,7 @@ internal sealed partial class BusyStreams(SharedStreams streams, IServiceProvide
 
     /// <summary>The keys of a group's busy streams.</summary>
     public static async Task<string[]> ReadAsync(IStateRecords group) =>
-        [.. (await Task.WhenAll(Enumerable.Range(0, Lists).Select(list => group.ReadAsync(CellOf(list))))).SelectMany(r => Decode(r.Bytes))];
+        [.. (await Task.WhenAll(Enumerable.Range(0, Lists).Select(CellOf).Select(group.ReadAsync))).SelectMany(r => Decode(r.Bytes))];
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -9,8 +9,8 @@ using Orleans.Streams;
 namespace ActiveActive.Silo.Streams;
 
 /// <summary>
-/// All that shared streams use of the internals of Orleans' streams. Handles, observers and clients stay Orleans' own that way. It is looked
-/// up when the silo starts, which an Orleans that has changed any of it therefore does not.
+/// All that shared streams use of the internals of Orleans' streams. Handles, observers and clients stay Orleans' own that way. It is
+/// looked up at start, so a silo whose Orleans has changed any of it does not start.
 /// </summary>
 internal sealed class OrleansStreams(IServiceProvider services)
 {
@@ -45,7 +45,8 @@ internal sealed class OrleansStreams(IServiceProvider services)
     public IStreamPubSub Implicit => field ??=
         (IStreamPubSub)_pubSub.Invoke(services.GetService(TypeOf("Streams.IStreamProviderRuntime")), StreamPubSubType.ImplicitOnly)!;
 
-    public IEnumerable<PubSubSubscriptionState> ConsumersIn(object state) => (IEnumerable<PubSubSubscriptionState>)_consumers.Invoke(state)!;
+    public IEnumerable<PubSubSubscriptionState> ConsumersIn(object state) =>
+        (IEnumerable<PubSubSubscriptionState>)_consumers.Invoke(state)!;
 
     public EventHubOptions.CreateConnectionDelegate ConnectionOf(EventHubOptions hub) =>
         (EventHubOptions.CreateConnectionDelegate)_connect.Invoke(hub)!;

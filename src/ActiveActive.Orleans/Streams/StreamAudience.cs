@@ -6,7 +6,7 @@ using Orleans.Streams;
 
 namespace ActiveActive.Silo.Streams;
 
-/// <summary>Finds the subscribers that a shared stream has not been told of, and decides in which site each is called. Thread-safe.</summary>
+/// <summary>Finds the subscribers that a shared stream has not been told of, and decides where each is called. Thread-safe.</summary>
 internal sealed class StreamAudience(
     SharedGrains grains, SiloSettings settings, OrleansStreams orleans, SiteProviders providers, ProviderReader reader,
     IFormerStorage former)
@@ -19,7 +19,7 @@ internal sealed class StreamAudience(
     /// <summary>What <see cref="Subscriber.Site"/> is for a consumer that subscribes in this site.</summary>
     public string SiteOf(GrainId consumer) => KindOf(consumer) is GrainActivations.Single or GrainActivations.Workers ? "" : Site;
 
-    /// <summary>Whether each site's twin has its own subscriptions. Those of a replicated grain count for both, as its state does.</summary>
+    /// <summary>Whether each site's twin has its own subscriptions. Those of a replicated grain count for both.</summary>
     public bool IsPerSite(GrainId consumer) => KindOf(consumer) is GrainActivations.SiteLocal or GrainActivations.Split;
 
     /// <summary>Where a subscriber is called, and where else while that site cannot be reached.</summary>

@@ -43,7 +43,7 @@ internal sealed class StreamBacklog(GrainCells cells, IReadOnlyCollection<Delive
     {
         if (publication.Body.Length + sizeof(long) > Log.MaxEntryBytes)
             throw new StrongStateTooLargeException(
-                $"an event for {cells.Grain.Key} has {publication.Body.Length} bytes, and {Log.MaxEntryBytes} are allowed ({cells.Limit}).");
+                $"an event for {cells.Grain.Key} has {publication.Body.Length} bytes; {Log.MaxEntryBytes} are allowed ({cells.Limit}).");
     }
 
     /// <returns>How many were new.</returns>

@@ -1,5 +1,8 @@
 using System.Text.Json;
 using ActiveActive.Silo.Import;
+using ActiveActive.Silo.Journals;
+using ActiveActive.Silo.Logs;
+using ActiveActive.Silo.Streams;
 using ActiveActive.Tests.Formats;
 using ActiveActive.Tests.Sharing;
 using static ActiveActive.Tests.Formats.Capture;
@@ -7,7 +10,7 @@ using static ActiveActive.Tests.Fuzzing.FuzzTarget;
 
 namespace ActiveActive.Tests.Fuzzing;
 
-/// <summary>The decoders of strong state as a storage provider, and of its import.</summary>
+/// <summary>The decoders of strong state as a storage provider, of its import, and of journals and streams.</summary>
 internal static class StorageTargets
 {
     public static FuzzTarget[] All =>
@@ -23,5 +26,10 @@ internal static class StorageTargets
         },
         Codec("import-request", SamplesOf("import-request"), b => SharedStateRequest.Decode(b), r => r.Encode(), typeof(JsonException)),
         Codec("import-inventory", SamplesOf("import-inventory"), b => SiteInventory.Decode(b), i => i.Encode(), typeof(JsonException)),
+        new("paged-page", SamplesOf("paged-page"), b => LogPage.Decode(b), typeof(FormatException)),
+        new("paged-head", SamplesOf("paged-head"), b => LogHead.Decode(b), typeof(FormatException)),
+        new("paged-snapshot", SamplesOf("paged-snapshot"), b => JournalSnapshot.Decode(b), typeof(FormatException)),
+        new("paged-subscribers", SamplesOf("paged-subscribers"), b => Subscribers.Decode(b), typeof(FormatException)),
+        new("paged-progress", SamplesOf("paged-progress"), b => StreamProgress.Decode(b), typeof(FormatException)),
     ];
 }

@@ -36,13 +36,14 @@ public sealed class DiaryView
 
     /// <summary>Only a replay restores it.</summary>
     [JsonIgnore]
+    [field: NonSerialized]
     public int Secrets { get; set; }
 
     public void Apply(IHappening happened)
     {
         if (happened.Text == "throw") throw new InvalidOperationException("a faulty transition");
         if (happened.Text == "secret") Secrets++;
-        if (Applied.ContainsKey(happened.Text)) Applied[happened.Text]++;
+        if (Applied.TryGetValue(happened.Text, out var times)) Applied[happened.Text] = times + 1;
         Digest = happened.Text.Aggregate(Digest + 1, (digest, letter) => unchecked((digest * 31) + letter));
     }
 }

@@ -52,6 +52,7 @@ public sealed class SharingReportTests
 
         Assert.Equal(["service", "stream"], report.Where(entry => entry.Warning is not null).Select(entry => entry.Kind));
         Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), $"{Local} SiteLocal:1=stream:chat", Add)));
+        Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), $"{Local} Strong:0=stream:chat", Add)));
     }
 
     [Fact]
