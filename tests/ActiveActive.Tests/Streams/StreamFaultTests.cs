@@ -17,7 +17,7 @@ public sealed class StreamFaultTests
     [Fact]
     public async Task Events_UndeliveredWhenTheirSiteIsLost_ArriveWithoutAnotherCall()
     {
-        await using var sites = await StartAsync(agent => agent.MaxEventDeliveryTime = TimeSpan.FromSeconds(1));
+        await using var sites = await StartAsync();
         await sites.B.Grains.Script<OneHearer>(_topic.Key).DoAsync(g => g.SubscribeAsync());
         _topic.Before = (_, _) => throw new SiteUnavailableException("not yet");
         foreach (var item in new[] { "1", "2", "3" }) await _topic.In(sites.A.Services).OnNextAsync(item);
@@ -29,7 +29,6 @@ public sealed class StreamFaultTests
         await _topic.ExpectAsync("1 2 3", "one", "merging", "worker", "local b");
         await _topic.In(sites.B.Services, Topic.Chosen).OnNextAsync("chosen");
         await _topic.ExpectAsync("1 2 3 chosen", "one");
-        sites.B.Clock.Advance(TimeSpan.FromSeconds(10));
         await sites.A.StartAsync(TestContext.Current.CancellationToken);
         await _topic.ExpectAsync("1 2 3", "local a");
     }
