@@ -28,7 +28,7 @@ internal sealed class LoneSilo : IAsyncDisposable
     private LoneSilo(string redis, int kept, int queueLength)
     {
         _services = new ServiceCollection().AddMetrics().AddLogging().AddSingleton<StateKinds>().AddSingleton<BothSitesWarnings>()
-            .AddSingleton(new GrainTypeResolver([], null!))
+            .AddSingleton(new GrainTypeResolver([], null!)).AddSingleton(services => new UndeclaredStates(services, TimeProvider.System))
             .AddSingleton(Stub<ISiteLink>.Of(
                 (method, _) => method.Name == "get_IsEnabled" ? false : throw new NotSupportedException(method.Name)))
                 .BuildServiceProvider();
