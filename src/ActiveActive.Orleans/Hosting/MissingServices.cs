@@ -11,7 +11,8 @@ internal sealed partial class MissingServices(
     IOptions<GrainTypeOptions> grains, IServiceProviderIsKeyedService services, ILogger<MissingServices> logger)
 {
     /// <summary>Their grains are present even when the feature they belong to is disabled.</summary>
-    private static readonly Assembly[] Ours = [typeof(ReplicationOptions).Assembly, typeof(EtcdArbiter).Assembly];
+    private static readonly Assembly[] Ours =
+        [typeof(ReplicationOptions).Assembly, typeof(EtcdArbiter).Assembly, typeof(MissingServices).Assembly];
 
     /// <summary>Logs each of them.</summary>
     public void Tell()
