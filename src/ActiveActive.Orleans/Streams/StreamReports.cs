@@ -12,24 +12,16 @@ internal sealed partial class StreamReports(
     /// <summary>How long events may wait before that is reported: longer than a takeover.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private static readonly EventWatch Skipped = new(
-        "StreamEventsSkipped", (n, provider) => $"gave up on events of stream provider '{provider}' {Watches.Count(n, "time")}",
-        "the subscriber lacks them; fix it, or raise MaxEventDeliveryTime or Streams:MaxBacklogBytes");
-
-    private static readonly EventWatch Stuck = new(
-        "StreamStuck", (_, provider) => $"cannot pass on events of stream provider '{provider}'",
-        "they are kept; bring back the site or the grain that they wait for");
-
     public void OnSkipped(QualifiedStreamId stream, long count, string reason)
     {
         metrics.StreamEvents(stream.ProviderName, "skipped", count);
-        checkup.Count(Skipped, stream.ProviderName, $"{reason.TrimEnd('.')} (stream {stream})");
+        checkup.Count(StreamWatches.Skipped, stream.ProviderName, $"{reason.TrimEnd('.')} (stream {stream})");
         LogSkipped(logger, count, stream, reason);
     }
 
     public void OnStuck(QualifiedStreamId stream, string what, Exception error)
     {
-        checkup.Count(Stuck, stream.ProviderName, $"{error.Message.TrimEnd('.')} (stream {stream})");
+        checkup.Count(StreamWatches.Stuck, stream.ProviderName, $"{error.Message.TrimEnd('.')} (stream {stream})");
         LogStuck(logger, stream, what, error.Message);
     }
 
