@@ -85,8 +85,18 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
     {
         Copy(released, folder);
         File.Copy(Path.Combine(LauncherProcess.Built(application), $"{application}.dll"), Path.Combine(folder, $"{application}.dll"));
-        foreach (var ending in (string[])["deps.json", "runtimeconfig.json"])
-            File.Copy(Path.Combine(released, $"Silo.{ending}"), Path.Combine(folder, $"{application}.{ending}"));
+        File.Copy(Path.Combine(released, "Silo.runtimeconfig.json"), Path.Combine(folder, $"{application}.runtimeconfig.json"));
+        var dependencies = JsonNode.Parse(File.ReadAllText(Path.Combine(released, "Silo.deps.json")))!;
+        var own = dependencies["targets"]![(string)dependencies["runtimeTarget"]!["name"]!]![0]!["runtime"]!;
+        // Orleans loads each of its assemblies that the application was compiled with, and the release had fewer.
+        foreach (var file in new DirectoryInfo(LauncherProcess.Built(application)).GetFiles("Orleans.*.dll"))
+        {
+            if (File.Exists(Path.Combine(folder, file.Name))) continue;
+            file.CopyTo(Path.Combine(folder, file.Name));
+            own[file.Name] = new JsonObject();
+        }
+
+        File.WriteAllText(Path.Combine(folder, $"{application}.deps.json"), dependencies.ToJsonString());
     }
 }
 
