@@ -33,7 +33,8 @@ internal static partial class LeaseLog
     public static IReadOnlyList<string> Overlaps(IEnumerable<Lease> leases)
     {
         var wrong = new List<string>();
-        foreach (var group in leases.GroupBy(l => l.Group))
+        // A hold that is ready only after its deadline is traced, but never serves.
+        foreach (var group in leases.Where(l => l.From < l.Until).GroupBy(l => l.Group))
         {
             Lease? longest = null;
             foreach (var lease in group.OrderBy(l => l.From))
