@@ -44,10 +44,10 @@ internal sealed partial class StateKinds(
             foreach (var named in marked.Where(named => named.DistinctBy(KindOf).Count() == 1))
                 noting.Add(CompareMarkedAsync(grain, type, named.First()));
             foreach (var named in ordinary) noting.Add(CompareOrdinaryAsync(grain, type, named.MaxBy(state => state.IsShared)));
-            // A class that has marked states may have imported them all.
-            if (notes.GetValueOrDefault(SharedNote(type, Undeclared)) == Undeclared && providers?.StandsInFor(grain) == false
-                && (marked.Count == 0 || ordinary.Contains(Undeclared)))
-                LogUnshared(logger, Undeclared, grain, Undeclared);
+            if (notes.GetValueOrDefault(SharedNote(type, Undeclared)) != Undeclared || providers?.StandsInFor(grain) != false) continue;
+            // The states that it has marked since may be all that it had.
+            if (!ordinary.Contains(Undeclared) && marked.Any(named => WasShared(type, named.Key))) LogMaybeAllMarked(logger, grain);
+            else LogUnshared(logger, Undeclared, grain, Undeclared);
         }
 
         await Task.WhenAll(noting);
@@ -162,6 +162,11 @@ internal sealed partial class StateKinds(
         "The state '{State}' of {Grain} is not shared, and may be one that the class has shared without declaring it. If so, the provider "
         + "'{Provider}' lacks all that was written meanwhile: put section Sharing and the class's attributes back. A new state is safe")]
     private static partial void LogMaybeUnshared(ILogger logger, string state, Type grain, string provider);
+
+    [LoggerMessage(4, LogLevel.Warning,
+        "{Grain} had shared states that it did not declare. Any that it still makes itself now use their provider, which lacks all that "
+        + "was written meanwhile: put section Sharing and the class's attributes back. If it declares them all by now, nothing is wrong")]
+    private static partial void LogMaybeAllMarked(ILogger logger, Type grain);
 }
 
 /// <summary>Knows the states that grains keep through storage providers.</summary>

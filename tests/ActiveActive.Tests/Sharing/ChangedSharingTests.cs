@@ -69,6 +69,8 @@ public sealed class ChangedSharingTests
     [InlineData(typeof(FromFactory), typeof(AsPersistent), "'sheet' of {0} is not shared, and may be one")]
     [InlineData(typeof(FromServices), typeof(AsPersistent), "'sheet' of {0} is not shared, and may be one")]
     [InlineData(typeof(FromServices), typeof(FromServices), "'*' of {0} was shared and no longer is")]
+    [InlineData(typeof(BesideStrong), typeof(BesideStrong), "'*' of {0} was shared and no longer is")]
+    [InlineData(typeof(FromServices), typeof(BesideStrong), "{0} had shared states that it did not declare")]
     public async Task FactoryState_IsNoLongerShared_IsLoggedAndStillCannotBecomeReplicated(Type first, Type next, string error)
     {
         _release = first;
@@ -157,6 +159,12 @@ public sealed class FromFactory(IPersistentStateFactory states, IGrainContext co
 
 public sealed class FromServices(IServiceProvider services, IGrainContext context)
     : Counting(services.GetRequiredService<IPersistentStateFactory>().Create<Sheet>(context, new PersistentStateAttribute("sheet", "db")));
+
+public sealed class BesideStrong([StrongState("other")] IStrongState<Sheet> other, IServiceProvider services, IGrainContext context)
+    : Counting(services.GetRequiredService<IPersistentStateFactory>().Create<Sheet>(context, new PersistentStateAttribute("sheet", "db")))
+{
+    public IStrongState<Sheet> Other => other;
+}
 
 public sealed class AsReplicated([ReplicatedState("sheet")] IPersistentState<Sheet> sheet) : Counting(sheet);
 
