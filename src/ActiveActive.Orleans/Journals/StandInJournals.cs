@@ -1,6 +1,5 @@
 using System.Reflection;
 using ActiveActive.Arbitration;
-using ActiveActive.Silo.Logs;
 using Orleans.EventSourcing;
 using Orleans.Storage;
 using LogStorage = Orleans.EventSourcing.LogStorage.LogConsistencyProvider;

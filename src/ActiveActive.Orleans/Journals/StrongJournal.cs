@@ -1,6 +1,5 @@
 using System.Runtime.ExceptionServices;
 using ActiveActive.Arbitration;
-using ActiveActive.Silo.Logs;
 using Orleans.EventSourcing;
 using Orleans.EventSourcing.Common;
 

@@ -1,7 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
 using ActiveActive.Arbitration;
-using ActiveActive.Silo.Logs;
 
 namespace ActiveActive.Silo.Streams;
 

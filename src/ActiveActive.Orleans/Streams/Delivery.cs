@@ -1,5 +1,4 @@
 using ActiveActive.Arbitration;
-using ActiveActive.Silo.Logs;
 using Orleans.Streams;
 
 namespace ActiveActive.Silo.Streams;

@@ -1,4 +1,4 @@
-using ActiveActive.Silo.Logs;
+using ActiveActive.Arbitration;
 
 namespace ActiveActive.Silo.Streams;
 

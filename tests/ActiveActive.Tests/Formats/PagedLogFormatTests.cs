@@ -1,5 +1,5 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Silo.Journals;
-using ActiveActive.Silo.Logs;
 using ActiveActive.Silo.Streams;
 
 namespace ActiveActive.Tests.Formats;

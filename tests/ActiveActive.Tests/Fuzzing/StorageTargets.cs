@@ -1,7 +1,7 @@
+using ActiveActive.Arbitration;
 using System.Text.Json;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Journals;
-using ActiveActive.Silo.Logs;
 using ActiveActive.Silo.Streams;
 using ActiveActive.Tests.Formats;
 using ActiveActive.Tests.Sharing;

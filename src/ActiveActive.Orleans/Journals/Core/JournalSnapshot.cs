@@ -1,5 +1,4 @@
 using ActiveActive.Arbitration;
-using ActiveActive.Silo.Logs;
 
 namespace ActiveActive.Silo.Journals;
 

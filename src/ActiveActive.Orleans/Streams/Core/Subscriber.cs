@@ -1,6 +1,5 @@
 using System.Text;
 using ActiveActive.Arbitration;
-using ActiveActive.Silo.Logs;
 
 namespace ActiveActive.Silo.Streams;
 

@@ -1,6 +1,4 @@
-using ActiveActive.Arbitration;
-
-namespace ActiveActive.Silo.Logs;
+namespace ActiveActive.Arbitration;
 
 /// <summary>Consecutive entries of a log.</summary>
 /// <param name="Start">The position of the first.</param>

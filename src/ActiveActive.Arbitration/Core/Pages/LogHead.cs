@@ -1,6 +1,4 @@
-using ActiveActive.Arbitration;
-
-namespace ActiveActive.Silo.Logs;
+namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// The one record of a log that changes: its newest entries, and which numbered pages have the others. A page counts only once a head names

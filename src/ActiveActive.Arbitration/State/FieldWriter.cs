@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using ActiveActive.Arbitration;
 
-namespace ActiveActive.Silo.Logs;
+namespace ActiveActive.Arbitration;
 
 /// <summary>Writes what <see cref="BodyReader"/> reads.</summary>
 internal sealed class FieldWriter

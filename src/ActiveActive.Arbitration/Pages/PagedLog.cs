@@ -1,6 +1,4 @@
-using ActiveActive.Arbitration;
-
-namespace ActiveActive.Silo.Logs;
+namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// A log of any length in strong state: a <see cref="LogHead"/> and its pages. All are ordinary cells, so stores, copies and backups know

@@ -1,6 +1,4 @@
-using ActiveActive.Arbitration;
-
-namespace ActiveActive.Silo.Logs;
+namespace ActiveActive.Arbitration;
 
 /// <summary>The cells of one activation with a lease, by the names of states. Writes wait for room. Used in its turns.</summary>
 internal sealed class GrainCells(OwnershipEngine engine, StrongActivation activation)
