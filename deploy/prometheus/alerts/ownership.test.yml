@@ -123,3 +123,37 @@ tests:
               runbook: docs/alerts.md#ownershipchangesoften
               summary: 'Site a lost ownership of a group 43 times in ten minutes (the drill site-loss may be the cause)'
               description: Callers wait each time. Check the arbiter, silo pauses and clock drift.
+
+  - interval: 15s
+    input_series:
+      - { series: 'activeactive_strong_outbox_parked{site="a",instance="a-1"}', values: '0x4 3x12' }
+      - { series: 'activeactive_strong_outbox_late_seconds{site="a",instance="a-1"}', values: '100x4 130x12' }
+      - { series: 'activeactive_strong_outbox_fill{site="a",instance="a-1"}', values: '0.7x4 0.9x12' }
+    alert_rule_test:
+      - { eval_time: 90s, alertname: SubscriberParked, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: SubscriberParked
+        exp_alerts:
+          - exp_labels: { severity: warning, site: a }
+            exp_annotations:
+              runbook: docs/alerts.md#subscriberparked
+              summary: 'Site a has parked events for a subscriber that keeps failing'
+              description: Nothing is lost. 'client outbox list' says why; after a fix, run 'client outbox replay'.
+      - { eval_time: 90s, alertname: SubscriberLate, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: SubscriberLate
+        exp_alerts:
+          - exp_labels: { severity: warning, site: a }
+            exp_annotations:
+              runbook: docs/alerts.md#subscriberlate
+              summary: 'Events of the outbox have waited in site a for more than two minutes'
+              description: Their subscriber is slow, failing or out of reach. 'client outbox list' says which.
+      - { eval_time: 90s, alertname: SubscriberBacklogFull, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: SubscriberBacklogFull
+        exp_alerts:
+          - exp_labels: { severity: critical, site: a }
+            exp_annotations:
+              runbook: docs/alerts.md#subscriberbacklogfull
+              summary: 'A backlog of the outbox in site a is nearly full'
+              description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.

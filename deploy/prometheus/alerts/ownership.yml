@@ -79,3 +79,30 @@ groups:
           runbook: docs/alerts.md#ownershiparbiterfillsup
           summary: 'Site {{ $labels.site }} cannot compact etcd'
           description: etcd will be full within weeks, and leases then cannot be renewed. The silo's log says why. Usually the Arbiter:UserName user lacks the root role.
+
+      - alert: SubscriberParked
+        expr: sum by (site) (activeactive_strong_outbox_parked) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#subscriberparked
+          summary: 'Site {{ $labels.site }} has parked events for a subscriber that keeps failing'
+          description: Nothing is lost. 'client outbox list' says why; after a fix, run 'client outbox replay'.
+
+      - alert: SubscriberLate
+        expr: max by (site) (activeactive_strong_outbox_late_seconds) > 120
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#subscriberlate
+          summary: 'Events of the outbox have waited in site {{ $labels.site }} for more than two minutes'
+          description: Their subscriber is slow, failing or out of reach. 'client outbox list' says which.
+
+      - alert: SubscriberBacklogFull
+        expr: max by (site) (activeactive_strong_outbox_fill) > 0.8
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          runbook: docs/alerts.md#subscriberbacklogfull
+          summary: 'A backlog of the outbox in site {{ $labels.site }} is nearly full'
+          description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.

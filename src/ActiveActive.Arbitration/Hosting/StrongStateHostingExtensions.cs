@@ -66,6 +66,8 @@ public static class StrongStateHostingExtensions
         services.AddHostedService<EarlyHandOver>();
         builder.AddTransactionAgent().AddGrainExtension<ITransactionParticipant, ParticipantExtension>();
         services.TryAddSingleton<IStrongTransactions, StrongTransactions>();
+        builder.AddGrainExtension<IEventInbox, EventInbox>();
+        services.TryAddSingleton<IOutbox, StrongOutbox>();
         services.AddSingleton<RedirectedCalls>();
         services.AddSingleton<SiteLinkCalls>().AddSingleton<DirectCalls>();
         services.AddSingleton<OtherSiteCalls>().AddSingleton<ObserverIds>().AddSingleton<ClientLocations>();
@@ -89,6 +91,7 @@ public static class StrongStateHostingExtensions
         builder.Services.AddSingleton<IConfigureGrainTypeComponents>(
             provider => new RefusedSingleInstances(reason, provider.GetRequiredService<GrainClassMap>()));
         builder.Services.AddSingleton<IStrongTransactions>(new RefusedStrongState(reason));
+        builder.Services.AddSingleton<IOutbox>(new RefusedStrongState(reason));
         return builder.AddTransactionAgent().AddCallOutcomes();
     }
 

@@ -113,6 +113,12 @@ public sealed class StrongStateOptions
     /// </summary>
     /// <remarks>Too short, and a call back that nobody awaits interleaves with a slow turn. Too long, and cycles are slow.</remarks>
     public TimeSpan CallCycleWait { get; set; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>How many bytes of events a group keeps for one subscriber before it refuses more: at least 1 KiB, default 64 MiB.</summary>
+    public long MaxOutboxBytes { get; set; } = 64 << 20;
+
+    /// <summary>How long a subscriber may keep failing on one event before it is parked: 0 to 30 days, default 5 min.</summary>
+    public TimeSpan ParkEventsAfter { get; set; } = TimeSpan.FromMinutes(5);
 }
 
 /// <summary>Validates <see cref="StrongStateOptions"/>, including rules that span several values.</summary>
@@ -159,6 +165,8 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         Range(problems, nameof(options.HandOverTimeout), options.HandOverTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(5));
         Range(problems, nameof(options.DeactivationTimeout), options.DeactivationTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(1));
         Range(problems, nameof(options.CallCycleWait), options.CallCycleWait, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5));
+        Range(problems, nameof(options.MaxOutboxBytes), options.MaxOutboxBytes, 1 << 10, long.MaxValue);
+        Range(problems, nameof(options.ParkEventsAfter), options.ParkEventsAfter, TimeSpan.Zero, TimeSpan.FromDays(30));
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
     }
 

@@ -1,13 +1,17 @@
 namespace ActiveActive.Arbitration;
 
-/// <summary>The cells of one activation with a lease, by the names of states. Writes wait for room. Used in its turns.</summary>
-internal sealed class GrainCells(OwnershipEngine engine, StrongActivation activation)
+/// <summary>The cells of one grain under a lease, by the names of states. Writes wait for room. Used by one thread at a time.</summary>
+internal sealed class GrainCells(OwnershipEngine engine, IHoldLease lease, GrainId grain, HeldRecords kept)
 {
     private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
 
-    private readonly HeldRecords _kept = activation.Records ??= new(engine, activation.Lease!);
+    private readonly IGrainContext? _activation;
 
-    public GrainId Grain => activation.Context.GrainId;
+    public GrainCells(OwnershipEngine engine, StrongActivation activation)
+        : this(engine, activation.Lease!, activation.Context.GrainId, activation.Records ??= new(engine, activation.Lease!)) =>
+        _activation = activation.Context;
+
+    public GrainId Grain => grain;
 
     public int MaxBytes => engine.Format.MaxStateBytes;
 
@@ -15,14 +19,17 @@ internal sealed class GrainCells(OwnershipEngine engine, StrongActivation activa
     public string Limit => engine.Format.StateLimit;
 
     /// <summary>Whether the activation or its hold has ended, so that no write will ever succeed.</summary>
-    public bool AreGone => activation.Lease!.Held.IsClosed || activation.Context.Deactivated.IsCompleted;
+    public bool AreGone => lease.Held.IsClosed || _activation?.Deactivated.IsCompleted == true;
+
+    /// <summary>Lets go of the cells in memory, as the end of an activation does.</summary>
+    public void Release() => kept.Dispose();
 
     /// <summary>Reads a cell, which then stays in memory.</summary>
-    public Task<StateRecord> ReadAsync(string state) => _kept.ReadAsync(StateRecord.CellOf(Grain, state));
+    public Task<StateRecord> ReadAsync(string state) => kept.ReadAsync(StateRecord.CellOf(Grain, state));
 
     /// <returns>The new ETag.</returns>
-    public Task<string?> WriteAsync(string state, byte[] bytes, string? eTag) =>
-        WithRoomAsync(() => _kept.WriteAsync(StateRecord.CellOf(Grain, state), bytes, eTag));
+    public Task<string?> WriteAsync(string state, byte[] bytes, string? eTag, Envelope? envelope = null) =>
+        WithRoomAsync(() => kept.WriteAsync(StateRecord.CellOf(Grain, state), bytes, eTag, envelope));
 
     /// <summary>Reads a cell that does not stay in memory.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadAsideAsync(string state) =>
@@ -35,7 +42,7 @@ internal sealed class GrainCells(OwnershipEngine engine, StrongActivation activa
     /// <summary>Uses any cells of the grain's group.</summary>
     public Task<T> AsideAsync<T>(Func<HeldRecords, Task<T>> use) => WithRoomAsync(async () =>
     {
-        using var records = new HeldRecords(engine, activation.Lease!, _kept);
+        using var records = new HeldRecords(engine, lease, kept);
         return await use(records);
     });
 

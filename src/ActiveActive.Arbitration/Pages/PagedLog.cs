@@ -15,8 +15,10 @@ internal sealed class PagedLog(GrainCells cells, string name)
     /// <summary>As committed.</summary>
     public LogHead Head { get; private set; } = LogHead.EmptyAt(0);
 
+    public int MaxEntryBytes => MaxEntryBytesOf(cells.MaxBytes);
+
     /// <summary>A page has to fit into a cell.</summary>
-    public int MaxEntryBytes => cells.MaxBytes - LogHead.PageBytes - 64;
+    public static int MaxEntryBytesOf(int cellBytes) => cellBytes - LogHead.PageBytes - 64;
 
     /// <summary>Reads the head.</summary>
     /// <param name="start">Where the log begins if there is none.</param>
@@ -30,12 +32,12 @@ internal sealed class PagedLog(GrainCells cells, string name)
         return isLog ? null : record;
     }
 
-    /// <summary>Commits all of the entries and the note, or nothing.</summary>
-    public async Task AppendAsync(IEnumerable<ReadOnlyMemory<byte>> entries, ReadOnlyMemory<byte> note = default)
+    /// <summary>Commits all of the entries, the note and the envelope, or nothing.</summary>
+    public async Task AppendAsync(IEnumerable<ReadOnlyMemory<byte>> entries, ReadOnlyMemory<byte> note = default, Envelope? envelope = null)
     {
         var (first, (next, pages)) = (Head.NextPage, Head.Append(entries));
         for (var i = 0; i < pages.Count; i++) await cells.WriteAsideAsync(PageName(first + i), pages[i].Encode());
-        await CommitAsync(next with { Note = note });
+        await CommitAsync(next with { Note = note }, envelope);
         if (pages.Count > 0) Cache(next.NextPage - 1, pages[^1]);
     }
 
@@ -71,7 +73,7 @@ internal sealed class PagedLog(GrainCells cells, string name)
     }
 
     /// <summary>Drops all entries in one commit. <see cref="SweepAsync"/> frees their room.</summary>
-    public Task EmptyAsync() => CommitAsync(Head.Emptied());
+    public Task EmptyAsync(Envelope? envelope = null) => CommitAsync(Head.Emptied(), envelope);
 
     /// <summary>Deletes the dropped pages. The next commit records that; until then a new activation would do it again.</summary>
     public async Task SweepAsync()
@@ -96,9 +98,9 @@ internal sealed class PagedLog(GrainCells cells, string name)
 
     private string PageName(long number) => FormattableString.Invariant($"{name}#{number}");
 
-    private async Task CommitAsync(LogHead next)
+    private async Task CommitAsync(LogHead next, Envelope? envelope = null)
     {
-        _eTag = await cells.WriteAsync(name, next.Encode(), _eTag);
+        _eTag = await cells.WriteAsync(name, next.Encode(), _eTag, envelope);
         Head = next;
     }
 

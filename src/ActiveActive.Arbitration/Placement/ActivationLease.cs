@@ -5,7 +5,7 @@ namespace ActiveActive.Arbitration;
 /// grain between two holds.
 /// </summary>
 internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext context, GroupId group)
-    : IGrainLease, ILifecycleObserver, IGrainMigrationParticipant
+    : IGrainLease, IHoldLease, ILifecycleObserver, IGrainMigrationParticipant
 {
     private const string MigratedKey = "aa.migrated";
 
@@ -87,4 +87,13 @@ internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext cont
     public void OnRehydrate(IRehydrationContext rehydrationContext) => rehydrationContext.TryGetValue(MigratedKey, out _hasMigrated);
 
     private void Leave() => context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost"));
+}
+
+/// <summary>The right to use the cells of one hold.</summary>
+internal interface IHoldLease
+{
+    HeldGroup Held { get; }
+
+    /// <summary>Waits a short while until the hold is served; throws, known not applied, if it is not.</summary>
+    ValueTask RequireAsync();
 }

@@ -29,7 +29,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         {
             cell = await FindCellAsync<T>(group, name, codec).ConfigureAwait(false);
             _ = cell.Value;
-            if (cell.ParticipantIfAny?.Prepared is { } prepared) cell.Decode(prepared.After);
+            if (cell.ParticipantIfAny?.Prepared is { } prepared) cell.Decode(Envelope.Open(prepared.After).State);
             return cell;
         }
         catch (FormatException error)
@@ -65,22 +65,53 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         return held;
     }
 
+    /// <summary>Reads a cell without keeping it. It has at least what was committed before the call.</summary>
+    public async Task<StoredCell> PeekAsync(HeldGroup held, string name)
+    {
+        List<(long, CommitBody)> tail;
+        lock (engine.Gate) tail = [.. held.TailOf(name)];
+        return Continue(await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(held.Group), tail);
+    }
+
+    /// <summary>Uses a cell of whatever type. If it has to be loaded for that, its grain waits until it has left memory again.</summary>
+    public async Task<TResult> BorrowAsync<TResult>(HeldGroup held, string name, Func<StrongCell, Task<TResult>> use)
+    {
+        StrongCell? cell = null;
+        while (cell is null)
+            cell = await LoadAsync<HeldRecords.Opaque>(held, name, HeldRecords.Opaque.Codec, borrows: true).ConfigureAwait(false);
+        try
+        {
+            return await use(cell).ConfigureAwait(false);
+        }
+        finally
+        {
+            Detach(cell);
+        }
+    }
+
     private async Task<StrongCell<T>> FindCellAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
     {
         var held = await WhenServedAsync(group).ConfigureAwait(false);
         await engine.Format.WhenKnownAsync().ConfigureAwait(false);
         while (true)
-            if (await LoadAsync<T>(held, name, codec).ConfigureAwait(false) is { } cell) return cell;
+        {
+            var found = await LoadAsync<T>(held, name, codec, borrows: false).ConfigureAwait(false);
+            if (found is null) continue;
+            if (found is StrongCell<T> { Borrowed: null } cell) return cell;
+            Detach(found);
+            await (found.Borrowed?.Task ?? throw new InvalidOperationException($"the state {name} is used as two different types."))
+                .ConfigureAwait(false);
+        }
     }
 
     /// <returns>Null if another load of the cell came first, and has been released again.</returns>
-    private async Task<StrongCell<T>?> LoadAsync<T>(HeldGroup held, string name, IStrongStateCodec codec) where T : class, new()
+    private async Task<StrongCell?> LoadAsync<T>(HeldGroup held, string name, IStrongStateCodec codec, bool borrows) where T : class, new()
     {
         List<(long, CommitBody)> tail;
         HeldGroup.CellLoad load;
         lock (engine.Gate)
         {
-            if (Use<T>(held, name) is { } known) return known;
+            if (Use(held, name) is { } known) return known;
             // Taken before the cell is read, so no entry can slip through. None is added while the cell is not in use.
             (tail, load) = ([.. held.TailOf(name)], held.BeginLoad(name));
         }
@@ -89,7 +120,10 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         try
         {
             var stored = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(held.Group);
-            cell = new(held, engine, codec, Continue(stored, tail)) { Users = 1 };
+            cell = new(held, engine, codec, Continue(stored, tail))
+            {
+                Users = 1, Borrowed = borrows ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null,
+            };
         }
         catch (Exception)
         {
@@ -101,7 +135,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         {
             var isCurrent = held.EndLoad(name, load);
             if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
-            if (!isCurrent) return Use<T>(held, name);
+            if (!isCurrent) return Use(held, name);
             held.AddCell(cell);
             return cell;
         }
@@ -159,7 +193,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     }
 
     /// <summary>Releases a cell.</summary>
-    public void Detach<T>(StrongCell<T> cell) where T : class, new()
+    public void Detach(StrongCell cell)
     {
         lock (engine.Gate)
         {
@@ -168,10 +202,9 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         }
     }
 
-    private static StrongCell<T>? Use<T>(HeldGroup held, string name) where T : class, new()
+    private static StrongCell? Use(HeldGroup held, string name)
     {
-        if (held.FindCell(name) is not { } found) return null;
-        var cell = found as StrongCell<T> ?? throw new InvalidOperationException($"the state {name} is used as two different types.");
+        if (held.FindCell(name) is not { } cell) return null;
         cell.Users++;
         return cell;
     }

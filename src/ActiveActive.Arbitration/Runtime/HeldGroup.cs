@@ -43,6 +43,9 @@ internal sealed class HeldGroup : IDisposable
 
     public GroupResults Results { get; }
 
+    /// <summary>Set once, by <see cref="Outboxes"/>. Any thread.</summary>
+    public GroupOutbox? Outbox { get; set; }
+
     /// <summary>The position of the last entry that deleted a state.</summary>
     public long LastDeletion { get; private set; }
 
@@ -163,6 +166,8 @@ internal sealed class HeldGroup : IDisposable
 
     /// <summary>What the log says of a cell.</summary>
     public IEnumerable<(long Place, CommitBody Body)> TailOf(string cell) => _tail.Where(e => e.Body.Cell == cell);
+
+    public IEnumerable<CommitBody> TailAfter(long place) => _tail.Where(e => e.Place > place).Select(e => e.Body);
 
     public StrongCell? FindCell(string name) => _cells.GetValueOrDefault(name);
 

@@ -43,6 +43,7 @@ internal sealed partial class OwnershipEngine : IDisposable
         (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
         (Locator, Cells, Reports) = (new(this), new(this, logger), new(this, logger));
         Transactions = new(options, Format, time, grains, metrics, logger);
+        Outboxes = new(this, diagnostics, grains, logger);
         metrics.Expect(options.Sites);
         Reports.Observe(metrics.Meter);
     }
@@ -55,6 +56,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     public GroupStores Stores { get; }
     public StrongFormat Format { get; }
     public TransactionRuntime Transactions { get; }
+    public Outboxes Outboxes { get; }
     public required Action<GroupId> Rebalance { private get; init; }
     public GroupLocator Locator { get; }
     public CellLoader Cells { get; }

@@ -22,6 +22,8 @@ internal struct BodyReader(ReadOnlyMemory<byte> bytes)
 
     public bool Flag() => Byte() switch { 0 => false, 1 => true, var other => throw new FormatException($"{other} is no flag.") };
 
+    public GrainId Grain() => new(new(Bytes().ToArray()), new(Bytes().ToArray()));
+
     public UInt128 Key() => BinaryPrimitives.ReadUInt128LittleEndian(Take(16));
 
     /// <summary>Hexadecimal digits.</summary>

@@ -21,6 +21,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     private bool _hasChanged;
     private bool _isDue;
+    private bool _isEnvelopeDue;
     private int _bytes;
 
     /// <summary>The record key of each operation id in the batch.</summary>
@@ -28,6 +29,12 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     /// <summary>Those of them that were applied before.</summary>
     public required Dictionary<UInt128, StoredRecord> Records { private get; init; }
+
+    /// <summary>The cell's, so far.</summary>
+    public required Envelope Envelope { get; set; }
+
+    /// <summary>Whether the application has had no part in the entry, which must then keep the state's ETag.</summary>
+    public bool OnlyTidies => !_hasChanged;
 
     public List<Action> Answers { get; } = [];
 
@@ -55,7 +62,10 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
             return;
         }
 
-        var refusal = Refuse(operation) ?? (operation.Stores is { } store ? Store(store, operation.Id) : Run(operation));
+        _isEnvelopeDue |= operation.IsTidying && (Envelope.HasUnstamped || Envelope.Events.Length != cell.Envelope.Events.Length);
+        var refusal = operation.IsTidying ? null
+            : operation.Envelope.Receipts is [_, ..] receipts && receipts.Any(Envelope.Has) ? EventAppliedException.In(cell.Name)
+            : Refuse(operation) ?? (operation.Stores is { } store ? Store(store, operation) : Run(operation));
         Answers.Add(refusal is null ? operation.Complete : () => operation.Fail(refusal));
     }
 
@@ -65,11 +75,11 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
     public void Finish(out CommitBody? body)
     {
         body = null;
-        var isDue = _isDue || _new.Count > 0 || cell.IsStoredAsPrepared;
+        var isDue = _isDue || _isEnvelopeDue || _new.Count > 0 || cell.IsStoredAsPrepared;
         if (!_hasChanged && !isDue) return;
         var state = Encoded();
         if (!_isDue && _initial is not null && state.Span.SequenceEqual(_initial)) state = cell.Committed;
-        if (TooLarge(state) is { } refusal) throw refusal;
+        if (!OnlyTidies && (TooLarge(state) ?? Overfull(state)) is { } refusal) throw refusal;
         if (!isDue && state.Span.SequenceEqual(cell.Committed.Span)) return;
         Report(DataLimit.StrongState, state.Length, engine.Format.MaxStateBytes);
         body = new CommitBody(cell.Name, _mostInCell is null ? [] : [.. _new.Values], _expiry.Finish(), state)
@@ -78,7 +88,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         };
     }
 
-    private Exception? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id)
+    private Exception? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, StrongOperation<T> operation)
     {
         ReadOnlyMemory<byte> next;
         try
@@ -92,7 +102,8 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
         if (TooLarge(next) is { } refusal) return refusal;
         (_encoded, Shared, _hasChanged, _isDue) = (next, null, true, true);
-        if (!id.IsNone) Remember(id, codec.Encode(true));
+        if (!operation.Id.IsNone) Remember(operation.Id, codec.Encode(true));
+        Enclose(operation.Envelope);
         return null;
     }
 
@@ -103,6 +114,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         // A copy is never used twice: the operation may have thrown halfway, or kept a part of it.
         var before = operation.ChangesInPlace ? cell.Decode(Encoded() is { IsEmpty: false } stored ? stored : _initial)
             : Shared ??= _hasChanged ? cell.Decode(Encoded()) : cell.Value;
+        using var events = new ChangeEvents(mayPublish: true);
         if (operation.Run(before, codec) is not { } done) return null;
         Report(DataLimit.Result, done.Result?.Length ?? 0, engine.Options.MaxResultBytes);
         if (done.Result is { } result && result.Length > engine.Options.MaxResultBytes)
@@ -114,8 +126,19 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         else if (Keep(done.State) is { } refusal) return refusal;
         _hasChanged = true;
         if (done.Result is { } remembered) Remember(operation.Id, remembered);
+        Enclose(operation.Envelope.With(ChangeEvents.Published));
         return null;
     }
+
+    private void Enclose(Envelope added)
+    {
+        if (added.IsEmpty) return;
+        (Envelope, _isEnvelopeDue) = (Envelope.With(added), true);
+        _bytes += (int)Math.Min(added.EventBytes, MaxBatchResultBytes);
+    }
+
+    private ActiveActiveException? Overfull(ReadOnlyMemory<byte> state) =>
+        Envelope.IsEmpty ? null : Envelope.Exceeds(cell.Name, state.Length, engine.Format.MaxStateBytes, engine.Format.StateLimit);
 
     private void Remember(OperationId id, byte[] result)
     {

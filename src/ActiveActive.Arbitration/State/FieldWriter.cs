@@ -11,12 +11,15 @@ internal sealed class FieldWriter
 
     public FieldWriter Byte(byte value) => Raw([value]);
 
+    public FieldWriter Short(int value) => Number(checked((ushort)value), sizeof(ushort));
+
+    public FieldWriter Grain(GrainId value) => Bytes(value.Type.Value.Value).Bytes(value.Key.Value);
+
     public FieldWriter Long(long value) => Number(value, sizeof(long));
 
     public FieldWriter Bytes(ReadOnlyMemory<byte> value) => Number(value.Length, sizeof(int)).Raw(value.Span);
 
-    public FieldWriter Text(string value) =>
-        Number(checked((ushort)Encoding.UTF8.GetByteCount(value)), sizeof(ushort)).Raw(Encoding.UTF8.GetBytes(value));
+    public FieldWriter Text(string value) => Short(Encoding.UTF8.GetByteCount(value)).Raw(Encoding.UTF8.GetBytes(value));
 
     /// <summary>Their number, then the items.</summary>
     public FieldWriter Each<T>(IReadOnlyCollection<T> items, Func<T, FieldWriter> write)

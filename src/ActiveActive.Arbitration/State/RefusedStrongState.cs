@@ -5,10 +5,13 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Strong state of a silo that has none: every use is refused, known not applied.</summary>
 internal sealed class RefusedStrongState(string reason)
-    : IAttributeToFactoryMapper<StrongStateAttribute>, IStrongReminders, IStrongTransactions
+    : IAttributeToFactoryMapper<StrongStateAttribute>, IStrongReminders, IStrongTransactions, IOutbox
 {
     private static readonly MethodInfo Make = typeof(RefusedStrongState).GetMethod(
         nameof(Create), BindingFlags.NonPublic | BindingFlags.Static)!;
+
+    /// <inheritdoc/>
+    public bool IsAvailable => false;
 
     /// <inheritdoc/>
     public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, StrongStateAttribute metadata)
@@ -44,6 +47,12 @@ internal sealed class RefusedStrongState(string reason)
 
     /// <inheritdoc/>
     public Task<(bool IsCommitted, TResult? Result)> FindAsync<TResult>(OperationId id) => throw Refusal(reason);
+
+    /// <inheritdoc/>
+    public void Publish<TEvent>(IOutboxSubscriber<TEvent> subscriber, TEvent item) => throw Refusal(reason);
+
+    /// <inheritdoc/>
+    public Task CommitAsync(Func<Task> change) => throw Refusal(reason);
 
     private static ArbiterUnreachableException Refusal(string reason) => CallEffects.Refuse(new ArbiterUnreachableException(reason));
 

@@ -64,6 +64,9 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Whether it waits for another grain's answer, or had a transaction's lock when a handover last looked. Any thread.</summary>
     public bool WaitsForOthers => _isLocked || Volatile.Read(ref _calling) > 0;
 
+    /// <summary>See <see cref="DistrustMemory"/>.</summary>
+    public bool IsDistrusted { get; private set; }
+
     private bool IsQuiet => Running == 0 && !IsWriting && !_isLocked;
 
     /// <summary>Counts a call that it makes out (1) and back (-1). Any thread.</summary>
@@ -72,6 +75,31 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     public void Add(IStrongFacet facet) => _facets = [.. _facets, facet];
 
     public IStrongFacet? Find(string name) => Array.Find(_facets, facet => facet.Name == name);
+
+    /// <summary>Whether one of its states reflects an event of the outbox.</summary>
+    public bool Has(Receipt receipt) => Array.Exists(_facets, facet => facet.Has(receipt)) || Records?.Has(receipt) == true;
+
+    /// <summary>
+    /// Ends a grain that changes its states in place, after a <see cref="CommitScope"/> has failed. They may have a change that a later
+    /// write, even one in <c>OnDeactivateAsync</c>, would store without its events or its receipt.
+    /// </summary>
+    public void DistrustMemory()
+    {
+        if (Records is null && !Array.Exists(_facets, static facet => facet.Form == StrongStateForm.Persistent)) return;
+        IsDistrusted = true;
+        context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "a change with an event of the outbox has failed"));
+    }
+
+    /// <exception cref="OwnerUnreachableException">It is distrusted; not applied.</exception>
+    public void RequireTrust()
+    {
+        if (IsDistrusted)
+            throw CallEffects.Refuse(new OwnerUnreachableException(
+                $"{context.GrainId} writes nothing more after a change with an event of the outbox has failed: call the grain again."));
+    }
+
+    /// <summary>Waits for the outcome of the transactions that have prepared any of its states by now.</summary>
+    public Task WhenDecidedAsync() => Task.WhenAll(_facets.Select(one => one.ParticipantIfAny?.WhenCertainAsync() ?? Task.CompletedTask));
 
     /// <summary>Waits until no transaction has any of them prepared; throws, known not applied, when that takes too long.</summary>
     public async ValueTask WhenCertainAsync()

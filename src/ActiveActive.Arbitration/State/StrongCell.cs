@@ -14,6 +14,21 @@ internal abstract class StrongCell(string name, HeldGroup held)
 
     /// <summary>Whether nothing is in flight.</summary>
     public abstract bool IsIdle { get; }
+
+    /// <summary>Set if it was loaded only to be tidied, without its type. Completes when it has left memory.</summary>
+    public TaskCompletionSource? Borrowed { get; init; }
+
+    /// <summary>Stamps the events of a committed transaction, and removes those that have been passed on.</summary>
+    /// <returns>Whether none is left.</returns>
+    public abstract Task<bool> TidyAsync();
+
+    /// <summary>Under the engine's lock.</summary>
+    public void RemoveUnused()
+    {
+        if (Users != 0 || !IsIdle || Held.FindCell(Name) != this) return;
+        Held.RemoveCell(Name);
+        Borrowed?.SetResult();
+    }
 }
 
 /// <summary>One grain's state within a hold.</summary>
@@ -48,11 +63,15 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     public StrongCell(HeldGroup held, OwnershipEngine engine, IStrongStateCodec codec, StoredCell stored)
         : base(stored.Name, held)
     {
-        (_engine, _codec, _state, _index, _writer) = (engine, codec, stored.State, stored.Place, new(engine, held, stored));
+        (_engine, _codec, _index, _writer) = (engine, codec, stored.Place, new(engine, held, stored));
         _results = new RememberedResults(stored.Results.Select(r => new StoredResult(r.Key, r.Value)));
-        if (PreparedState.TryDecode(_state) is not { } prepared) return;
-        (_state, _participant) = (prepared.Before, new(this, engine.Transactions.Participants, prepared, isBeingWritten: false));
+        var prepared = PreparedState.TryDecode(stored.State);
+        (_state, Envelope) = Envelope.Open(prepared?.Before ?? stored.State);
+        if (prepared is not null) _participant = new(this, engine.Transactions.Participants, prepared, isBeingWritten: false);
     }
+
+    /// <summary>As committed.</summary>
+    public Envelope Envelope { get; private set; }
 
     public override bool IsIdle
     {
@@ -102,14 +121,14 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     /// <inheritdoc cref="Participant.IsInDoubt"/>
     public bool IsInDoubt => _participant is { IsInDoubt: true };
 
-    /// <inheritdoc/>
-    public ReadOnlyMemory<byte> Committed
-    {
-        get
-        {
-            lock (_gate) return _state;
-        }
-    }
+    /// <summary>The encoded state, without prepared changes; empty if never written.</summary>
+    public ReadOnlyMemory<byte> Committed => LastWrite.State;
+
+    ReadOnlyMemory<byte> IParticipantCell.Committed => Envelope.Around(Committed);
+
+    private GroupOutbox Outbox => _engine.Outboxes.Of(Held);
+
+    private Envelope Unsettled => Envelope.Events is [] ? Envelope : Outbox.Unsettled(Envelope);
 
     /// <inheritdoc/>
     public bool IsServed => _engine.Serves(Held);
@@ -173,14 +192,26 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     /// <inheritdoc/>
     public void Adopt(ReadOnlyMemory<byte> state)
     {
-        lock (_gate) (_state, _value) = (state, null);
+        lock (_gate) ((_state, Envelope), _value) = (Envelope.Open(state), null);
+        // Not within the participant's lock. If it fails, the outbox's next round does the same.
+        if (Envelope.HasUnstamped)
+            ThreadPool.UnsafeQueueUserWorkItem(static cell => cell.RetainedAsync(cell.TidyAsync).Ignore(), this, preferLocal: false);
+    }
+
+    public override async Task<bool> TidyAsync()
+    {
+        await RunAsync(StrongOperation<T>.Tidying(), CancellationToken.None);
+        return Envelope.Events is [];
     }
 
     /// <inheritdoc/>
     /// <remarks>Waits for room in the log: the same transaction may be filling it, and would be refused every time.</remarks>
     public Task StoreAsync(PreparedState prepared) => _engine.Format.IsTwo || prepared.Length <= _engine.Options.MaxUncommittedBytes
         ? RetainedAsync(async () =>
-            _ = await _writer.CommitAsync(default, new(Name, [], [], prepared.Encode()), waitsForRoom: true) ?? throw Refusal())
+        {
+            if (Envelope.Open(prepared.After).Envelope.HasUnstamped) await Outbox.Keeper.ExpectAsync(Name);
+            _ = await _writer.CommitAsync(default, new(Name, [], [], prepared.Encode()), waitsForRoom: true) ?? throw Refusal();
+        })
         : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,
             $"{Name} has {prepared.Length} bytes before and after the transaction together, and {_engine.Options.MaxUncommittedBytes} "
@@ -197,6 +228,14 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             Participant? participant;
             lock (_gate)
             {
+                // Tidying begins outside the grain, whose functions must run in its turns.
+                if (TaskScheduler.Current == TaskScheduler.Default
+                    && _queue.FirstOrDefault(static queued => queued.Scheduler != TaskScheduler.Default) is { } ofGrain)
+                {
+                    _ = Task.Factory.StartNew(PumpAsync, CancellationToken.None, TaskCreationOptions.None, ofGrain.Scheduler);
+                    return;
+                }
+
                 var most = _oneByOne > 0 ? 1 : _engine.Options.MaxBatch;
                 if (_oneByOne > 0) _oneByOne--;
                 while (batch.Count < most && _queue.TryDequeue(out var operation))
@@ -234,12 +273,6 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         lock (_engine.Gate) RemoveUnused();
     }
 
-    /// <summary>Under the engine's lock.</summary>
-    public void RemoveUnused()
-    {
-        if (Users == 0 && IsIdle && Held.FindCell(Name) == this) Held.RemoveCell(Name);
-    }
-
     /// <returns>Whether an entry was committed.</returns>
     private async Task<bool> RunAsync(List<StrongOperation<T>> batch)
     {
@@ -247,6 +280,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         var keys = batch.Select(operation => operation.Id).Where(id => !id.IsNone).Distinct()
             .ToDictionary(id => id, id => StoredRecord.KeyOf(Name, id));
         var records = keys.Count == 0 ? [] : await Held.Results.FindAsync(_engine, Held, keys.Values);
+        if (Envelope.EventBytes > Envelope.CrowdedBytes && Unsettled.EventBytes > Envelope.CrowdedBytes) await Outbox.Keeper.FlushAsync();
         if (!_engine.Serves(Held) && !await _engine.WaitAsync(Held))
         {
             var refusal = _engine.Locator.Refusal(Held.Group);
@@ -255,7 +289,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             return false;
         }
 
-        var work = new CellBatch<T>(this, _results, _codec, _engine) { Keys = keys, Records = records };
+        var work = new CellBatch<T>(this, _results, _codec, _engine) { Keys = keys, Records = records, Envelope = Unsettled };
         CommitBody? body;
         try
         {
@@ -285,7 +319,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     private async Task<bool> CommitAsync(CommitBody body, CellBatch<T> work, List<StrongOperation<T>> batch)
     {
         var began = _engine.Clock.GetTimestamp();
-        if (await _writer.CommitAsync(work.FirstApplied, body, waitsForRoom: false) is not { } index)
+        if (await (work.Envelope.HasUnstamped ? Outbox.CommitAsync(Name, work.Envelope, WriteAsync) : WriteAsync(work.Envelope)) is null)
         {
             Requeue(batch, oneByOne: false); // it ceased to be served this moment; the next round finds out what that means
             return false;
@@ -293,13 +327,21 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
 
         _engine.Metrics.Batch(batch.Count);
         _engine.Metrics.Committed(_engine.Clock.GetElapsedTime(began));
-        lock (_gate)
-        {
-            (_state, _value, _index) = (body.State, work.Shared, index);
-            _results.OnCommitted(body);
-        }
-
         return true;
+
+        async Task<long?> WriteAsync(Envelope envelope)
+        {
+            var stored = envelope.IsEmpty ? body : body with { State = envelope.Around(body.State) };
+            if (await _writer.CommitAsync(work.FirstApplied, stored, waitsForRoom: false) is not { } index) return null;
+            lock (_gate)
+            {
+                if (!work.OnlyTidies) (_state, _value, _index) = (body.State, work.Shared, index);
+                Envelope = envelope;
+                _results.OnCommitted(body);
+            }
+
+            return index;
+        }
     }
 
     /// <summary>Requeues at the head, in order; one by one if the batch was too much.</summary>

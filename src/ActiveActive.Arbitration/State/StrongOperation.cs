@@ -12,12 +12,25 @@ internal abstract class StrongOperation<T>(OperationId id)
     /// <summary>For an operation on the stored form: gets the current one and returns the next. Null for any other.</summary>
     public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? Stores { get; private init; }
 
+    /// <summary>Whether it only has the cell's events stamped or removed.</summary>
+    public bool IsTidying { get; private init; }
+
+    /// <summary>What is committed with it, besides the events that it publishes itself.</summary>
+    public Envelope Envelope { get; protected set; } = Envelope.None;
+
+    /// <summary>Its caller's.</summary>
+    public TaskScheduler Scheduler { get; } = TaskScheduler.Current;
+
     /// <summary>Whether its caller gave up before it started.</summary>
     public abstract bool IsAbandoned { get; }
 
     /// <summary>Makes an operation on the stored form. It is always written.</summary>
     public static StrongOperation<T, bool> Storing(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id = default) =>
         new(id, static state => (state, true), changesInPlace: false) { Stores = store };
+
+    /// <summary>See <see cref="IsTidying"/>.</summary>
+    public static StrongOperation<T, bool> Tidying() =>
+        new(default, static state => (state, true), changesInPlace: false) { IsTidying = true };
 
     /// <summary>Runs it, in its caller's context.</summary>
     /// <returns>The state after it, and the encoded result; null when it threw, which the caller learns with
@@ -48,6 +61,12 @@ internal sealed class StrongOperation<T, TResult>(
     public override bool ChangesInPlace => changesInPlace;
 
     public override bool IsAbandoned => _done.Task.IsCompleted;
+
+    public StrongOperation<T, TResult> With(Envelope envelope)
+    {
+        Envelope = envelope;
+        return this;
+    }
 
     public void Abandon(CancellationToken cancellationToken) => _done.TrySetCanceled(cancellationToken);
 

@@ -30,6 +30,12 @@ internal interface IStrongFacet
 
     /// <summary>Its part in transactions; null while none has used it.</summary>
     Participant? ParticipantIfAny { get; }
+
+    /// <summary>How the grain has declared it.</summary>
+    StrongStateForm Form { get; }
+
+    /// <summary>Whether the committed state reflects an event of the outbox.</summary>
+    bool Has(Receipt receipt);
 }
 
 /// <summary>
@@ -60,7 +66,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     /// <inheritdoc/>
     public bool IsReady => _cell is { Held.IsServing: true };
 
-    /// <summary>How the grain has declared it.</summary>
+    /// <inheritdoc/>
     public StrongStateForm Form { get; init; }
 
     /// <summary>Null in a silo without replicated state.</summary>
@@ -111,6 +117,9 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
     }
 
+    /// <inheritdoc/>
+    public bool Has(Receipt receipt) => _cell?.Envelope.Has(receipt) == true;
+
     /// <summary>The cell, if its committed state may be shown at this instant.</summary>
     /// <exception cref="ActiveActiveException">It may not; not applied.</exception>
     public StrongCell<T> Readable()
@@ -126,6 +135,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     public Task StoreAsync(byte[] state)
     {
         RefuseWithinTransaction();
+        _context.GetComponent<StrongActivation>()?.RequireTrust();
         return RunAsync(StrongOperation<T>.Storing(_ => state), CancellationToken.None);
     }
 
@@ -266,7 +276,15 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         else TransactionFailures.RefuseWithin("the Value of", Name, _context, "It cannot wait for a lock: use ReadAsync.");
     }
 
-    private async Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
+    private Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken) =>
+        CommitScope.Of(_context) is { } scope
+            ? EncloseAsync(scope, operation, cancellationToken) : CommitAsync(operation, cancellationToken);
+
+    private Task<TResult> EncloseAsync<TResult>(
+        CommitScope scope, StrongOperation<T, TResult> operation, CancellationToken cancellationToken) =>
+        scope.WriteAsync(envelope => CommitAsync(operation.With(envelope), cancellationToken));
+
+    private async Task<TResult> CommitAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
     {
         using var span = StateTraces.Begin("strong change", _context.GrainId, _state.Name);
         var step = CallEffects.Current?.BeginStep();

@@ -6,7 +6,7 @@ namespace ActiveActive.Arbitration;
 /// <param name="engine">The engine.</param>
 /// <param name="lease">The activation's.</param>
 /// <param name="within">Records with whose end these end at the latest.</param>
-internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease, HeldRecords? within = null) : IStateRecords, IDisposable
+internal sealed class HeldRecords(OwnershipEngine engine, IHoldLease lease, HeldRecords? within = null) : IStateRecords, IDisposable
 {
     private readonly Dictionary<string, StrongCell<Opaque>> _cells = [];
     private int _writes;
@@ -19,13 +19,18 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease,
 
     public bool HasState => _cells.Values.Any(cell => StorageForms.HasState(RecordOf(cell).Bytes.Span));
 
+    public bool Has(Receipt receipt) => _cells.Values.Any(cell => cell.Envelope.Has(receipt));
+
     /// <inheritdoc/>
     public async Task<StateRecord> ReadAsync(string cell) => RecordOf(await OpenAsync(cell));
 
     /// <inheritdoc/>
-    public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag)
+    public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag) => WriteAsync(cell, bytes, eTag, envelope: null);
+
+    /// <summary>The same, with events or receipts.</summary>
+    public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag, Envelope? envelope)
     {
-        var written = await StoreAsync(cell, (committed, pending) =>
+        var written = await StoreAsync(cell, envelope, (committed, pending) =>
             // Nobody can know the ETag of an earlier write in the same batch.
             eTag == StateRecord.AnyETag || (pending.Equals(committed.Bytes) && committed.ETag == (eTag is "" ? null : eTag))
                 ? bytes
@@ -38,7 +43,7 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease,
     {
         try
         {
-            return await StoreAsync(cell, (_, pending) => pending.IsEmpty ? bytes : throw new InconsistentStateException());
+            return await StoreAsync(cell, null, (_, pending) => pending.IsEmpty ? bytes : throw new InconsistentStateException());
         }
         catch (InconsistentStateException)
         {
@@ -48,7 +53,7 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease,
 
     /// <summary>Commits a function of the stored form, whoever else is writing it.</summary>
     public Task<StateRecord> ChangeAsync(string cell, Func<ReadOnlyMemory<byte>, byte[]> change) =>
-        StoreAsync(cell, (_, pending) => change(pending));
+        StoreAsync(cell, null, (_, pending) => change(pending));
 
     /// <inheritdoc/>
     public void Dispose()
@@ -64,14 +69,15 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease,
         return new(index, bytes);
     }
 
-    private async Task<StateRecord> StoreAsync(string name, Func<StateRecord, ReadOnlyMemory<byte>, byte[]> next)
+    private async Task<StateRecord> StoreAsync(string name, Envelope? envelope, Func<StateRecord, ReadOnlyMemory<byte>, byte[]> next)
     {
         _writes++;
         try
         {
             var cell = await OpenAsync(name);
             RequireActive(name);
-            await cell.RunAsync(StrongOperation<Opaque>.Storing(pending => next(RecordOf(cell), pending)), CancellationToken.None);
+            var write = StrongOperation<Opaque>.Storing(pending => next(RecordOf(cell), pending));
+            await cell.RunAsync(write.With(envelope ?? Envelope.None), CancellationToken.None);
             return RecordOf(cell);
         }
         finally
@@ -102,7 +108,7 @@ internal sealed class HeldRecords(OwnershipEngine engine, ActivationLease lease,
     }
 
     /// <summary>The value of a cell whose bytes only a provider's serializer understands.</summary>
-    private sealed class Opaque : IStrongStateCodec
+    public sealed class Opaque : IStrongStateCodec
     {
         public static Opaque Codec { get; } = new();
 

@@ -44,17 +44,25 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     }
 
     /// <inheritdoc/>
-    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
-    {
-        grainState.ETag = await StoreAsync<T>(stateName, grainId, forms.Encode(grainState.State), grainState.ETag);
-        grainState.RecordExists = true;
-    }
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        EncloseAsync(grainId, envelope => WriteAsync(stateName, grainId, grainState, envelope));
 
     /// <inheritdoc/>
-    public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        EncloseAsync(grainId, envelope => ClearAsync(stateName, grainId, grainState, envelope));
+
+    /// <summary>Writes a state. Only the grain's own activation has anything in the envelope.</summary>
+    public async Task WriteAsync<T>(string state, GrainId grain, IGrainState<T> holder, Envelope envelope)
     {
-        await StoreAsync<T>(stateName, grainId, await MarkOfClearedAsync<T>(stateName, grainId), grainState.ETag);
-        Set(grainState, New<T>(), eTag: null);
+        holder.ETag = await StoreAsync<T>(state, grain, forms.Encode(holder.State), holder.ETag, envelope);
+        holder.RecordExists = true;
+    }
+
+    /// <summary>Clears it likewise.</summary>
+    public async Task ClearAsync<T>(string state, GrainId grain, IGrainState<T> holder, Envelope envelope)
+    {
+        await StoreAsync<T>(state, grain, await MarkOfClearedAsync<T>(state, grain), holder.ETag, envelope);
+        Set(holder, New<T>(), eTag: null);
     }
 
     /// <summary>What a cleared state leaves in its cell, which may be nothing.</summary>
@@ -84,7 +92,14 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         return record;
     }
 
-    private async Task<string?> StoreAsync<T>(string state, GrainId grain, byte[] bytes, string? eTag)
+    private Task EncloseAsync(GrainId grain, Func<Envelope, Task> write)
+    {
+        var own = OwnActivation(grain);
+        own?.RequireTrust();
+        return CommitScope.Of(own?.Context) is { } scope ? scope.WriteAsync(write) : write(Envelope.None);
+    }
+
+    private async Task<string?> StoreAsync<T>(string state, GrainId grain, byte[] bytes, string? eTag, Envelope envelope)
     {
         using var span = StateTraces.Begin("strong change", grain, state);
         var own = OwnActivation(grain);
@@ -92,7 +107,8 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         if (string.IsNullOrEmpty(eTag) && own?.Records?.Imported.Contains(state) != true) await ReadAsync<T>(own, state, grain);
         try
         {
-            var write = RecordsOf(own, state, grain).WriteAsync(StateRecord.CellOf(grain, state), bytes, eTag);
+            var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
+            var write = records is HeldRecords held ? held.WriteAsync(cell, bytes, eTag, envelope) : records.WriteAsync(cell, bytes, eTag);
             await CallEffects.OfWrite(write);
             return await write;
         }

@@ -13,6 +13,8 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
 {
     private bool _isWithin;
 
+    private string Name => $"{grain.GrainId}|{state.Name}";
+
     /// <param name="attempt">The ambient transaction, which is told of the lock.</param>
     /// <param name="writes">Whether to keep the state that the operation returns.</param>
     /// <param name="operation">Gets the state as the transaction sees it.</param>
@@ -36,11 +38,14 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
 
         var enlisted = Enlistment.ToParticipant(grain.GrainReference, state.Name, holder.Grant);
         attempt.RecordRead(enlisted, DateTime.MinValue);
-        var before = stored.IsEmpty ? new T() : codec.Decode<T>(stored);
-        var (after, result) = Run(operation, before);
+        var (encoded, envelope) = Envelope.Open(stored);
+        var received = (writes ? CommitScope.Of(grain)?.Join(attempt.TransactionId) : null) ?? Envelope.None;
+        if (received.Receipts is [var receipt] && state.Has(receipt)) throw EventAppliedException.In(Name);
+        var before = encoded.IsEmpty ? new T() : codec.Decode<T>(encoded);
+        var ((after, result), published) = Run(operation, before, writes);
         if (!writes) return result;
         if (!ReferenceEquals(after, before)) codec.Follow(before, after);
-        var draft = Encode(after);
+        var draft = Enclose(Encode(after), envelope.With(received).With(published));
         if (stored.Span.SequenceEqual(draft)) return result;
         holder.Draft = draft;
         attempt.RecordWrite(enlisted, DateTime.MinValue);
@@ -58,12 +63,13 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
                 + "UseTransactions() where it starts: AddActiveActiveSilo and AddActiveActiveClient include transactions.");
     }
 
-    private (T, TResult) Run<TResult>(Func<T, (T, TResult)> operation, T value)
+    private ((T, TResult), Envelope) Run<TResult>(Func<T, (T, TResult)> operation, T value, bool writes)
     {
+        using var events = new ChangeEvents(mayPublish: writes);
         _isWithin = true;
         try
         {
-            return operation(value);
+            return (operation(value), ChangeEvents.Published);
         }
         finally
         {
@@ -71,9 +77,13 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
         }
     }
 
+    private byte[] Enclose(byte[] encoded, Envelope envelope) => envelope.IsEmpty ? encoded
+        : envelope.Exceeds(Name, encoded.Length, format.MaxStateBytes, format.StateLimit) is { } refusal ? throw refusal
+        : envelope.Around(encoded).ToArray();
+
     private byte[] Encode(T value)
     {
-        var bytes = StrongCell<T>.Encode(codec, value, $"{grain.GrainId}|{state.Name}");
+        var bytes = StrongCell<T>.Encode(codec, value, Name);
         DataLimit.StrongState.Report(grain, bytes.Length, format.MaxStateBytes);
         return bytes.Length <= format.MaxStateBytes ? bytes : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,

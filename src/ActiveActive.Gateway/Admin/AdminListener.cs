@@ -7,6 +7,7 @@ using ActiveActive.Gateway.Admin.Drills;
 using ActiveActive.Gateway.Admin.Failover;
 using ActiveActive.Gateway.Admin.Faults;
 using ActiveActive.Gateway.Admin.History;
+using ActiveActive.Gateway.Admin.Outbox;
 using ActiveActive.Gateway.Admin.Ownership;
 using ActiveActive.Gateway.Admin.Replication;
 using ActiveActive.Gateway.Admin.Traffic;
@@ -80,6 +81,7 @@ internal static class AdminListener
         admin.MapHistory();
         admin.MapReplication();
         admin.MapReplicationSites();
+        admin.MapOutbox();
         admin.MapOwnership();
         admin.MapConflicts();
         admin.MapDrills();

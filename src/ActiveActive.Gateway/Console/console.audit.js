@@ -6,6 +6,7 @@ const ACTIONS = {
   'traffic.shift': 'shifted traffic to', 'traffic.shift.force': 'forced a shift of traffic to',
   'traffic.shift.stop': 'stopped the shift', 'traffic.shift.back': 'took the shift back',
   'failover.set': 'set fail-over', 'fault.start': 'began a fault:', 'fault.end': 'ended fault',
+  'outbox.replay': 'replayed parked events', 'outbox.drop': 'dropped parked events',
   'replication.replay': 'replayed parked changes', 'replication.drop': 'dropped parked changes', 'replication.repair': 'repaired',
   'ownership.move': 'moved ownership:', 'ownership.force': 'forced a take-over:', 'conflict.replay': 'brought back a discarded value:',
   'drill.run': 'began the drill', 'drill.abort': 'stopped the drill',

@@ -147,6 +147,26 @@ internal static class Watches
         {
             Instrument = "activeactive.strong.reminders.late", IsBad = seconds => seconds > 60, Grace = Grace,
         },
+        new LevelWatch("SubscriberParked", (n, _) => $"has parked {Count(n, "event")} for a subscriber that keeps failing",
+            "see why with: client outbox list, then: client outbox replay")
+        {
+            Instrument = "activeactive.strong.outbox.parked", IsBad = n => n > 0,
+        },
+        new LevelWatch("SubscriberLate", (seconds, _) => $"has not delivered an event of the outbox for {seconds:N0} s",
+            "see why with: client outbox list")
+        {
+            Instrument = "activeactive.strong.outbox.late", IsBad = seconds => seconds > 60,
+        },
+        new LevelWatch("SubscriberBacklogFull", (fill, _) => $"has filled {100 * fill:0} % of the room for events that wait",
+            "see why with: client outbox list, or raise Strong:MaxOutboxBytes. At 100 %, changes that publish are refused")
+        {
+            Instrument = "activeactive.strong.outbox.fill", IsBad = fill => fill > NearlyFull,
+        },
+        new EventWatch("HandlerUnfinished", (n, _) => $"had the handler of {Count(n, "event")} throw after its write",
+            "its log names the grain: make up for the rest, and let the handler write once, and last")
+        {
+            Instrument = "activeactive.strong.outbox.unfinished", Lasts = true,
+        },
         new EventWatch("OwnershipBug", (n, _) => $"restarted its ownership state machine {Count(n, "time")}",
             "nothing was wrongly acknowledged, but this is a bug: keep the silo's log, and report it")
         {

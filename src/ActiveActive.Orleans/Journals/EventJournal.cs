@@ -38,22 +38,22 @@ internal sealed class EventJournal<TView, TEvent>(
 
     protected override async Task LoadAsync() => Confirmed = (await ReplayAsync(), checked((int)(_log.Head.End - _log.Head.Start)));
 
-    protected override async Task StoreAsync(RaisedEvent<TEvent>[] events)
+    protected override async Task StoreAsync(RaisedEvent<TEvent>[] events, Envelope envelope)
     {
         // Before, because Orleans counts the events as pending until this returns: no other turn may find them confirmed as well.
         if (_untilSnapshot <= 0 && snapshots.Allows(Host.GetType())) await ReplayAsync();
         var version = checked(Confirmed.Version + events.Length);
-        await _log.AppendAsync(events.Select(raised => raised.Bytes));
+        await _log.AppendAsync(events.Select(raised => raised.Bytes), envelope: envelope);
         foreach (var raised in events) Apply(Confirmed.View, raised.Entry!);
         _untilSnapshot -= events.Sum(raised => LogPage.SizeOf(raised.Bytes));
         Confirmed = (Confirmed.View, version);
     }
 
-    protected override async Task ClearAsync()
+    protected override async Task ClearAsync(Envelope envelope)
     {
         var mark = await Place.Storage.MarkOfClearedAsync<LogStateWithMetaData<TEvent>>(Place.Name, Services.GrainId);
         await Place.Cells.WriteAsideAsync(SnapshotName, []);
-        await _log.EmptyAsync();
+        await _log.EmptyAsync(envelope);
         _untilSnapshot = LeastBetweenSnapshots;
         try
         {

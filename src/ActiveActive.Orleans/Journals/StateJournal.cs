@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using Orleans.EventSourcing;
 using Orleans.EventSourcing.StateStorage;
 
@@ -22,14 +23,14 @@ internal sealed class StateJournal<TView, TEvent>(ILogViewAdaptorHost<TView, TEv
         return Task.CompletedTask;
     }
 
-    protected override async Task StoreAsync(RaisedEvent<TEvent>[] events)
+    protected override async Task StoreAsync(RaisedEvent<TEvent>[] events, Envelope envelope)
     {
         var next = new GrainState<GrainStateWithMetaData<TView>>(
             new(CopyTentativeState()) { GlobalVersion = Confirmed.Version + events.Length }, _stored.ETag);
-        await Place.Storage.WriteStateAsync(Place.Name, Services.GrainId, next);
+        await Place.Storage.WriteAsync(Place.Name, Services.GrainId, next, envelope);
         _stored = next;
         await LoadAsync();
     }
 
-    protected override Task ClearAsync() => Place.Storage.ClearStateAsync(Place.Name, Services.GrainId, _stored);
+    protected override Task ClearAsync(Envelope envelope) => Place.Storage.ClearAsync(Place.Name, Services.GrainId, _stored, envelope);
 }

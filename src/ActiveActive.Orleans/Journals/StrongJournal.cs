@@ -17,7 +17,11 @@ internal abstract class StrongJournal<TView, TEvent>(ILogViewAdaptorHost<TView, 
 {
     private readonly TaskCompletionSource<Exception> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Queue<byte[]> _encoded = [];
+    private Envelope _ofRaising = Envelope.None;
+    private Envelope _ofClearing = Envelope.None;
     private bool _isLoaded;
+
+    private CommitScope? Scope => CommitScope.Of(place.Activation.Context);
 
     protected JournalPlace Place => place;
 
@@ -38,21 +42,29 @@ internal abstract class StrongJournal<TView, TEvent>(ILogViewAdaptorHost<TView, 
         }
     }
 
-    void ILogViewUpdate<TEvent>.Submit(TEvent entry) => Submit(Admit([entry])[0]);
+    void ILogViewUpdate<TEvent>.Submit(TEvent entry) => Raise([entry]);
 
-    void ILogViewUpdate<TEvent>.SubmitRange(IEnumerable<TEvent> entries) => SubmitRange(Admit([.. entries]));
+    void ILogViewUpdate<TEvent>.SubmitRange(IEnumerable<TEvent> entries) => Raise([.. entries]);
 
-    Task<bool> ILogViewUpdate<TEvent>.TryAppend(TEvent entry) => UnlessFailedAsync(TryAppend(Admit([entry])[0])).Unwrap();
+    Task<bool> ILogViewUpdate<TEvent>.TryAppend(TEvent entry) => TryRaiseAsync([entry]);
 
-    Task<bool> ILogViewUpdate<TEvent>.TryAppendRange(IEnumerable<TEvent> entries) =>
-        UnlessFailedAsync(TryAppendRange(Admit([.. entries]))).Unwrap();
+    Task<bool> ILogViewUpdate<TEvent>.TryAppendRange(IEnumerable<TEvent> entries) => TryRaiseAsync([.. entries]);
 
     Task ILogViewUpdate<TEvent>.ConfirmSubmittedEntries() => UnlessFailedAsync(ConfirmSubmittedEntries()).Unwrap();
 
     Task ILogViewUpdate<TEvent>.Synchronize() => UnlessFailedAsync(Synchronize()).Unwrap();
 
     /// <inheritdoc/>
-    public override Task ClearLogAsync(CancellationToken cancellationToken) => CallEffects.OfWrite(base.ClearLogAsync(cancellationToken));
+    public override Task ClearLogAsync(CancellationToken cancellationToken)
+    {
+        return CallEffects.OfWrite(Scope?.WriteAsync(BeginAsync) ?? BeginAsync(Envelope.None));
+
+        Task BeginAsync(Envelope envelope)
+        {
+            _ofClearing = _ofClearing.With(envelope);
+            return base.ClearLogAsync(cancellationToken);
+        }
+    }
 
     /// <summary>Reads or imports what is stored, before any of the grain's code runs.</summary>
     protected abstract Task OpenAsync();
@@ -61,9 +73,9 @@ internal abstract class StrongJournal<TView, TEvent>(ILogViewAdaptorHost<TView, 
     protected abstract Task LoadAsync();
 
     /// <summary>Commits all pending events, and sets <see cref="Confirmed"/>. Changes nothing if it throws.</summary>
-    protected abstract Task StoreAsync(RaisedEvent<TEvent>[] events);
+    protected abstract Task StoreAsync(RaisedEvent<TEvent>[] events, Envelope envelope);
 
-    protected abstract Task ClearAsync();
+    protected abstract Task ClearAsync(Envelope envelope);
 
     /// <exception cref="ActiveActiveException">It cannot be stored.</exception>
     protected virtual byte[] Encode(TEvent raised) => [];
@@ -75,7 +87,10 @@ internal abstract class StrongJournal<TView, TEvent>(ILogViewAdaptorHost<TView, 
     protected override int GetConfirmedVersion() => Confirmed.Version;
 
     protected override RaisedEvent<TEvent> MakeSubmissionEntry(TEvent entry) =>
-        new(_encoded.TryDequeue(out var bytes) ? bytes : Encode(entry)) { Entry = entry };
+        new(_encoded.TryDequeue(out var bytes) ? bytes : Encode(entry), Interlocked.Exchange(ref _ofRaising, Envelope.None))
+        {
+            Entry = entry,
+        };
 
     /// <summary>Nobody else writes while the lease holds.</summary>
     protected override Task ReadAsync() => InsistAsync(async () =>
@@ -87,26 +102,45 @@ internal abstract class StrongJournal<TView, TEvent>(ILogViewAdaptorHost<TView, 
     protected override async Task<int> WriteAsync()
     {
         RaisedEvent<TEvent>[] events = [];
-        await InsistAsync(() => StoreAsync(events = GetCurrentBatchOfUpdates()));
+        await InsistAsync(() =>
+            StoreAsync(events = GetCurrentBatchOfUpdates(), events.Aggregate(Envelope.None, (all, raised) => all.With(raised.Envelope))));
         return events.Length;
     }
 
     protected override Task ClearPrimaryLogAsync(CancellationToken cancellationToken) => InsistAsync(async () =>
     {
-        await ClearAsync();
-        _isLoaded = true;
+        await ClearAsync(_ofClearing);
+        (_isLoaded, _ofClearing) = (true, Envelope.None);
     });
 
+    private void Raise(TEvent[] events)
+    {
+        if (events is [] || Scope is not { } scope) SubmitRange(Admit(events, Envelope.None));
+        else scope.WriteAsync(BeginAsync).Ignore();
+
+        Task BeginAsync(Envelope envelope)
+        {
+            SubmitRange(Admit(events, envelope));
+            return UnlessFailedAsync(ConfirmSubmittedEntries()).Unwrap();
+        }
+    }
+
+    private Task<bool> TryRaiseAsync(TEvent[] events)
+    {
+        return events is [] || Scope is not { } scope ? BeginAsync(Envelope.None) : scope.WriteAsync(BeginAsync, isStored => isStored);
+
+        Task<bool> BeginAsync(Envelope envelope) => UnlessFailedAsync(TryAppendRange(Admit(events, envelope))).Unwrap();
+    }
+
     /// <summary>Refuses all of the events or none. They are written whether or not their call waits, so they count as its step.</summary>
-    private TEvent[] Admit(TEvent[] events)
+    private TEvent[] Admit(TEvent[] events, Envelope envelope)
     {
         ThrowIfFailed();
         // An event that the grain raises from a callback comes between those of a range, which are then encoded again.
-        var isNested = _encoded.Count > 0;
         _encoded.Clear();
         try
         {
-            foreach (var bytes in Array.ConvertAll(events, Encode).Where(_ => !isNested)) _encoded.Enqueue(bytes);
+            foreach (var bytes in Array.ConvertAll(events, Encode)) _encoded.Enqueue(bytes);
         }
         catch (ActiveActiveException refusal)
         {
@@ -115,6 +149,7 @@ internal abstract class StrongJournal<TView, TEvent>(ILogViewAdaptorHost<TView, 
         }
 
         CallEffects.Current?.BeginStep();
+        _ofRaising = envelope;
         return events;
     }
 
@@ -174,8 +209,11 @@ internal sealed record JournalPlace(
     string Name, StrongGrainStorage Storage, StrongActivation Activation, GrainCells Cells, ILogConsistencyProtocolServices Protocol);
 
 /// <summary>An event that is not confirmed yet, with its stored form.</summary>
-internal sealed class RaisedEvent<TEvent>(ReadOnlyMemory<byte> bytes) : SubmissionEntry<TEvent>
+internal sealed class RaisedEvent<TEvent>(ReadOnlyMemory<byte> bytes, Envelope envelope) : SubmissionEntry<TEvent>
 {
+    /// <summary>What the outbox commits with it.</summary>
+    public Envelope Envelope => envelope;
+
     public ReadOnlyMemory<byte> Bytes => bytes;
 }
 

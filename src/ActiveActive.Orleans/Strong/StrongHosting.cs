@@ -30,6 +30,8 @@ internal static class StrongHosting
             options.ResultRetention = section.ResultRetention;
             options.DeactivationTimeout = section.DeactivationTimeout;
             options.CallCycleWait = section.CallCycleWait;
+            options.MaxOutboxBytes = section.MaxOutboxBytes;
+            options.ParkEventsAfter = section.ParkEventsAfter;
             // Only part of the host's shutdown timeout: connections and the site link need time too.
             options.HandOverTimeout = settings.Silo.ShutdownTimeout / 2;
         })
@@ -119,6 +121,14 @@ public sealed class StrongSection
     /// <summary>How long a grain that takes turns waits for a call back to itself before that is let in; 1 ms to 5 min.</summary>
     [Description("how long a grain that takes turns is stuck behind a call back to itself before that call is let in")]
     public TimeSpan CallCycleWait { get; set; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>How many bytes of events a group keeps for one subscriber before it refuses more; at least 1 KiB.</summary>
+    [Description("bytes of the outbox's events that a group keeps for one subscriber before it refuses more")]
+    public long MaxOutboxBytes { get; set; } = 64 << 20;
+
+    /// <summary>How long a subscriber may keep failing on one event of the outbox before it is parked; 0 to 30 days.</summary>
+    [Description("how long a subscriber may keep failing on one event of the outbox before it is parked")]
+    public TimeSpan ParkEventsAfter { get; set; } = TimeSpan.FromMinutes(5);
 }
 
 /// <summary>Validates section <c>Strong</c>, which is ignored without an arbiter.</summary>
@@ -161,6 +171,8 @@ internal static class StrongSectionValidator
             "Strong:DeactivationTimeout", section.DeactivationTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(1), problems);
         SiloSettings.ValidateDuration(
             "Strong:CallCycleWait", section.CallCycleWait, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5), problems);
+        problems.Require(section.MaxOutboxBytes >= 1 << 10, "Strong:MaxOutboxBytes", section.MaxOutboxBytes, "at least 1024.");
+        SiloSettings.ValidateDuration("Strong:ParkEventsAfter", section.ParkEventsAfter, TimeSpan.Zero, TimeSpan.FromDays(30), problems);
         if (arbiter.RequestTimeout <= TimeSpan.Zero || arbiter.RequestTimeout > TimeSpan.FromSeconds(10))
             return; // a mistake of its own, which is told
         try

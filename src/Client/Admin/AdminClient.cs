@@ -162,6 +162,15 @@ public sealed class AdminClient : IDisposable
     public Task<ParkedResults> DropAsync(ParkedActRequest act, CancellationToken cancellationToken) =>
         ActAsync("drop", act, cancellationToken);
 
+    /// <summary>The events of the outbox that wait.</summary>
+    internal Task<OutboxReport> GetOutboxAsync(string? subscriber, CancellationToken cancellationToken) => GetAsync(
+        subscriber is null ? "admin/outbox" : $"admin/outbox?subscriber={Uri.EscapeDataString(subscriber)}",
+        OutboxJson.Default.OutboxReport, cancellationToken);
+
+    /// <summary>Replays or drops those that are parked.</summary>
+    internal Task<OutboxReport> ChangeOutboxAsync(string act, OutboxChoice choice, CancellationToken cancellationToken) =>
+        PostAsync($"admin/outbox/{act}", choice, OutboxJson.Default.OutboxChoice, OutboxJson.Default.OutboxReport, cancellationToken);
+
     /// <summary>A page of the conflicts on record.</summary>
     public Task<ConflictListing> GetConflictsAsync(ConflictQuery query, CancellationToken cancellationToken)
     {

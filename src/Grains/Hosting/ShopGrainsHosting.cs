@@ -21,7 +21,7 @@ public static class ShopGrainsHosting
     }
 }
 
-/// <summary>The stream providers that carry the shop's events. A host registers it before the shop; without one no best sellers are
-/// kept.</summary>
+/// <summary>The stream providers that carry the shop's events while there is no outbox. A host registers it before the
+/// shop.</summary>
 /// <param name="Providers">Their names. An event goes to the first that accepts it; subscribers listen on all of them.</param>
 public sealed record ShopStreams(IReadOnlyList<string> Providers);

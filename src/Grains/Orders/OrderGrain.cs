@@ -17,7 +17,7 @@ namespace Shop.Grains;
 [GrainType("shop.order")]
 internal sealed partial class OrderGrain(
     [StrongState("order")] IStrongState<OrderState> order, IStrongReminders reminders, IGrainContext context, IGrainFactory grains,
-    ConfirmedOrders confirmedOrders, ShopMetrics metrics, ILogger<OrderGrain> logger)
+    ConfirmedOrders confirmedOrders, ShopMetrics metrics, ILogger<OrderGrain> logger, IOutbox? outbox = null)
     : IGrainBase, IOrderGrain, IStrongRemindable
 {
     private const string Unfinished = "unfinished";
@@ -129,7 +129,7 @@ internal sealed partial class OrderGrain(
         if (order.Value.Next == OrderStep.Reserve)
         {
             var refusals = await ReserveAsync();
-            await order.ChangeAsync(state => state.Decide(refusals, confirmedOrders.Today));
+            await order.ChangeAsync(state => Decide(state, refusals));
         }
 
         if (order.Value.Next == OrderStep.Release)
@@ -140,6 +140,14 @@ internal sealed partial class OrderGrain(
             LogFinal(OrderId, OrderStatus.Rejected);
             FinishLater();
         }
+    }
+
+    private OrderState Decide(OrderState before, IReadOnlyList<string> refusals)
+    {
+        var after = before.Decide(refusals, confirmedOrders.Today);
+        if (before.Next != OrderStep.Reserve || after.ConfirmedOn is not { } day || outbox?.IsAvailable != true) return after;
+        outbox.Publish(grains.GetGrain<ITallyGrain>(TallyGrain.KeyOf(context)), new OrderConfirmed(OrderId, day, after.Lines.ToArray()));
+        return after with { IsPublished = true };
     }
 
     /// <summary>Reserves every line at once: reservations do not wait for each other, so their order cannot deadlock.</summary>
@@ -191,7 +199,7 @@ internal sealed partial class OrderGrain(
                     .. confirmed.Lines.Select(l => SettleAsync(l, owned)),
                     EmptyCartAsync(grains.GetGrain<ICartGrain>(confirmed.Cart!), confirmed.Observation, owned),
                 ]);
-            await TellAsync(confirmed);
+            if (!confirmed.IsPublished) await TellAsync(confirmed);
             LogFinal(OrderId, OrderStatus.Confirmed);
         }
 

@@ -53,6 +53,10 @@ internal sealed record OrderState
     /// <summary>The day (UTC) it was confirmed; null in an order that older code confirmed.</summary>
     public DateOnly? ConfirmedOn { get; init; }
 
+    /// <summary>Whether its confirmation was published in the same commit.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPublished { get; init; }
+
     /// <summary>What has to be done next.</summary>
     [JsonIgnore]
     public OrderStep Next => (Cart, Status, Reason) switch

@@ -10,6 +10,7 @@ using Shop.Contracts;
 namespace Shop.Grains;
 
 /// <summary>Publishes confirmed orders to all sites. An order may be published more than once, in more than one hub. A singleton.</summary>
+/// <remarks>For the time in which older releases run, which have no outbox.</remarks>
 internal sealed class ConfirmedOrders(ShopStreams streams, IServiceProvider services, TimeProvider time)
 {
     /// <summary>Namespace of the streams.</summary>

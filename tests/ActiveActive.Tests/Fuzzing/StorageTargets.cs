@@ -1,5 +1,5 @@
-using ActiveActive.Arbitration;
 using System.Text.Json;
+using ActiveActive.Arbitration;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Journals;
 using ActiveActive.Silo.Streams;
@@ -10,7 +10,7 @@ using static ActiveActive.Tests.Fuzzing.FuzzTarget;
 
 namespace ActiveActive.Tests.Fuzzing;
 
-/// <summary>The decoders of strong state as a storage provider, of its import, and of journals and streams.</summary>
+/// <summary>The decoders of strong state as a storage provider, of its import, and of journals, streams and the outbox.</summary>
 internal static class StorageTargets
 {
     public static FuzzTarget[] All =>
@@ -31,5 +31,8 @@ internal static class StorageTargets
         new("paged-snapshot", SamplesOf("paged-snapshot"), b => JournalSnapshot.Decode(b), typeof(FormatException)),
         new("paged-subscribers", SamplesOf("paged-subscribers"), b => Subscribers.Decode(b), typeof(FormatException)),
         new("paged-progress", SamplesOf("paged-progress"), b => StreamProgress.Decode(b), typeof(FormatException)),
+        new("outbox-envelope", SamplesOf("outbox-envelope"), b => Envelope.Open(b), typeof(FormatException)),
+        new("outbox-head", SamplesOf("outbox-head"), b => OutboxHead.Decode(b), typeof(FormatException)),
+        new("outbox-queue", SamplesOf("outbox-queue"), b => QueueNote.Decode(b), typeof(FormatException)),
     ];
 }

@@ -14,6 +14,7 @@ public sealed class AdminTests(ShopGateway shop)
         { "POST", "/admin/sites/b/drain" }, { "POST", "/admin/sites/b/undrain" }, { "GET", "/admin/faults" }, { "POST", "/admin/faults" },
         { "DELETE", "/admin/faults/f1" }, { "GET", "/admin/audit" }, { "GET", "/admin/replication" },
         { "GET", "/admin/replication/digest" },
+        { "GET", "/admin/outbox" }, { "POST", "/admin/outbox/replay" }, { "POST", "/admin/outbox/drop" },
         { "GET", "/admin/replication/parked" }, { "POST", "/admin/replication/parked/replay" },
         { "POST", "/admin/replication/parked/drop" }, { "POST", "/admin/replication/repair" }, { "GET", "/admin/ownership" },
         { "GET", "/admin/replication/sites" }, { "POST", "/admin/replication/sites/register" },

@@ -28,7 +28,8 @@ public sealed class OperatorAccessTests(GuardedGateway guarded, ShopGateway shop
             looked.Order(StringComparer.Ordinal));
         Assert.Equal(
             [
-                "DELETE /admin/shop/stock/{sku}/reservations/{handle}/force", "POST /admin/drills", "POST /admin/replication/parked/drop",
+                "DELETE /admin/shop/stock/{sku}/reservations/{handle}/force", "POST /admin/drills", "POST /admin/outbox/drop",
+                "POST /admin/replication/parked/drop",
                 "POST /admin/replication/sites/remove", "POST /admin/traffic/exchange",
             ],
             closed.Where(route => !route.Contains(" /test/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));

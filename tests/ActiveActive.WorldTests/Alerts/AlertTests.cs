@@ -65,6 +65,9 @@ public sealed class AlertTests
         ["OwnershipLeaseNearlyOver"] = "needs pauses that end in the last second of a lease, which no busy machine can promise",
         ["OwnershipMachineFailed"] = "needs a bug",
         ["TransactionsUnfinished"] = "needs a state that loses its owner for good just after a commit, while its coordinator keeps one",
+        ["SubscriberParked"] = "needs a subscriber that keeps throwing, which the shop does not have",
+        ["SubscriberLate"] = "needs a subscriber that is out of reach for minutes, while its publisher keeps an owner",
+        ["SubscriberBacklogFull"] = "needs 51 MiB of events for such a subscriber",
         ["OwnershipArbiterFillsUp"] = "etcd is freed of what is old every few minutes, and that has to fail again and again",
     };
 

@@ -70,7 +70,7 @@ public abstract class SharedStateTests(WorldFixture world) : WorldTests(world)
         await EverywhereAsync(cart, c => c["items"]!.AsArray().Sum(i => (long)i!["quantity"]!) == 22 - ordered);
     }
 
-    /// <summary>The hub of one site is away meanwhile: its orders are told through the other's.</summary>
+    /// <summary>The hub of one site is away meanwhile: the outbox needs none (S18).</summary>
     [Fact]
     public async Task Orders_OfBothSites_CountOnceAmongTheBestSellersOfEach()
     {

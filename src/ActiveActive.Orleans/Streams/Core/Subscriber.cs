@@ -34,7 +34,7 @@ internal sealed record Subscribers(bool IsImported, IReadOnlyList<Subscriber> Al
         var (isImported, all) = (reader.Flag(), new Subscriber[reader.Count(least: 54)]);
         for (var i = 0; i < all.Length; i++)
             all[i] = new(
-                Guid.Parse(reader.Hex(32)), new(new(reader.Bytes().ToArray()), new(reader.Bytes().ToArray())), reader.Text(),
+                Guid.Parse(reader.Hex(32)), reader.Grain(), reader.Text(),
                 reader.Bytes() is { IsEmpty: false } filter ? Encoding.UTF8.GetString(filter.Span) : null, reader.Long());
         reader.RequireEnd();
         return new(isImported, all);
@@ -43,7 +43,7 @@ internal sealed record Subscribers(bool IsImported, IReadOnlyList<Subscriber> Al
     public byte[] Encode()
     {
         var writer = new FieldWriter().Byte(Format).Byte(Convert.ToByte(IsImported));
-        return writer.Each(All, one => writer.Raw(Encoding.ASCII.GetBytes($"{one.Id:n}")).Bytes(one.Consumer.Type.Value.Value)
-            .Bytes(one.Consumer.Key.Value).Text(one.Site).Bytes(Encoding.UTF8.GetBytes(one.Filter ?? "")).Long(one.From)).ToArray();
+        return writer.Each(All, one => writer.Raw(Encoding.ASCII.GetBytes($"{one.Id:n}")).Grain(one.Consumer)
+            .Text(one.Site).Bytes(Encoding.UTF8.GetBytes(one.Filter ?? "")).Long(one.From)).ToArray();
     }
 }

@@ -1,0 +1,92 @@
+using ActiveActive.Transactions;
+using Orleans.Serialization;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>Gives the outbox's events to one activation, in its turns, unless it has had them (S19).</summary>
+internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRuntime runtime, Serializer<TypedEvent> serializer)
+    : IEventInbox
+{
+    /// <summary>After so long, the grain's other callers get a turn.</summary>
+    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(50);
+
+    private readonly IGrainContext _grain = accessor.GrainContext;
+    private readonly StrongActivation? _activation = accessor.GrainContext.GetComponent<StrongActivation>();
+    private readonly Dictionary<int, EventStamp> _handled = [];
+    private readonly HashSet<int> _busy = [];
+
+    /// <summary>Each event is like a call of its own, which starts only under the lease (S14).</summary>
+    private bool MayGoOn => _activation is null or { IsReady: true, IsInDoubt: false, IsDistrusted: false, Group.Departure: null };
+
+    /// <inheritdoc/>
+    public async Task<InboxAnswer> TakeAsync(int group, OutboxEvent[] events)
+    {
+        // Its caller has timed out, or is the group's former holder.
+        if (!_busy.Add(group)) return new(0, "it is still handling an earlier delivery.");
+        var (taken, began) = (0, runtime.Engine.Now);
+        try
+        {
+            do
+            {
+                var (next, receipt) = (events[taken], new Receipt(group, events[taken].Stamp));
+                if (next.Stamp <= _handled.GetValueOrDefault(group) || _activation?.Has(receipt) == true) continue;
+                await HandleAsync(next, receipt);
+                _handled[group] = next.Stamp;
+            }
+            while (++taken < events.Length && MayGoOn && runtime.Engine.Now - began < Turn);
+            return new(taken);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            return InboxAnswer.Of(taken, error);
+        }
+        finally
+        {
+            _busy.Remove(group);
+        }
+    }
+
+    private async Task HandleAsync(OutboxEvent next, Receipt receipt)
+    {
+        var item = serializer.Deserialize(next.Body);
+        var delivery = new OutboxDelivery(
+            OperationId.Parse(next.Stamp.IdIn(receipt.Group)), next.Publisher, DateTimeOffset.FromUnixTimeMilliseconds(next.At));
+        var scope = _activation is null ? null : new CommitScope(_activation, receipt);
+        try
+        {
+            await (scope?.RunAsync(GiveAsync) ?? GiveAsync());
+        }
+        catch (Exception error) when (scope is not null)
+        {
+            // Its transaction may have committed.
+            await _activation!.WhenDecidedAsync();
+            if (!_activation.Has(receipt)) throw;
+            if (error.GetBaseException() is not EventAppliedException || scope.HasTriedAgain)
+                runtime.Engine.Outboxes.Reports.OnUnfinished(_grain.GrainId, delivery.Id, error);
+        }
+
+        Task GiveAsync() => item!.GiveAsync(_grain.GrainInstance!, delivery);
+    }
+}
+
+/// <summary>How the holder of a group calls a subscriber.</summary>
+[Alias("aa.IEventInbox")]
+internal interface IEventInbox : IGrainExtension
+{
+    /// <param name="group">Their publishers'.</param>
+    /// <param name="events">At least one, from the first that it has not acknowledged.</param>
+    [Alias("Take")]
+    Task<InboxAnswer> TakeAsync(int group, [Immutable] OutboxEvent[] events);
+}
+
+/// <summary>What a subscriber has made of a delivery.</summary>
+/// <param name="Taken">How many events it acknowledges.</param>
+/// <param name="Failure">Why not the next, as text, since not every exception can be sent; null if it has not tried.</param>
+/// <param name="IsPassing">Whether something could not be reached, so that the event is not to blame.</param>
+[GenerateSerializer, Immutable, Alias("aa.InboxAnswer")]
+internal sealed record InboxAnswer(
+    [property: Id(0)] int Taken, [property: Id(1)] string? Failure = null, [property: Id(2)] bool IsPassing = false)
+{
+    public static InboxAnswer Of(int taken, Exception error) =>
+        new(taken, $"{error.GetType().Name}: {error.Message}", CallEffects.InvitesRetry(TransactionFailures.Translate(error)));
+}
