@@ -48,7 +48,7 @@ internal sealed class Attempts(TestCaller caller, Pace pace, TimeProvider time)
         var (answer, refusals) = ((GatewayReply?)null, 0);
         await UntilAsync(
             async () => (answer = await OnceAsync(call, abort)).IsSuccess
-                || (answer.Status is 404 or 405 or 500 or 501 && ++refusals == MostRefusals), within, abort);
+                || (answer.IsUnsupported && ++refusals == MostRefusals), within, abort);
         return answer!;
     }
 

@@ -101,6 +101,9 @@ internal sealed record GatewayReply(RecordedOutcome Outcome, int Status, string 
     /// <summary>The state did not allow it: known not applied, and a valid compare-and-swap result.</summary>
     public bool IsConflict => Status == 409;
 
+    /// <summary>What a gateway or silo answers that lacks the route or its grain.</summary>
+    public bool IsUnsupported => Status is 404 or 405 or 500 or 501;
+
     /// <summary>A response with the outcome that it states explicitly; nothing is inferred from an error status.</summary>
     public static GatewayReply Of(int status, string site, JsonNode? body)
     {

@@ -23,7 +23,7 @@ internal static class DrillJudge
     private static readonly string[] OfData =
     [
         "StatesIdentical", "AddsKept", "RemovalsStay", "NothingInvented", "CountersExact", "AppliedOnce", "RegistersAnswer",
-        "Linearizability", nameof(MoneyKept), TransactionChecks.Answer,
+        "Linearizability", nameof(MoneyKept), TransactionChecks.Answer, nameof(EventsDelivered),
     ];
 
     /// <summary>Judges.</summary>
@@ -63,6 +63,7 @@ internal static class DrillJudge
                 objectives.FailedPercent),
         };
         if (run.Ledgers.Count > 0) figures.Add(new("transfers acknowledged", TransactionChecks.Acknowledged(run), ""));
+        if (run.Publishers.Count > 0) figures.Add(new("events applied", run.Publishers.Sum(one => one.Found?.Applied.Length ?? 0), ""));
         if (unread.Count > 0) figures.Add(new("objects that could not be read", unread.Count, "", 0));
         if (noticed is { } seen) figures.Add(new("noticed after", Math.Round(seen.TotalSeconds, 1), "s"));
         foreach (var site in run.Strong.Select(o => o.Client).Concat(run.Replicated.Select(o => o.Client)).Where(c => c.Contains('/'))

@@ -25,6 +25,9 @@ public sealed record RecordedRun(
     /// <summary>Accounts with their transfers; empty when there were none.</summary>
     internal IReadOnlyList<RecordedLedger> Ledgers { get; init; } = [];
 
+    /// <summary>Publishers with their events; empty when none was acknowledged.</summary>
+    internal IReadOnlyList<RecordedPublisher> Publishers { get; init; } = [];
+
     /// <summary>The client name for a site's reads after healing.</summary>
     public static string FinalReader(string site) => $"final-{site}";
 }

@@ -45,7 +45,11 @@ public static class RunChecker
         new("Linearizability", "S1, S2: every register's operations are linearizable; no "
             + "acknowledged write is lost", Linearizability(run)),
         .. TransactionChecks.Check(run),
+        .. OfEvents(run),
     ];
+
+    private static CheckVerdict[] OfEvents(RecordedRun run) => run.Publishers.Count == 0
+        ? [] : [new(nameof(EventsDelivered), EventsDelivered.Promise, [.. run.Publishers.SelectMany(EventsDelivered.Check)])];
 
     private static CheckVerdict PerSite(
         RecordedRun run, string name, string promise,

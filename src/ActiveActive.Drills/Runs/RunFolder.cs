@@ -16,6 +16,7 @@ public static class RunFolder
     private const string Answers = "answers.jsonl";
     private const string Transactions = "transactions.jsonl";
     private const string Ledgers = "ledgers.jsonl";
+    private const string Publishers = "publishers.jsonl";
     private const string Application = "application";
 
     /// <summary>Writes a run, replacing any earlier one in the folder. The header is written last, so it marks a complete folder.</summary>
@@ -40,6 +41,8 @@ public static class RunFolder
             Path.Combine(folder, Transactions), run.Transactions, HistoryJson.Default.RecordedTransaction, cancellationToken)
             .ConfigureAwait(false);
         await HistoryFile.WriteAsync(Path.Combine(folder, Ledgers), run.Ledgers, HistoryJson.Default.RecordedLedger, cancellationToken)
+            .ConfigureAwait(false);
+        await HistoryFile.WriteAsync(Path.Combine(folder, Publishers), run.Publishers, RunJson.Default.RecordedPublisher, cancellationToken)
             .ConfigureAwait(false);
         await File.WriteAllTextAsync(
             Path.Combine(folder, Header), JsonSerializer.Serialize(run.Header, RunJson.Default.RunHeader), cancellationToken)
@@ -67,6 +70,7 @@ public static class RunFolder
             Answers = await IfKeptAsync(Answers, RunJson.Default.SiteAnswer).ConfigureAwait(false),
             Transactions = await IfKeptAsync(Transactions, HistoryJson.Default.RecordedTransaction).ConfigureAwait(false),
             Ledgers = await IfKeptAsync(Ledgers, HistoryJson.Default.RecordedLedger).ConfigureAwait(false),
+            Publishers = await IfKeptAsync(Publishers, RunJson.Default.RecordedPublisher).ConfigureAwait(false),
             Application = File.Exists(Path.Combine(folder, Application, Header))
                 ? await ReadAsync(Path.Combine(folder, Application), cancellationToken).ConfigureAwait(false) : null,
         };
@@ -111,4 +115,5 @@ internal sealed record HeldObject(string Site, string Key, IReadOnlyList<string>
 [JsonSerializable(typeof(RecordedFault))]
 [JsonSerializable(typeof(HeldObject))]
 [JsonSerializable(typeof(SiteAnswer))]
+[JsonSerializable(typeof(RecordedPublisher))]
 internal sealed partial class RunJson : JsonSerializerContext;

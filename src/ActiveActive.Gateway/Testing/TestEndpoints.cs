@@ -43,6 +43,13 @@ internal static class TestEndpoints
             .WithSummary("Reads, writes and adds to several registers in one transaction")
             .Accepts<RegisterTransaction>("application/json").Produces<RegisterValues>().RetryInAnySite();
 
+        var events = endpoints.MapGroup("/test/events/{key}").RouteCalls().WithTags("Testing");
+        events.Shed();
+        events.MapGet("", EventEndpoints.Get).WithName("GetTestEvents")
+            .WithSummary("The numbers that a publisher has committed, and those that its subscribers have").Produces<PublishedNumbers>();
+        events.MapPost("", EventEndpoints.Publish).WithName("PublishTestEvent").WithSummary("Publishes a number through the outbox")
+            .Accepts<RegisterValue>("application/json").Produces(StatusCodes.Status204NoContent);
+
         var plain = endpoints.MapGroup("/test/plain/{key}").RouteCalls().WithTags("Testing");
         plain.Shed();
         plain.MapGet("", GetPlain).WithName("GetTestPlain").WithSummary(

@@ -90,7 +90,8 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
     {
         IEnumerable<string> slugs = Everywhere;
         if (!isRead) slugs = slugs.Concat([ErrorSlugs.WritesForbidden, ErrorSlugs.Conflict, ErrorSlugs.OutcomeUnknown]);
-        if (operation.OperationId is "TransferCredit" or "RunTestTransaction") slugs = slugs.Append(ErrorSlugs.TransactionAborted);
+        if (operation.OperationId is "TransferCredit" or "RunTestTransaction" or "PublishTestEvent")
+            slugs = slugs.Append(ErrorSlugs.TransactionAborted);
         if (MayBeMissing(operation.OperationId)) slugs = slugs.Append(ErrorSlugs.NotFound);
         if (operation.Security is { Count: > 0 }) slugs = slugs.Concat([ErrorSlugs.Unauthorized, ErrorSlugs.Forbidden]);
         operation.Responses ??= [];
@@ -107,7 +108,7 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
 
     private static bool MayBeMissing(string? operation) =>
         operation is "GetProduct" or "RemoveProduct" or "GetBestSellers" or "GetStock" or "Reserve" or "Release" or "GetOrder"
-            or "GetCredit" or "GetTransfer";
+            or "GetCredit" or "GetTransfer" or "PublishTestEvent";
 
     private static void AddResponseHeaders(OpenApiResponse response, string status, string? operation)
     {

@@ -27,6 +27,7 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
 
     private readonly Workload _load = new("backup-", Keys, Keys, Keys, 2 * length, time);
     private readonly RegisterBank _bank = new("backup-m");
+    private readonly EventPublishers _events = new("backup-e", time);
 
     /// <summary>Runs the callers and backs up site a meanwhile.</summary>
     /// <param name="world">The world.</param>
@@ -88,13 +89,24 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
             if (await AskAsync(HttpMethod.Get, register, null, clients, cancellationToken) is var value && value != register)
                 plain.Add($"register {register} is {value?.ToString(CultureInfo.InvariantCulture) ?? "absent"}.");
         // The check of the same name requires faults, and this run had none.
-        var run = new RecordedRun(header, strong.Operations, replicated, states, []) { Answers = answers, Ledgers = [ledger] };
+        var run = new RecordedRun(header, strong.Operations, replicated, states, [])
+        {
+            Answers = answers, Ledgers = [ledger], Publishers = await SettleEventsAsync(callers.Values.First(), history, cancellationToken),
+        };
         return
         [
             enough, new("SiteStateKept", "site a's local state ([PersistentState]) is restored", plain),
             .. RunChecker.Check(run).Where(verdict => verdict.Name != enough.Name),
         ];
     }
+
+    /// <summary>An event that was acknowledged after the backup began may be missing, but only together with its change.</summary>
+    private async Task<RecordedPublisher[]> SettleEventsAsync(TestCaller caller, BackedUpHistory history, CancellationToken abort) =>
+    [
+        .. from one in await _events.SettleAsync(SettleWithin, new(caller, new Pace(new Random(seed), time, SettleWithin), time), abort)
+           let calls = one.Calls.Select(call => call.ReturnedAt < history.BeganAt ? call : call with { Outcome = RecordedOutcome.Unknown })
+           select one with { Calls = [.. calls] },
+    ];
 
     /// <summary>Writes or reads a site-local register, retrying until it gets a response.</summary>
     private async Task<long?> AskAsync(
@@ -116,5 +128,8 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
         .. from site in clients.Addresses.Sites.Index()
            let pace = new Pace(new Random(unchecked((seed * 1000) + 700 + site.Index)), time, 2 * length)
            select _bank.RunAsync($"{site.Item}-m", new Attempts(clients.CallerAt(site.Item), pace, time), stop, abort),
+        .. from site in clients.Addresses.Sites.Index()
+           let pace = new Pace(new Random(unchecked((seed * 1000) + 600 + site.Index)), time, 2 * length)
+           select _events.RunAsync(new Attempts(clients.CallerAt(site.Item), pace, time), stop, abort),
     ];
 }

@@ -122,7 +122,9 @@ internal sealed record SeedResult
 
     /// <summary>Operations of clients.</summary>
     public int Operations => Run is { } run
-        ? run.Strong.Count + run.Replicated.Count + run.Transactions.Count + run.Ledgers.Sum(l => l.Transfers.Count + l.Audits.Count) : 0;
+        ? run.Strong.Count + run.Replicated.Count + run.Transactions.Count + run.Ledgers.Sum(l => l.Transfers.Count + l.Audits.Count)
+            + run.Publishers.Sum(one => one.Calls.Count)
+        : 0;
 
     /// <summary>The longest time without an acknowledged write.</summary>
     public TimeSpan Pause => Longest.Pause;

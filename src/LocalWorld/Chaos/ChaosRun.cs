@@ -27,6 +27,7 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
 
     private readonly Dictionary<string, SemaphoreSlim> _turns = WorldOptions.Sites.ToDictionary(
         site => site, _ => new SemaphoreSlim(options.Clients));
+    private readonly EventPublishers _events = new($"{options.KeyPrefix}e", time);
     private readonly long _repeatedBefore = world.EventsRepeated;
     private readonly TimeSpan _memoryAge = world.Plan.Options.SiloSettings.TryGetValue(MaxMemoryAge, out var age)
         ? TimeSpan.Parse(age, CultureInfo.InvariantCulture) : DefaultMemoryAge;
@@ -43,7 +44,7 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
         var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), options.Areas);
         var transactions = new TransactionClients(_clients, options, time);
         await transactions.OpenAsync(mayLack: !RunsOwnPrograms(world), voice, cancellationToken);
-        voice.Begin(options, schedule, (2 * options.Clients * _turns.Count) + transactions.Count + (_application?.Count ?? 0));
+        voice.Begin(options, schedule, (((2 * options.Clients) + 1) * _turns.Count) + transactions.Count + (_application?.Count ?? 0));
         var began = time.GetTimestamp();
         var (faults, whole) = await Workload.DuringAsync(
             stop => [.. StartClients(stop, cancellationToken), transactions.RunAsync(stop, cancellationToken)],
@@ -100,7 +101,8 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
             HeldUp = heldUp,
             MaxMemoryAgeSeconds = _memoryAge.TotalSeconds,
         };
-        var run = _load.ToRun(header, states, faults) with { Answers = answers };
+        var publishers = await _events.SettleAsync(options.SettleWithin, reader: null, cancellationToken);
+        var run = _load.ToRun(header, states, faults) with { Answers = answers, Publishers = publishers };
         return _application is null
             ? run : run with { Application = await _application.SettleAsync(run, _clients.Admin, cancellationToken) };
     }
@@ -112,6 +114,9 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
         .. _silos.Select((silo, index) => new SiloReader(
             silo, _load.Replicated, _load.Sets, _load.Counters,
             new Pace(new Random(unchecked((options.Seed * 1000) + 500 + index)), time, options.Length)).RunAsync(stop)),
+        .. from site in _clients.Addresses.Sites.Index()
+           let pace = new Pace(new Random(unchecked((options.Seed * 1000) + 600 + site.Index)), time, options.Length)
+           select _events.RunAsync(new Attempts(_clients.CallerAt(site.Item), pace, time), stop, abort),
         .. _application?.Start(_turns, stop, abort) ?? [],
     ];
 

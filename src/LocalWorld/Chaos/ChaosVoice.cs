@@ -46,6 +46,9 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
         foreach (var ledger in run.Ledgers)
             Outcomes($"transfers of {ledger.Name}", [.. ledger.Transfers.Select(t => t.Told.Outcome)], ledger.Opening.Count);
         if (run.Transactions.Count + run.Ledgers.Count == 0) Say("transactions were not checked: the record has none");
+        var events = run.Publishers.Any(one => one.Found?.Streamed is not null) ? "events, also through a stream" : "events";
+        if (run.Publishers.Count == 0) Say("events were not checked: none was acknowledged");
+        else Outcomes(events, run.Publishers.SelectMany(one => one.Calls, (one, call) => (one.Key, call.Outcome)));
         var made = run.Faults.Where(f => f.Withheld is null).ToArray();
         var kinds = string.Join(", ", made.CountBy(KindOf).OrderBy(k => k.Key, StringComparer.Ordinal).Select(k => $"{k.Value} × {k.Key}"));
         Tell(

@@ -8,7 +8,7 @@ using Orleans.Configuration;
 namespace ActiveActive.Simulation.Events;
 
 /// <summary>
-/// Publishers, subscribers and journals in two in-process sites under a seeded schedule. Checks S16 and S17 at the end. Every fourth seed
+/// Publishers, subscribers and journals in two in-process sites under a seeded schedule. Checks S16 to S19 at the end. Every fourth seed
 /// has only planned handovers, during which no call may fail and no event may come twice.
 /// </summary>
 public sealed class EventsSimulation : IDisposable
@@ -34,6 +34,7 @@ public sealed class EventsSimulation : IDisposable
         using var log = trace is null ? null : new SiloLog();
         var options = new TwoSitesOptions { Seed = seed, Log = log };
         (options.Settings["Strong:Groups"], options.Settings["Sharing:Default"]) = ($"{Groups}", "Strong");
+        options.Settings["Strong:ParkEventsAfter"] = "01:00:00";
         // On a busy machine, too, a planned run has no fault.
         foreach (var key in IsPlanned(seed) ? ["Strong:LeaseDuration", "Strong:TransactionTimeout", "Silo:ShutdownTimeout"] : (string[])[])
             options.Settings[key] = "00:03:00";
@@ -113,17 +114,17 @@ public sealed class EventsSimulation : IDisposable
         for (var number = 0; ; number++, _answers.Release())
         {
             await _calls.WaitAsync(ending);
-            var (key, way) = (random.Next(Keys), random.Next(3));
+            var (key, way) = (random.Next(Keys), random.Next(4));
             var item = new Padded(new(publisher, number), new('.', random.Next(3000)));
-            var outcomes = _sent.GetOrAdd((key, IsPublished: way > 0), _ => []);
+            var outcomes = _sent.GetOrAdd((key, IsPublished: way > 1), _ => []);
             try
             {
                 var site = !_sites.A.IsRunning || (_sites.B.IsRunning && random.Next(2) == 0) ? _sites.B : _sites.A;
                 await (way switch
                 {
-                    0 => RecorderOf(site.Grains, "called", key).RecordAsync(item),
+                    < 2 => RecorderOf(site.Grains, "called", key).SendAsync(item, RecorderOf(site.Grains, "addressed", key)),
                     // A subscriber of the same stream, so that it and the stream wait for each other in a handover.
-                    1 => RecorderOf(site.Grains, "implicit", key).PublishAsync(item),
+                    2 => RecorderOf(site.Grains, "implicit", key).PublishAsync(item),
                     _ => site.Services.GetRequiredService<IClusterClient>().GetStreamProvider(Recorder.Streams)
                         .GetStream<Padded>(StreamId.Create(Recorder.Streams, $"{key}")).OnNextAsync(item),
                 }).WaitAsync(IsPlanned(_seed) ? LastResort : TimeSpan.FromSeconds(10), _sites.B.Clock, CancellationToken.None);
@@ -141,14 +142,14 @@ public sealed class EventsSimulation : IDisposable
     {
         if (IsPlanned(_seed) && _failures.TryPeek(out var failure)) return $"S12: a planned handover failed a call: {failure}";
         foreach (var ((key, isPublished), sent) in _sent)
-            foreach (var kind in isPublished ? ["implicit", "explicit"] : (string[])["called"])
+            foreach (var kind in isPublished ? ["implicit", "explicit"] : (string[])["called", "addressed"])
             {
                 // Nobody calls the streams: they have to deliver by themselves.
                 var (anomaly, waited) = (default(string), 0);
                 while ((anomaly = await CheckAsync(kind, key, sent, mayRepeat: isPublished && !IsPlanned(_seed))) is not null
                     && anomaly.StartsWith("lost", StringComparison.Ordinal) && waited++ < 600)
                     await _sites.PassAsync(TimeSpan.FromSeconds(1));
-                if (anomaly is not null) return $"{(isPublished ? "S17" : "S16")}: {kind} recorder {key}: {anomaly}";
+                if (anomaly is not null) return $"{(isPublished ? "S17" : "S16, S18, S19")}: {kind} recorder {key}: {anomaly}";
             }
 
         return null;
@@ -159,7 +160,10 @@ public sealed class EventsSimulation : IDisposable
         try
         {
             var (log, state) = await RecorderOf(_sites.B.Grains, kind, key).ReadAsync();
-            return log.SequenceEqual(state) ? EventChecker.FindAnomaly(sent, log, mayRepeat) : "its state is not that of its events";
+            if (!log.SequenceEqual(state)) return "its state is not that of its events";
+            var committed = kind == "addressed" ? (await RecorderOf(_sites.B.Grains, "called", key).ReadAsync()).Log : log;
+            return EventChecker.FindAnomaly(sent, log, mayRepeat)
+                ?? (log.SequenceEqual(committed) ? null : "lost or invented: its events are not those of its publisher");
         }
         catch (Exception error) when (error is ActiveActiveException or OrleansException or TimeoutException)
         {

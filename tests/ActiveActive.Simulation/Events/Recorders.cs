@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.EventSourcing;
 using Orleans.Providers;
 using Orleans.Streams;
@@ -5,9 +6,9 @@ using Orleans.Streams.Core;
 
 namespace ActiveActive.Simulation.Events;
 
-/// <summary>An unchanged journaled grain that records the events that it is given, by a call or by a stream.</summary>
+/// <summary>A journaled grain that records the events that it is given: by a call, a stream or the outbox.</summary>
 [Alias("sim.events.IRecorder")]
-public interface IRecorder : IGrainWithStringKey
+public interface IRecorder : IGrainWithStringKey, IOutboxSubscriber<Padded>
 {
     [Alias("Record")]
     Task RecordAsync(Padded item);
@@ -15,6 +16,10 @@ public interface IRecorder : IGrainWithStringKey
     /// <summary>To the stream of its key.</summary>
     [Alias("Publish")]
     Task PublishAsync(Padded item);
+
+    /// <summary>Records it, and publishes it in the same commit.</summary>
+    [Alias("Send")]
+    Task SendAsync(Padded item, IRecorder subscriber);
 
     [Alias("Subscribe")]
     Task SubscribeAsync();
@@ -44,6 +49,8 @@ public abstract class Recorder : JournaledGrain<Recorded, Padded>, IRecorder, IS
 
     private IAsyncStream<Padded> Stream => this.GetStreamProvider(Streams).GetStream<Padded>(Streams, this.GetPrimaryKeyString());
 
+    private IOutbox Outbox => ServiceProvider.GetRequiredService<IOutbox>();
+
     public Task RecordAsync(Padded item)
     {
         RaiseEvent(item);
@@ -51,6 +58,14 @@ public abstract class Recorder : JournaledGrain<Recorded, Padded>, IRecorder, IS
     }
 
     public Task PublishAsync(Padded item) => Stream.OnNextAsync(item);
+
+    public Task SendAsync(Padded item, IRecorder subscriber) => Outbox.CommitAsync(() =>
+    {
+        Outbox.Publish(subscriber, item);
+        return RecordAsync(item);
+    });
+
+    public Task OnEventAsync(Padded item, OutboxDelivery delivery) => RecordAsync(item);
 
     public Task SubscribeAsync() => Stream.SubscribeAsync((item, _) => RecordAsync(item));
 
@@ -63,6 +78,9 @@ public abstract class Recorder : JournaledGrain<Recorded, Padded>, IRecorder, IS
 
 [GrainType("sim.events.called")]
 public sealed class CalledRecorder : Recorder;
+
+[GrainType("sim.events.addressed")]
+public sealed class AddressedRecorder : Recorder;
 
 [GrainType("sim.events.explicit")]
 public sealed class ExplicitRecorder : Recorder;

@@ -35,6 +35,7 @@ internal sealed class DrillLoad : IAsyncDisposable
     private readonly Workload _load;
     private readonly SemaphoreSlim _turns = new(int.MaxValue);
     private readonly RegisterBank _bank;
+    private readonly EventPublishers _events;
     private readonly long _began;
     private Task<GatewayReply>[] _openings = [];
     private Task[] _clients = [];
@@ -49,6 +50,7 @@ internal sealed class DrillLoad : IAsyncDisposable
         (_clusters, _gateways, _id, _time, _began) = (clusters, gateways, id, time, time.GetTimestamp());
         _load = new Workload($"drill-{id}-", Registers, Sets, Counters, Busy, time);
         (_http, _bank) = (new HttpClient(peers), new RegisterBank($"drill-{id}-m"));
+        _events = new($"drill-{id}-e", time);
     }
 
     /// <summary>Why no transfers were made, for instance because silos are of an earlier release; null when they were.</summary>
@@ -66,6 +68,7 @@ internal sealed class DrillLoad : IAsyncDisposable
                     kind => $"{gateway.Site}/{gateway.Name}/{kind}{n}", CallerAt(gateway), HashCode.Combine(_id, index, n), _turns,
                     staysHome: false, _stop.Token, _abort.Token));
 
+        tasks.AddRange(_gateways.Select(gateway => _events.RunAsync(AttemptsAt(gateway), _stop.Token, _abort.Token)));
         var tellers = _gateways.Select(AttemptsAt).ToArray();
         _openings = [.. tellers.Select(teller => _bank.OpenAsync(teller, Opening, _abort.Token))];
         _clients = [.. tasks, .. tellers.Select(async (teller, n) =>
@@ -122,12 +125,13 @@ internal sealed class DrillLoad : IAsyncDisposable
         if (served.Length > 0)
             await Task.WhenAll(sites.Select(site => _bank.CloseAsync(
                 site, AttemptsAt(served.FirstOrDefault(g => g.Site == site) ?? served[0]), within - _time.GetElapsedTime(stopped), stop)));
+        var publishers = await _events.SettleAsync(within, reader: null, stop);
         var header = new RunHeader
         {
             Seed = 0, Seconds = _time.GetElapsedTime(_began, stopped).TotalSeconds, Profile = "deployed", Sites = sites, BeganAt = _began,
             StoppedAt = stopped, UnitsPerSecond = _time.TimestampFrequency, WholeAfterSeconds = 0,
         };
-        return _load.ToRun(header, states, []) with { Ledgers = served.Length > 0 ? [_bank.Ledger] : [] };
+        return _load.ToRun(header, states, []) with { Ledgers = served.Length > 0 ? [_bank.Ledger] : [], Publishers = publishers };
     }
 
     /// <inheritdoc/>
