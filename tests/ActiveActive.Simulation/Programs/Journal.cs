@@ -15,6 +15,9 @@ internal sealed class Journal
 
     public IReadOnlyList<Sight> Sights => _sights;
 
+    /// <summary>Events may still arrive after it is closed.</summary>
+    public Hearings Hearings { get; } = new();
+
     /// <summary>The names of the turns that have not ended.</summary>
     public string[] Running
     {

@@ -18,7 +18,7 @@ internal sealed class PlainOrleans(IHost host, Runs runs) : IAsyncDisposable
         using var ports = new ReservedPorts();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddSingleton(runs);
-        builder.UseOrleans(silo => silo
+        builder.UseOrleans(silo => Listener.AddProviders(silo)
             .UseLocalhostClustering(ports.Take(), gatewayPort: 0)
             .AddMemoryGrainStorageAsDefault()
             .Configure<SiloMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromMinutes(5)));
@@ -68,6 +68,7 @@ internal sealed class PlainOrleans(IHost host, Runs runs) : IAsyncDisposable
             }
 
             await Task.WhenAll(calls);
+            await replay.Journal.Hearings.WhenCompleteAsync();
         }
     }
 

@@ -18,6 +18,9 @@ internal sealed class ProgramGenerator
     private static readonly Op[] ChangeSteps =
         [Op.ChangeInPlace, Op.ChangeCopy, Op.ChangeCopy, Op.ChangeShallowCopy, Op.ChangeAndThrow, Op.Update, Op.UpdateAndThrow];
 
+    private static readonly Op[] EventSteps =
+        [Op.Publish, Op.Publish, Op.PublishBatch, Op.Raise, Op.RaiseSeveral, Op.RaiseConditional, Op.ClearLog, Op.CloseDiary];
+
     private readonly Random _random;
     private readonly StateKind _kind;
     private readonly HashSet<Op> _used;
@@ -42,6 +45,7 @@ internal sealed class ProgramGenerator
 
     private Op[] StateSteps() => _kind switch
     {
+        StateKind.Unchanged => [.. TurnSteps, Op.Keep, Op.MutateKept, .. EventSteps],
         _ when _kind.TakesTurns() => [.. TurnSteps, Op.Keep, Op.MutateKept],
         // Orleans leaves open what a write stores of changes made while it is in flight, so each change has its own write.
         _ => _kind.IsPersistent() ? [Op.Save, Op.Save, Op.Save] : ChangeSteps,
@@ -108,6 +112,7 @@ internal sealed class ProgramGenerator
             Node(Op.Fork, 0, Call(scope with { Chain = [] }), Call(scope with { Chain = [] })),
         Op.Timer when scope.MayTime => Node(Op.Timer, 0, Steps(new Scope(scope.Grain, scope.Grain, [], MayTime: false, scope.Depth + 1))),
         Op.Fork or Op.Timer => Node(Op.Show),
+        var op when scope.Highest == Statement.Grains && EventSteps.Contains(op) => Node(Op.Show),
         var op => new(new Statement(op, 0, Pick(Enum.GetValues<Edit>())) { HasId = OneIn(3) }, []),
     };
 

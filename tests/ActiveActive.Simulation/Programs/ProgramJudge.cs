@@ -101,7 +101,8 @@ public sealed class ProgramJudge : IJudge<Statement>
         var plain = await _plain.ReplayAsync(run, _patience);
         Interlocked.Add(ref _compared, plain.Sights.Count);
         return plain.Failure is { } failure
-            ? failure with { Kind = $"on plain Orleans, {failure.Kind}" } : Verdict.OfSights(run.Journal.Sights, plain.Sights);
+            ? failure with { Kind = $"on plain Orleans, {failure.Kind}" }
+            : Verdict.OfSights(run.Journal.Sights, plain.Sights) ?? run.Journal.Hearings.Compare(plain.Hearings);
     }
 
     private async Task PerformAsync(Run run)
@@ -121,6 +122,7 @@ public sealed class ProgramJudge : IJudge<Statement>
             // A hook may still be running, after a handover that did not wait for it.
             while (!run.Journal.TryClose())
                 await Task.WhenAll(run.Journal.Running.Select(turn => run.When(Signal.Ended, turn))).WaitAsync(_patience);
+            if (run.Journal.Failure is null) await run.Journal.Hearings.WhenCompleteAsync().WaitAsync(_patience);
         }
         catch (Exception error)
         {

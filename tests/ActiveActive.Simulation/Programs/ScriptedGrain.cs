@@ -1,5 +1,6 @@
 using ActiveActive.Simulation.Judging;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Streams;
 
 namespace ActiveActive.Simulation.Programs;
 
@@ -34,6 +35,9 @@ internal abstract class ScriptedGrain : Grain, IScripted
 
     /// <summary>The state, for reading.</summary>
     protected abstract Sheet Value { get; }
+
+    private IAsyncStream<string> Stream =>
+        this.GetStreamProvider(Listener.Streams).GetStream<string>(Listener.Streams, $"{this.GetGrainId()}");
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -133,10 +137,16 @@ internal abstract class ScriptedGrain : Grain, IScripted
             case Op.Delay: await Task.Delay(Moment); return null;
             case Op.Leave: Leave(); return null;
             case Op.Meet: await MeetAsync(turn.Name[..turn.Name.LastIndexOf('.')]); return null;
+            case Op.Publish: await Stream.OnNextAsync(Event(name)); return null;
+            case Op.PublishBatch: await Stream.OnNextBatchAsync([Event($"{name}a"), Event($"{name}b")]); return null;
+            case >= Op.Raise and <= Op.CloseDiary:
+                return await Diary.Of(GrainFactory, this.GetGrainId(), keepsEvents: Number != 1).DoAsync(step.Value.Op, step.Value.Edit);
             case >= Op.ChangeInPlace: return await ChangeAsync(turn, name, step.Value);
             default: return await UseStateAsync(step.Value, name);
         }
     }
+
+    private string Event(string name) => Run.Journal.Hearings.Expect(name);
 
     private void SetTimer(Turn tick)
     {

@@ -20,7 +20,8 @@ internal sealed class SitesVenue(TwoSites sites, TimeSpan patience) : IVenue
     public static async Task<SitesVenue> StartAsync(JudgeOptions options, Runs runs) => new(
         await JudgedSites.StartAsync(
             options, Groups, isPatient: true, runs,
-            silo => silo.AddMemoryGrainStorage(UnchangedGrain.Provider).Configure<SharingOptions>(o => o.Default = SharingMode.Strong)),
+            silo => Listener.AddProviders(silo).AddMemoryGrainStorage(UnchangedGrain.Provider)
+                .Configure<SharingOptions>(o => o.Default = SharingMode.Strong)),
         options.Patience);
 
     public async Task<GrainId[]> EnterAsync(int lane, StateKind kind)

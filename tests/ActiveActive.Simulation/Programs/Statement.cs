@@ -48,6 +48,9 @@ public sealed record Statement(Op Op, int Grain = 0, Edit Edit = default)
         Op.MutateKept => $"kept?.{Edit}()",
         Op.Write or Op.Clear or Op.Read => $"await state.{Op}StateAsync()",
         Op.Save => $"state.State.{Edit}(); await state.WriteStateAsync()",
+        Op.Publish => "await stream.OnNextAsync(…)",
+        Op.PublishBatch => "await stream.OnNextBatchAsync(…)",
+        >= Op.Raise and <= Op.CloseDiary => $"show await diary.{Op}({Edit})",
         Op.ChangeInPlace => Change("ChangeAsync", $"now.{Edit}() /* returns now */"),
         Op.ChangeCopy => Change("ChangeAsync", $"now.Copy().{Edit}()"),
         Op.ChangeShallowCopy => Change("ChangeAsync", $"(now with {{ }}).{Edit}()"),
@@ -97,6 +100,15 @@ public enum Op
     Clear,
     Read,
     Save,
+
+    // Steps on the grain's own stream, and on its journaled grain.
+    Publish,
+    PublishBatch,
+    Raise,
+    RaiseSeveral,
+    RaiseConditional,
+    ClearLog,
+    CloseDiary,
 
     // Steps on IStrongState and IReplicatedState. The latter's Update is ChangeAsync with an action.
     ChangeInPlace,
