@@ -20,7 +20,7 @@ public interface IOutboxGrain : IGrainWithIntegerKey
 
     /// <summary>Discards parked events for good.</summary>
     /// <param name="subscriber">Whose.</param>
-    /// <param name="first">Only this <see cref="OutboxBacklog.First"/>, so that the events behind it are delivered; null for all.</param>
+    /// <param name="first">Only this <see cref="OutboxBacklog.First"/>, if it has failed, parked yet or not; null for all.</param>
     /// <returns>What was discarded.</returns>
     [Alias("Drop")]
     Task<OutboxReport> DropAsync(string? subscriber, string? first);

@@ -1,3 +1,5 @@
+using Orleans.Transactions;
+
 namespace ActiveActive.Arbitration;
 
 /// <summary>
@@ -12,9 +14,12 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
     private readonly HashSet<Guid> _attempts = [];
     private int _depth;
     private bool _hasWritten;
+    private bool _hasDropped;
 
     /// <summary>Those that wait for the next write.</summary>
     public List<OutboxEvent> Events { get; } = [];
+
+    public bool IsHandler => receipt is not null;
 
     /// <summary>Whether it has begun to commit more than once.</summary>
     public bool HasTriedAgain => _writes.Count + _attempts.Count > 1;
@@ -39,7 +44,7 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
             if (Events.Count > 0)
                 throw new InvalidOperationException(
                     $"{Grain.GrainId} has published an event that no write of its strong state followed, so the event was dropped. "
-                    + "In a transaction, publish within the function that changes the state.");
+                    + "Publish before WriteStateAsync or RaiseEvent.");
         }
         catch (Exception)
         {
@@ -60,14 +65,18 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
     /// <param name="isStored">For a write that can decline without throwing.</param>
     public Task<T> WriteAsync<T>(Func<Envelope, Task<T>> write, Func<T, bool>? isStored = null)
     {
-        if (receipt is not null && (_hasWritten || _attempts.Count > 0)) throw Twice();
+        RequireWritable();
+        var followsTransaction = IsHandler && _attempts.Count > 0;
+        if (followsTransaction && TransactionContext.GetTransactionInfo() is not null) throw Twice();
         var envelope = new Envelope([.. Events], Receipts);
-        var writing = write(envelope);
+        var writing = followsTransaction ? UnlessCommittedAsync() : write(envelope);
         Events.RemoveRange(0, envelope.Events.Length);
         _hasWritten = true;
         var watched = WatchAsync(writing, envelope, isStored);
         _writes.Add(watched);
         return watched;
+
+        async Task<T> UnlessCommittedAsync() => await activation.HasAsync(receipt!.Value) ? throw Twice() : await write(envelope);
     }
 
     /// <inheritdoc cref="WriteAsync{T}"/>
@@ -83,11 +92,12 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
     }
 
     /// <summary>What a change within a transaction carries.</summary>
-    public Envelope Join(Guid attempt)
+    public async Task<Envelope> JoinAsync(Guid attempt)
     {
-        if (receipt is not null && _hasWritten) throw Twice();
-        _attempts.Add(attempt);
-        return new([], Receipts);
+        RequireWritable();
+        if (Events.Count > 0) throw StrongOutbox.OutsideChange();
+        var isAnother = _attempts.Add(attempt) && _attempts.Count > 1;
+        return isAnother && receipt is { } own && await activation.HasAsync(own) ? throw Twice() : new([], Receipts);
     }
 
     private static bool MayBeStored(Exception error) =>
@@ -107,19 +117,25 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
         try
         {
             var result = await write;
-            if (isStored?.Invoke(result) == false) TakeBack(envelope);
+            if (isStored?.Invoke(result) == false) OnNotStored(envelope);
             return result;
         }
         catch (Exception error) when (!MayBeStored(error))
         {
-            TakeBack(envelope);
+            OnNotStored(envelope);
             throw;
         }
     }
 
-    private void TakeBack(Envelope envelope)
+    private void OnNotStored(Envelope envelope) => (_hasWritten, _hasDropped) = (false, _hasDropped || envelope.Events.Length > 0);
+
+    private void RequireWritable()
     {
-        Events.InsertRange(0, envelope.Events);
-        _hasWritten = false;
+        if (IsHandler && _hasWritten) throw Twice();
+        // It may be a retry, which needs those events, or another change, which must not have them.
+        if (_hasDropped)
+            throw new InvalidOperationException(
+                $"{Grain.GrainId} writes again after publishing events whose write has failed. "
+                + "Let the failure pass, or publish within the function that changes the state.");
     }
 }

@@ -29,8 +29,8 @@ internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRunt
             do
             {
                 var (next, receipt) = (events[taken], new Receipt(group, events[taken].Stamp));
-                if (next.Stamp <= _handled.GetValueOrDefault(group) || _activation?.Has(receipt) == true) continue;
-                await HandleAsync(next, receipt);
+                if (next.Stamp <= _handled.GetValueOrDefault(group)) continue;
+                if (_activation is null || !await _activation.HasAsync(receipt)) await HandleAsync(next, receipt);
                 _handled[group] = next.Stamp;
             }
             while (++taken < events.Length && MayGoOn && runtime.Engine.Now - began < Turn);
@@ -58,9 +58,7 @@ internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRunt
         }
         catch (Exception error) when (scope is not null)
         {
-            // Its transaction may have committed.
-            await _activation!.WhenDecidedAsync();
-            if (!_activation.Has(receipt)) throw;
+            if (!await _activation!.HasAsync(receipt)) throw;
             if (error.GetBaseException() is not EventAppliedException || scope.HasTriedAgain)
                 runtime.Engine.Outboxes.Reports.OnUnfinished(_grain.GrainId, delivery.Id, error);
         }

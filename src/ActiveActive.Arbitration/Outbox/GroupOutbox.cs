@@ -47,7 +47,10 @@ internal sealed class GroupOutbox : IHoldLease
     public double Fill => Couriers.Select(one => (double)one.Queue.Size.Bytes / _engine.Options.MaxOutboxBytes)
         .Append((double)Keeper.StoredQueues / MaxQueues).Max();
 
-    private int MaxQueues => Math.Min(MostStoredQueues, _engine.Format.MaxStateBytes / OutboxHead.KeyLength / 2);
+    /// <summary>All may be late at once, and the head has to name them.</summary>
+    private int MaxCouriers => _engine.Format.MaxStateBytes / OutboxHead.KeyLength / 2;
+
+    private int MaxQueues => Math.Min(MostStoredQueues, MaxCouriers);
 
     /// <inheritdoc/>
     public async ValueTask RequireAsync()
@@ -70,14 +73,19 @@ internal sealed class GroupOutbox : IHoldLease
         }
     }
 
-    /// <exception cref="OverloadedException">Its backlog is full.</exception>
-    public void RequireRoom(GrainId subscriber)
+    /// <param name="subscriber">Who would get an event.</param>
+    /// <param name="isHandler">It has twice the room, since it may be the one that drains this backlog.</param>
+    /// <exception cref="OverloadedException">There is none.</exception>
+    public void RequireRoom(GrainId subscriber, bool isHandler)
     {
         SubscriberQueue? queue;
-        lock (_gate) queue = _couriers.GetValueOrDefault(subscriber)?.Queue;
-        var reason = queue?.Size.Bytes >= _engine.Options.MaxOutboxBytes
-            ? $"{queue.Size.Bytes} bytes of events wait for {subscriber} in group {Held.Group} (Strong:MaxOutboxBytes)"
-            : queue is null && Keeper.StoredQueues >= MaxQueues ? $"{MaxQueues} subscribers are behind in group {Held.Group}" : null;
+        int couriers;
+        lock (_gate) (queue, couriers) = (_couriers.GetValueOrDefault(subscriber)?.Queue, _couriers.Count);
+        var share = isHandler ? 2 : 1;
+        var reason = queue?.Size.Bytes / share >= _engine.Options.MaxOutboxBytes
+            ? $"{queue!.Size.Bytes} bytes of events wait for {subscriber} in group {Held.Group} (Strong:MaxOutboxBytes)"
+            : queue is null && (Keeper.StoredQueues / share >= MaxQueues || couriers >= MaxCouriers)
+                ? $"{couriers} subscribers are behind in group {Held.Group}" : null;
         if (reason is not null) throw new OverloadedException($"{reason}. 'client outbox list' says why.", TimeSpan.FromSeconds(5));
     }
 

@@ -73,7 +73,7 @@ internal sealed class GroupOutboxGrain(StrongStateRuntime runtime) : Grain, IGro
         var dropped = new List<Waiting>();
         foreach (var (courier, backlog, stamp) in await FindAsync(subscriber))
         {
-            if (!backlog.IsParked || (first is not null && first != backlog.First)) continue;
+            if (first is null ? !backlog.IsParked : first != backlog.First || backlog.Failure is null) continue;
             dropped.Add(new(courier, backlog with { Events = first is null ? courier.Queue.Size.Events : 1 }, stamp));
             courier.Queue.Acknowledge(first is null ? Outbox.Released : stamp);
             runtime.Engine.Outboxes.Reports.OnDropped(dropped[^1].Backlog);

@@ -1,4 +1,5 @@
 using Orleans.Serialization;
+using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
 
@@ -13,17 +14,21 @@ internal sealed class StrongOutbox(StrongStateRuntime runtime, StrongActivations
     private StrongActivation Publisher => activations.Running ?? throw new InvalidOperationException(
         "only a grain with strong state can use the outbox, in its own turns: give it a [StrongState], or share it.");
 
+    public static InvalidOperationException OutsideChange() => new(
+        "an event needs a change to be committed with: publish it within the function of ChangeAsync or PerformUpdate. For a write that "
+        + "is no transaction, it may also come before that write, within IOutbox.CommitAsync or a handler.");
+
     /// <inheritdoc/>
     public void Publish<TEvent>(IOutboxSubscriber<TEvent> subscriber, TEvent item)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
         var publisher = Publisher;
-        var events = ChangeEvents.Running ?? CommitScope.Of(publisher.Context)?.Events ?? throw new InvalidOperationException(
-            "an event needs a change to be committed with: publish it within the function of ChangeAsync or PerformUpdate, or within "
-            + "IOutbox.CommitAsync before the write.");
+        var scope = CommitScope.Of(publisher.Context);
+        var events = ChangeEvents.Running ?? (TransactionContext.GetTransactionInfo() is null ? scope?.Events : null)
+            ?? throw OutsideChange();
         try
         {
-            events.Add(Make(publisher, subscriber.GetGrainId(), item));
+            events.Add(Make(publisher, subscriber.GetGrainId(), item, scope?.IsHandler == true));
         }
         catch (ActiveActiveException refusal) when (ChangeEvents.Running is null)
         {
@@ -39,12 +44,12 @@ internal sealed class StrongOutbox(StrongStateRuntime runtime, StrongActivations
         return (CommitScope.Of(Publisher.Context) ?? new(Publisher, receipt: null)).RunAsync(change);
     }
 
-    private OutboxEvent Make<TEvent>(StrongActivation publisher, GrainId subscriber, TEvent item)
+    private OutboxEvent Make<TEvent>(StrongActivation publisher, GrainId subscriber, TEvent item, bool isHandler)
     {
         var engine = runtime.Engine;
         if (!IsAvailable)
             throw new SiteUnavailableException("the outbox can be used once all sites run, and every silo has Strong:Format=2.");
-        engine.Outboxes.Of(publisher.Lease!.Held).RequireRoom(subscriber);
+        engine.Outboxes.Of(publisher.Lease!.Held).RequireRoom(subscriber, isHandler);
         var now = engine.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var made = new OutboxEvent(default, subscriber, publisher.Context.GrainId, now, Serialize(item));
         var most = Math.Clamp(PagedLog.MaxEntryBytesOf(engine.Format.MaxStateBytes), 0, MaxEventBytes);

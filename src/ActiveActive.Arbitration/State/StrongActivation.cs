@@ -76,8 +76,17 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
 
     public IStrongFacet? Find(string name) => Array.Find(_facets, facet => facet.Name == name);
 
-    /// <summary>Whether one of its states reflects an event of the outbox.</summary>
-    public bool Has(Receipt receipt) => Array.Exists(_facets, facet => facet.Has(receipt)) || Records?.Has(receipt) == true;
+    /// <summary>Whether one of its states reflects an event of the outbox, once the transactions prepared by now are decided.</summary>
+    public async ValueTask<bool> HasAsync(Receipt receipt)
+    {
+        foreach (var facet in _facets)
+        {
+            if (facet.ParticipantIfAny is { IsInDoubt: true } participant) await participant.WhenCertainAsync();
+            if (facet.Has(receipt)) return true;
+        }
+
+        return Records?.Has(receipt) == true;
+    }
 
     /// <summary>
     /// Ends a grain that changes its states in place, after a <see cref="CommitScope"/> has failed. They may have a change that a later
@@ -97,9 +106,6 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
             throw CallEffects.Refuse(new OwnerUnreachableException(
                 $"{context.GrainId} writes nothing more after a change with an event of the outbox has failed: call the grain again."));
     }
-
-    /// <summary>Waits for the outcome of the transactions that have prepared any of its states by now.</summary>
-    public Task WhenDecidedAsync() => Task.WhenAll(_facets.Select(one => one.ParticipantIfAny?.WhenCertainAsync() ?? Task.CompletedTask));
 
     /// <summary>Waits until no transaction has any of them prepared; throws, known not applied, when that takes too long.</summary>
     public async ValueTask WhenCertainAsync()

@@ -21,6 +21,7 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
     public async Task<TResult> RunAsync<TResult>(TransactionInfo attempt, bool writes, Func<T, (T State, TResult Result)> operation)
     {
         Require(attempt, writes);
+        var received = writes && CommitScope.Of(grain) is { } scope ? await scope.JoinAsync(attempt.TransactionId) : Envelope.None;
         LockHolder holder;
         ReadOnlyMemory<byte> stored;
         try
@@ -39,7 +40,6 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
         var enlisted = Enlistment.ToParticipant(grain.GrainReference, state.Name, holder.Grant);
         attempt.RecordRead(enlisted, DateTime.MinValue);
         var (encoded, envelope) = Envelope.Open(stored);
-        var received = (writes ? CommitScope.Of(grain)?.Join(attempt.TransactionId) : null) ?? Envelope.None;
         if (received.Receipts is [var receipt] && state.Has(receipt)) throw EventAppliedException.In(Name);
         var before = encoded.IsEmpty ? new T() : codec.Decode<T>(encoded);
         var ((after, result), published) = Run(operation, before, writes);

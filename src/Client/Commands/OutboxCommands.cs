@@ -33,7 +33,7 @@ internal static class OutboxCommands
     private static Command Drop(CommonOptions common)
     {
         var subscriber = SubscriberOption();
-        var id = new Option<string?>("--id") { Description = "only this first event; those behind it are delivered", HelpName = "ID" };
+        var id = new Option<string?>("--id") { Description = "only this failing event; those behind it are delivered", HelpName = "ID" };
         var command = new Command("drop", "Discard parked events for good. Exits 1 if there are none.") { subscriber, id };
         command.Validators.Add(result =>
         {
