@@ -1,0 +1,110 @@
+#!/usr/bin/env python3
+"""Breaks each safety rule that only whole silos exercise, and expects its test to fail. Takes about 8 minutes.
+
+All mutants go into one build of a clone of HEAD, each behind an environment variable. The simulations have their own mutants."""
+import argparse
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parents[2]
+STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans"
+A_TEST_FAILED = 2
+
+
+class Mutant(NamedTuple):
+    name: str
+    test: str
+    file: str
+    code: str
+    broken: str  # MUTANT is true in the mutant; CODE is the code as it was
+
+
+MUTANTS = [
+    Mutant("S14-ignores-the-lease", "Lease_HasRunOutUnnoticed", f"{STRONG}/Placement/ActivationLease.cs",
+           "engine.Serves(held);", "(MUTANT || engine.Serves(held));"),
+    Mutant("S15-ignores-the-etag", "Provider_WritersInBothSitesWithOneETag", f"{STRONG}/Storage/HeldRecords.cs",
+           "eTag == StateRecord.AnyETag", "MUTANT || CODE"),
+    Mutant("S16-replays-into-the-snapshot", "Activation_AfterASnapshot", f"{SILO}/Journals/EventJournal.cs",
+           "view, head.End,", "view, head.End - (MUTANT ? 1 : 0),"),
+    Mutant("S16-commits-without-pages", "Log_LargerThanAState", f"{STRONG}/Pages/PagedLog.cs",
+           "i < pages.Count", "!MUTANT && CODE"),
+    Mutant("S17-sleeps-after-a-takeover", "Events_UndeliveredWhenTheirSiteIsLost", f"{SILO}/Streams/StreamBacklog.cs",
+           "if (!_isListed)", "if (!MUTANT && !_isListed)"),
+    Mutant("S17-takes-both-readers", "EventHub_ReadByBothSites", f"{SILO}/Streams/StreamBacklog.cs",
+           "next.Has(read)", "!MUTANT && CODE"),
+    Mutant("S18-commits-without-events", "Site_LostBetweenAHandlersWrite", f"{STRONG}/State/StrongCell.cs",
+           "envelope.Around(body.State)", "(MUTANT ? envelope with { Events = [] } : envelope).Around(body.State)"),
+    Mutant("S18-skips-the-store", "Site_LostBetweenAHandlersWrite", f"{STRONG}/Outbox/OutboxRecovery.cs",
+           "Take(cell.Whole());", "if (!MUTANT) CODE"),
+    Mutant("S18-overlooks-a-transaction", "Transaction_CommittedButNeverTold", f"{STRONG}/Outbox/OutboxRecovery.cs",
+           "PreparedState.TryDecode(stored)?.After", "(MUTANT ? null : CODE)"),
+    Mutant("S18-overtakes-a-commit", "Commits_EndingOutOfOrder", f"{STRONG}/Core/Outbox/OutboxOrder.cs",
+           "first.IsCommitted is not null", "(MUTANT || CODE)"),
+    Mutant("S18-trusts-half-a-change", "Change_ThatThrows_LeavesNeither", f"{STRONG}/State/StrongActivation.cs",
+           "IsDistrusted = true;", "IsDistrusted = !MUTANT;"),
+    Mutant("S19-commits-without-receipt", "Site_LostBetweenAHandlersWrite", f"{STRONG}/Outbox/CommitScope.cs",
+           "receipt is { } own ? [own]", "!MUTANT && CODE"),
+    Mutant("S19-overlooks-a-prepared-receipt", "Receipt_StillPrepared", f"{STRONG}/State/StrongActivation.cs",
+           "facet.ParticipantIfAny is { IsInDoubt: true }", "!MUTANT && CODE"),
+    Mutant("S19-commits-twice", "Handler_WithTransactions", f"{STRONG}/Outbox/CommitScope.cs",
+           "IsHandler && _hasWritten", "!MUTANT && CODE"),
+]
+
+# A lost event shows only by not coming, so mutants wait less for it.
+IMPATIENCE = Mutant("", "", "tests/ActiveActive.Tests/LastResort.cs", "TimeSpan.FromMinutes(3)", "MUTANT ? CODE : TimeSpan.FromSeconds(30)")
+
+
+def mutated(root: Path, mutant: Mutant) -> str:
+    source = (root / mutant.file).read_text()
+    if source.count(mutant.code) != 1:
+        sys.exit(f"{mutant.name}: {mutant.file} must have '{mutant.code}' exactly once. Adapt the mutant to the code.")
+    is_on = f'(System.Environment.GetEnvironmentVariable("ACTIVE_MUTANT") == "{mutant.name}")'
+    return source.replace(mutant.code, mutant.broken.replace("MUTANT", is_on).replace("CODE", mutant.code))
+
+
+def run_tests(clone: Path, mutant: str, tests: set[str]) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        [clone / "artifacts/bin/ActiveActive.Tests/release/ActiveActive.Tests", "--filter-method", *(f"*.{test}*" for test in tests)],
+        env={**os.environ, "ACTIVE_MUTANT": mutant}, capture_output=True, text=True, check=False)
+
+
+def hunt(clone: Path, chosen: list[Mutant]) -> int:
+    subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
+    for mutant in [*chosen, IMPATIENCE]:
+        (clone / mutant.file).write_text(mutated(clone, mutant))
+    print("building", flush=True)
+    subprocess.run(
+        ["dotnet", "build", "-c", "Release", "-v", "quiet", "tests/ActiveActive.Tests", "-p:RunAnalyzers=false",
+         "-p:PrecompilePackages=false"], cwd=clone, check=True)
+    if (control := run_tests(clone, "", {mutant.test for mutant in chosen})).returncode != 0:
+        sys.exit(f"{control.stdout}\nthe tests fail without a mutant")
+    survivors = 0
+    for mutant in chosen:
+        is_caught = run_tests(clone, mutant.name, {mutant.test}).returncode == A_TEST_FAILED
+        survivors += not is_caught
+        print(f"{mutant.name}: {'caught by' if is_caught else 'SURVIVED'} {mutant.test}", flush=True)
+    print(f"{len(chosen) - survivors} caught, {survivors} survived")
+    return survivors
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("prefix", nargs="?", default="", help="only the mutants whose names begin so, e.g. S18")
+    parser.add_argument("--check", action="store_true", help="only see that each still fits the code")
+    arguments = parser.parse_args()
+    chosen = [mutant for mutant in MUTANTS if mutant.name.startswith(arguments.prefix)]
+    if not chosen:
+        parser.error(f"no mutant's name begins with '{arguments.prefix}'")
+    for mutant in [*chosen, IMPATIENCE]:
+        mutated(ROOT, mutant)
+    if not arguments.check:
+        with tempfile.TemporaryDirectory(prefix="mutants-") as folder:
+            sys.exit(1 if hunt(Path(folder) / "clone", chosen) else 0)
+
+
+if __name__ == "__main__":
+    main()
