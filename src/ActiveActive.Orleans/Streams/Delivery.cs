@@ -112,8 +112,8 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     /// <summary>A subscriber that cannot be reached has not failed on its event, so it is never given up for that.</summary>
     private TimeSpan Wait(Exception error)
     {
-        if (_lastGood is null) _lastGood = _reportedAt = stream.Time.GetTimestamp();
-        if (stream.Time.GetElapsedTime(_reportedAt) >= StreamReports.Patience)
+        _lastGood ??= stream.Time.GetTimestamp();
+        if (stream.Time.GetElapsedTime(Math.Max(_lastGood.Value, _reportedAt)) >= StreamReports.Patience)
         {
             _reportedAt = stream.Time.GetTimestamp();
             stream.Reports.OnStuck(stream.Id, $"subscriber {subscriber.Consumer}", error);

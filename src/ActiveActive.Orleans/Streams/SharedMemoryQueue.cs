@@ -19,6 +19,6 @@ internal class SharedMemoryQueue : DispatchProxy
     }
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => args is [MemoryMessageData message, ..]
-        ? _to.Publishers.PublishAsync(new(_to.Provider, message.StreamId), new([.. message.Payload]))
+        ? _to.Publishers.PublishAsync(new(_to.Provider, message.StreamId), new(SharedProvider.Admit(_to.Provider, message.Payload)))
         : throw new NotSupportedException($"the provider '{_to.Provider}' is shared here: give all silos the same section Sharing.");
 }

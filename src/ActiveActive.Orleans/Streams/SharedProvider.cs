@@ -38,6 +38,12 @@ internal sealed class SharedProvider
     /// <summary>How long a subscriber can go back to an event that all have had.</summary>
     public TimeSpan Retention { get; }
 
+    /// <summary>Copies serialized events.</summary>
+    /// <exception cref="StrongStateTooLargeException">They are too large.</exception>
+    public static byte[] Admit(string name, ArraySegment<byte> bytes) => bytes.Count <= MaxEventBytes ? [.. bytes]
+        : throw new StrongStateTooLargeException(
+            $"an event or a batch for '{name}' has {bytes.Count} bytes, and {MaxEventBytes} are allowed: publish a reference instead.");
+
     /// <summary>The pause before an event is offered again to a subscriber that has thrown.</summary>
     public TimeSpan PauseAfter(int failures) =>
         _services.GetKeyedService<Orleans.Runtime.Providers.IMessageDeliveryBackoffProvider>(Name)?.Next(failures)
@@ -51,9 +57,7 @@ internal sealed class SharedProvider
         var body = new MemoryMessageBody(events, kept is { Count: > 0 } ? kept : null);
         try
         {
-            var bytes = _serializer.Serialize(body);
-            return bytes.Count <= MaxEventBytes ? [.. bytes] : throw new StrongStateTooLargeException(
-                $"an event or a batch for '{Name}' has {bytes.Count} bytes, and {MaxEventBytes} are allowed: publish a reference instead.");
+            return Admit(Name, _serializer.Serialize(body));
         }
         catch (Exception error) when (error is not (OutOfMemoryException or ActiveActiveException))
         {

@@ -119,6 +119,7 @@ public sealed class SharedStreamTests(SharedStreamTests.Fixture fixture) : IClas
 
         await _topic.In(owner.Services).OnNextAsync("1");
         await _topic.In(host.Services).OnNextAsync("2");
+        await Assert.ThrowsAsync<StrongStateTooLargeException>(() => _topic.In(host.Services).OnNextAsync(new('x', 3 << 20)));
         await _topic.In(owner.Services).OnNextAsync("3");
 
         await _topic.ExpectAsync("1 2 3", ["client", .. Topic.Everybody]);

@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Operations;
 using ActiveActive.Silo.Streams;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.LocalBroker;
@@ -31,6 +32,20 @@ public sealed class StreamFaultTests
         await _topic.ExpectAsync("1 2 3 chosen", "one");
         await sites.A.StartAsync(TestContext.Current.CancellationToken);
         await _topic.ExpectAsync("1 2 3", "local a");
+    }
+
+    [Fact]
+    public async Task Subscription_OfAClientThatHasGone_IsRemoved()
+    {
+        await using var sites = await StartAsync();
+        var stream = _topic.In(sites.A.Services, Topic.Chosen);
+        var grain = SharedStreamGrain.Of(sites.A.Grains, new("news", stream.StreamId));
+        foreach (var site in new[] { "a", "b" })
+            await grain.SubscribeAsync(new(Guid.NewGuid(), GrainId.Create("sys.client", $"gone+{site}"), site, null));
+
+        await stream.OnNextAsync("1");
+
+        await Until.AnswerAsync("both subscriptions to be removed", () => grain.ListAsync(default), left => left is []);
     }
 
     [Fact]
@@ -86,11 +101,17 @@ public sealed class StreamFaultTests
             await _topic.ExpectAsync(string.Join(' ', Enumerable.Range(0, i + 1)), Topic.Everybody[1..]);
         }
 
+        sites.Sites.Advance(StreamReports.Patience);
+        await FindingAsync("StreamStuck");
         _topic.Before = (_, _) => Task.CompletedTask;
         var heard = await _topic.UpToAsync("39", "one");
 
         Assert.Equal([nameof(StreamEventDeliveryFailureException), .. Enumerable.Range(18, 22).Select(i => $"{i}")], heard[^23..]);
         Assert.Contains("did not take them: the backlog was full", log.ToString(), StringComparison.Ordinal);
+        await FindingAsync("StreamEventsSkipped");
+
+        Task FindingAsync(string kind) =>
+            Until.TrueAsync(kind, () => sites.A.Services.GetRequiredService<Checkup>().Read().Any(found => found.Kind == kind));
     }
 
     [Fact]
