@@ -85,25 +85,14 @@ public sealed class EventsSimulation : IDisposable
 
         await ending.CancelAsync();
         await Task.WhenAll(publishers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await HealAsync(cancellationToken);
+        await _sites.RejoinAsync(cancellationToken);
         return new(_seed, _sent.Sum(one => one.Value.Count) - _failures.Count, _failures.Count, await FindViolationAsync());
     }
 
     private async Task BreakAsync(SitesStep step, CancellationToken cancellationToken)
     {
-        await (step.Fault == SitesFault.LoseStore ? HealAsync(cancellationToken) : _sites.ApplyAsync(step, cancellationToken));
+        await (step.Fault == SitesFault.LoseStore ? _sites.RejoinAsync(cancellationToken) : _sites.ApplyAsync(step, cancellationToken));
         if (step.Fault == SitesFault.LoseStore) (step.InA ? _sites.A : _sites.B).LoseStore();
-    }
-
-    /// <summary>Ends all faults, and waits for strong state alone.</summary>
-    private async Task HealAsync(CancellationToken cancellationToken)
-    {
-        _sites.Heal();
-        await Task.WhenAll(_sites.A.StartAsync(cancellationToken), _sites.B.StartAsync(cancellationToken));
-        for (var waited = 0; !Enumerable.Range(0, Groups).All(IsWhole); await _sites.PassAsync(TimeSpan.FromSeconds(1)))
-            if (waited++ == 600) throw new TimeoutException($"seed {_seed}: expected all groups served and in sync, with no fault left.");
-
-        bool IsWhole(int group) => Array.Exists([_sites.A, _sites.B], site => site.Find(group) is { IsServedHere: true, InSync.Count: 2 });
     }
 
     private Task MoveAsync(int group) => _sites.MoveAsync(group, _sites.A.Serves(group) ? _sites.B : _sites.A, LastResort);

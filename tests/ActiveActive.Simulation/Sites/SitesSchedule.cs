@@ -1,4 +1,7 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Simulation.Judging;
 using ActiveActive.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Simulation.Sites;
 
@@ -83,11 +86,21 @@ internal static class SitesSchedule
     /// <summary>Restarts both sites, removes all faults, and waits for convergence.</summary>
     public static async Task CalmAsync(this TwoSites sites, CancellationToken cancellationToken)
     {
+        await sites.RejoinAsync(cancellationToken);
+        await sites.SettledAsync(cancellationToken);
+        await sites.RejoinAsync(cancellationToken); // a store that was lost just before may only now have left its sets
+    }
+
+    /// <summary>The same for strong state alone. Asks the holders: a site that has just started knows of no group yet.</summary>
+    public static async Task RejoinAsync(this TwoSites sites, CancellationToken cancellationToken)
+    {
         sites.Heal();
         await Task.WhenAll(sites.A.StartAsync(cancellationToken), sites.B.StartAsync(cancellationToken));
-        await sites.SettledAsync(cancellationToken);
-        while ((await sites.A.Grains.GetGrain<IStrongOwnershipGrain>(0).GetAsync()).Groups.Any(group => group.InSync.Count < 2))
-            await sites.PassAsync(TimeSpan.FromSeconds(1));
+        var groups = sites.A.Services.GetRequiredService<IGroupOwnership>().Groups;
+        for (var waited = 0; !Enumerable.Range(0, groups).All(IsWhole); await sites.PassAsync(TimeSpan.FromSeconds(1)))
+            if (waited++ == 600) throw new TimeoutException("expected all groups served and in sync, with no fault left.");
+
+        bool IsWhole(int group) => Array.Exists([sites.A, sites.B], site => site.Find(group) is { IsServedHere: true, InSync.Count: 2 });
     }
 
     /// <summary>Advances time and lets the silos do what is due.</summary>
