@@ -1,6 +1,5 @@
 using System.Reflection;
 using ActiveActive.Arbitration;
-using ActiveActive.Replication;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -10,10 +9,6 @@ namespace ActiveActive.Silo;
 internal sealed partial class MissingServices(
     IOptions<GrainTypeOptions> grains, IServiceProviderIsKeyedService services, ILogger<MissingServices> logger)
 {
-    /// <summary>Their grains are present even when the feature they belong to is disabled.</summary>
-    private static readonly Assembly[] Ours =
-        [typeof(ReplicationOptions).Assembly, typeof(EtcdArbiter).Assembly, typeof(MissingServices).Assembly];
-
     /// <summary>Logs each of them.</summary>
     public void Tell()
     {
@@ -24,9 +19,8 @@ internal sealed partial class MissingServices(
     /// <summary>The first service a grain class lacks; null if it can be constructed.</summary>
     public Type? Find(Type grainClass)
     {
-        // Orleans handles its own grains, and picks a matching constructor if there are several.
-        if (Ours.Contains(grainClass.Assembly) || GrainSharing.IsOrleans(grainClass.Assembly)
-            || grainClass.GetConstructors() is not [var constructor]) return null;
+        // The runtime's grains are present even when their feature is off. Of several constructors, Orleans picks one that fits.
+        if (GrainSharing.IsOfRuntime(grainClass) || grainClass.GetConstructors() is not [var constructor]) return null;
         return constructor.GetParameters()
             .Where(p => !p.HasDefaultValue && !p.ParameterType.ContainsGenericParameters
                 && !p.GetCustomAttributes().Any(a => a is IFacetMetadata))
