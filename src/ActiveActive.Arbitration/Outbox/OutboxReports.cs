@@ -6,8 +6,6 @@ namespace ActiveActive.Arbitration;
 /// <summary>The metrics and log lines of the outbox. Thread-safe.</summary>
 internal sealed partial class OutboxReports
 {
-    private const string Prefix = "activeactive.strong.outbox";
-
     private readonly OwnershipEngine _engine;
     private readonly ILogger _logger;
     private readonly Counter<long> _events;
@@ -17,18 +15,22 @@ internal sealed partial class OutboxReports
     public OutboxReports(OwnershipEngine engine, Func<GroupOutbox[]> outboxes, ILogger logger)
     {
         (_engine, _logger, var meter) = (engine, logger, engine.Metrics.Meter);
-        _events = meter.CreateCounter<long>($"{Prefix}.events", "{event}", "Events of the outbox: published, delivered or dropped.");
-        _unfinished = new(meter, $"{Prefix}.unfinished", "{event}", "Events whose handler threw after its write had applied them.");
+        _events = meter.CreateCounter<long>(
+            "activeactive.strong.outbox.events", "{event}", "Events of the outbox: published, delivered or dropped.");
+        _unfinished = new RareEvents(
+            meter, "activeactive.strong.outbox.unfinished", "{event}", "Events whose handler threw after its write had applied them.");
         _unfinished.Expect();
         meter.CreateObservableGauge(
-            $"{Prefix}.backlog", () => Couriers().Sum(one => one.Queue.Size.Events), "{event}", "Events that wait, parked ones too.");
+            "activeactive.strong.outbox.backlog", () => Couriers().Sum(one => one.Queue.Size.Events), "{event}",
+            "Events that wait, parked ones too.");
         meter.CreateObservableGauge(
-            $"{Prefix}.parked", () => Couriers().Where(one => one.IsParked).Sum(one => one.Queue.Size.Events), "{event}",
+            "activeactive.strong.outbox.parked", () => Couriers().Where(one => one.IsParked).Sum(one => one.Queue.Size.Events), "{event}",
             "Events that wait for an operator.");
         meter.CreateObservableGauge(
-            $"{Prefix}.late", () => outboxes().Select(LatenessOf).Append(0).Max(), "s", "Age of the oldest event that is not parked.");
+            "activeactive.strong.outbox.late", () => outboxes().Select(LatenessOf).Append(0).Max(), "s",
+            "Age of the oldest event that is not parked.");
         meter.CreateObservableGauge(
-            $"{Prefix}.fill", () => outboxes().Select(one => one.Fill).Append(0).Max(), null,
+            "activeactive.strong.outbox.fill", () => outboxes().Select(one => one.Fill).Append(0).Max(), null,
             "The fullest backlog, as a share of its limit.");
 
         IEnumerable<Courier> Couriers() => outboxes().SelectMany(outbox => outbox.Couriers);

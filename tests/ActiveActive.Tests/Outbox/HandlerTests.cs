@@ -115,5 +115,5 @@ public sealed class SeveralLedgers(
 
     private Task<bool> WriteAsync(string line = "x") => third.UpdateAsync(now => outbox.Add(now, line, []));
 
-    private Task PublishAsync() => Task.FromResult(outbox.Add(lines: null, "plain", [this]));
+    private Task<bool> PublishAsync() => Task.FromResult(outbox.Add(lines: null, "plain", [this]));
 }

@@ -18,7 +18,7 @@ public sealed class ParkingTests
         for (var i = 0; i < 50; i++) await from.AddAsync($"{i}{new string('.', i % 2 * 200_000)}", bad, good);
 
         Assert.Equal(await from.ReadAsync(), await good.UpToAsync("49"));
-        var parked = await ParkedAsync(sites.B, bad);
+        var parked = await ParkedAsync(sites.B.Grains, bad);
         Assert.Equal((50, "FormatException: broken", $"{from.GetGrainId()}"), (parked.Events, parked.Failure, parked.Publisher));
         await FindingAsync(sites.A, "SubscriberParked");
 
@@ -47,7 +47,7 @@ public sealed class ParkingTests
         Assert.Equal(["one three", "three"], [await from.ReadAsync(), await good.UpToAsync("three")]);
         await FindingAsync(sites.A, "SubscriberBacklogFull");
 
-        await ParkedAsync(sites.A, bad);
+        await ParkedAsync(sites.A.Grains, bad);
         bad.Mend();
         Assert.Equal(1, (await sites.B.Grains.GetGrain<IOutboxGrain>(0).DropAsync("test.outbox.moved", null)).Events);
         await sites.LoseAAsync();
@@ -67,8 +67,8 @@ public sealed class ParkingTests
         Assert.Equal(parks, failures.Park(TimeSpan.FromMinutes(1), new(TimeSpan.FromSeconds(seconds))));
     }
 
-    internal static async Task<OutboxBacklog> ParkedAsync(TestSite site, ILedger subscriber) => (await Until.AnswerAsync(
-        "its events to be parked", () => site.Grains.GetGrain<IOutboxGrain>(0).ListAsync($"{subscriber.GetGrainId()}"),
+    internal static async Task<OutboxBacklog> ParkedAsync(IGrainFactory grains, ILedger subscriber) => (await Until.AnswerAsync(
+        "its events to be parked", () => grains.GetGrain<IOutboxGrain>(0).ListAsync($"{subscriber.GetGrainId()}"),
         report => report.Backlogs is [{ IsParked: true }])).Backlogs[0];
 
     private static Task FindingAsync(TestSite site, string kind) =>

@@ -132,7 +132,7 @@ public sealed class PublishingTests(LedgerSites fixture) : IClassFixture<LedgerS
             _ => ChangeEvents.Running!.Add(new(default, _to.GetGrainId(), g.GetGrainId(), 0, "from another version"u8.ToArray()))));
         await _owned.DoAsync(g => PublishAsync(g, "behind"));
 
-        var parked = await ParkingTests.ParkedAsync(fixture.Sites.B, _to);
+        var parked = await ParkingTests.ParkedAsync(Grains, _to);
         Assert.Equal((2, ""), (parked.Events, await _to.ReadAsync()));
         Assert.Equal(0, (await outbox.DropAsync(null, "no such id")).Events);
         Assert.Equal(1, (await outbox.DropAsync(null, parked.First)).Events);

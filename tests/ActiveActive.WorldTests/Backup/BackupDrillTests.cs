@@ -32,5 +32,6 @@ public sealed class BackupDrillTests
         Assert.True(drill.ExitCode == 0, told);
         Assert.Contains("all checks held", told, StringComparison.Ordinal);
         Assert.Contains("MoneyKept", told, StringComparison.Ordinal);
+        Assert.Contains("EventsDelivered", told, StringComparison.Ordinal);
     }
 }
