@@ -13,7 +13,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// Sends a transaction's calls directly over the site link when the other site owns the grain. A relay would cost an activation and an
-/// extra message, and most of a transaction's calls may cross sites.
+/// extra message, and most of a transaction's calls may cross sites. So may the outbox's deliveries.
 /// </summary>
 internal sealed class DirectCalls(
     StrongStateRuntime runtime, SiteLinkCalls link, IEnumerable<IOutgoingGrainCallFilter> filters, IGrainContextAccessor caller,
@@ -25,7 +25,8 @@ internal sealed class DirectCalls(
     /// <summary>Whether a request may go this way. Orleans cancels a <see cref="GrainCancellationToken"/> only where it sent it.</summary>
     public static bool MayTake(IInvokable request)
     {
-        if (request is not TransactionRequestBase) return TransactionCalls.IsOfProtocol(request);
+        if (request is not TransactionRequestBase)
+            return TransactionCalls.IsOfProtocol(request) || request.GetInterfaceType() == typeof(IEventInbox);
         for (var i = 0; i < request.GetArgumentCount(); i++)
             if (request.GetArgument(i) is GrainCancellationToken) return false;
         return true;

@@ -7,6 +7,7 @@ namespace ActiveActive.Arbitration;
 internal sealed class PagedLog(GrainCells cells, string name)
 {
     private const int MostCached = 4;
+    private const int MostGuesses = 4;
     private const int DeletedAtOnce = 32;
 
     private readonly List<(long Number, LogPage Page)> _cached = [];
@@ -48,14 +49,16 @@ internal sealed class PagedLog(GrainCells cells, string name)
         if (position < head.Start || position >= head.End) return null;
         if (head.Tail.Has(position)) return head.Tail;
         if (_cached.Find(cached => cached.Page.Has(position)).Page is { } known) return known;
-        var (low, high) = (head.FirstPage, head.NextPage - 1);
-        // Most readers begin at the start, or go on where a page has ended.
-        var number = _cached.Find(cached => cached.Page.End == position) is (var before, not null) ? before + 1 : low;
-        for (; low <= high; number = low + ((high - low) / 2))
+        var (low, high, start, end) = (head.FirstPage, head.NextPage - 1, head.Start, head.Tail.Start);
+        var before = _cached.Find(cached => cached.Page.End == position);
+        for (var reads = 0; low <= high; reads++)
         {
+            // Most readers go on where a page has ended. Otherwise entries are taken to be of like size, until that has failed too often.
+            var share = reads < MostGuesses ? (double)(position - start) / (end - start) : 0.5;
+            var number = reads == 0 && before.Page is not null ? before.Number + 1 : low + (long)(share * (high - low + 1));
             var page = await ReadPageAsync(number);
-            if (page is null || page.End <= position) low = number + 1;
-            else if (position < page.Start) high = number - 1;
+            if (page is null || page.End <= position) (low, start) = (number + 1, page?.End ?? start);
+            else if (position < page.Start) (high, end) = (number - 1, page.Start);
             else return Cache(number, page);
         }
 
