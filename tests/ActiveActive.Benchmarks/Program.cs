@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActiveActive.Benchmarks;
 using ActiveActive.Benchmarks.EventHubs;
+using ActiveActive.Benchmarks.Events;
 using ActiveActive.Benchmarks.Hosting;
 using ActiveActive.Benchmarks.Method;
 using ActiveActive.Benchmarks.Replicated;
@@ -73,6 +74,8 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("b6", "the last part of strong alone", StrongReadBenchmark.RunAsync),
     ("single-instance", "calls of a grain with one activation across the sites over plain Orleans'; a call from the other site",
         SingleInstanceBenchmark.RunAsync),
+    ("outbox", "a strong write with an event over one without; time from commit to subscriber", OutboxBenchmark.RunAsync),
+    ("journal", "the 100,000th event of a journaled grain over the 100th, and its activation", JournalBenchmark.RunAsync),
     ("strong-ids", "processor time and memory while operation ids pile up on one strong grain", StrongGrowthBenchmark.IdsAsync),
     ("transaction-ids", "the same while transactions pile up on one coordinator", StrongGrowthBenchmark.TransactionsAsync),
     ("strong-size", "bytes sent and logged for a small change of a strong state of 1 MB over one of 1 KB", StrongGrowthBenchmark.SizeAsync),

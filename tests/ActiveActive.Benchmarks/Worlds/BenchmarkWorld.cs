@@ -43,7 +43,12 @@ internal sealed class BenchmarkWorld : IDisposable
     public IReadOnlyList<Process> Processes { get; }
 
     /// <summary>Starts one and waits until every silo takes part, every group has an owner, and nothing is left to be exchanged.</summary>
-    public static async Task<BenchmarkWorld> StartAsync(string profile, IReadOnlyList<string> siloSettings, params string[] options)
+    public static Task<BenchmarkWorld> StartAsync(string profile, IReadOnlyList<string> siloSettings, params string[] options) =>
+        StartAsync(profile, siloSettings, _ => Task.CompletedTask, options);
+
+    /// <summary>The same for <c>--own-silos</c>, with a function that gets the data folder and starts them.</summary>
+    public static async Task<BenchmarkWorld> StartAsync(
+        string profile, IReadOnlyList<string> siloSettings, Func<string, Task> startSilos, params string[] options)
     {
         var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
         var program = Path.Combine(own.Parent!.Parent!.FullName, "LocalWorld", own.Name, "LocalWorld.dll");
@@ -61,6 +66,7 @@ internal sealed class BenchmarkWorld : IDisposable
         try
         {
             await ReadyAsync(launcher);
+            await startSilos(data);
             var world = JsonSerializer.Deserialize(
                 await File.ReadAllTextAsync(Path.Combine(data, "world.json")), WorldJson.Default.WorldDocument)!;
             var admin = new AdminClient(
