@@ -1,6 +1,10 @@
 using System.CommandLine;
+using ActiveActive.Client.Commands;
 using ActiveActive.Client.Terminal;
 using ActiveActive.LocalWorld.Commands;
+
+// Before any parsing: the client has options of the same names.
+if (args is ["client", .. var rest]) return await ClientProgram.RunOnConsoleAsync(rest);
 
 if (!OperatingSystem.IsLinux())
 {
@@ -15,6 +19,7 @@ Console.SetError(new VisibleWriter(Console.Error));
 var root = new RootCommand("Run both sites on this machine until Ctrl-C. Each store, silo and gateway is a separate process.");
 UpCommand.Configure(root, terminal);
 root.Subcommands.Add(CheckCommand.Create());
+root.Subcommands.Add(new Command("client", "Inspect and operate a running world; 'client --help' lists how."));
 root.Subcommands.Add(DemoCommand.Create());
 root.Subcommands.Add(ChaosCommand.Create());
 root.Subcommands.Add(BackupDrillCommand.Create());

@@ -282,6 +282,7 @@ def with_tool(reader: Reader, feed: Path) -> None:
         told = reader.curl(f"curl --include -H 'Prefer-Site: b' {b}/shop/products/tea").stdout
         return "Green tea" in told and "\nSite: b\n" in told
     reader.wait_for("site b to have the product of site a", arrived)
+    reader.run(f"{reader.folder}/tools/activeactive client outbox --help")
     ended = re.findall(r".* is down .*", reader.log.read_text())
     assert not ended, f"programs ended by themselves: {ended}"
     assert reader.stop() == 0, reader.log.read_text()[-4000:]

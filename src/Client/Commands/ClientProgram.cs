@@ -50,6 +50,19 @@ public static class ClientProgram
         return RunAsync("client", root, common, args, output, error, cancellationToken);
     }
 
+    /// <summary>Runs one command line on the console. The first Ctrl-C stops it gracefully; the second kills the process.</summary>
+    internal static async Task<int> RunOnConsoleAsync(IReadOnlyList<string> args)
+    {
+        using var stop = new CancellationTokenSource();
+        Console.CancelKeyPress += (_, pressed) =>
+        {
+            if (stop.IsCancellationRequested) return;
+            pressed.Cancel = true;
+            stop.Cancel();
+        };
+        return await RunAsync(args, Console.Out, Console.Error, Environment.GetEnvironmentVariable, stop.Token).ConfigureAwait(false);
+    }
+
     /// <summary>Runs one command line of any program with these options.</summary>
     internal static async Task<int> RunAsync(
         string name, RootCommand root, CommonOptions common, IReadOnlyList<string> args, TextWriter output, TextWriter error,
