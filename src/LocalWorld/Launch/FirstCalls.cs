@@ -20,6 +20,10 @@ internal sealed class FirstCalls(WorldClients clients, TimeProvider time)
     /// <summary>On a busy machine, delay the first callers rather than startup.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);
 
+    /// <summary>They are the shop's. For another application they would fail, and the doctor would report that.</summary>
+    public static bool AreServed(WorldOptions options) => options.SiloProgram is not { } program
+        || File.Exists(Path.Combine(Path.GetDirectoryName(Path.GetFullPath(program))!, "Shop.Contracts.dll"));
+
     /// <summary>Warms up while each site has one silo.</summary>
     public Task MakeAsync(CancellationToken cancellationToken) => MakeAsync([.. Enumerable.Repeat(Name, Rounds)], cancellationToken);
 

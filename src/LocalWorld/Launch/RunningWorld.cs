@@ -144,7 +144,7 @@ internal sealed class RunningWorld
     private async Task JoinAsync(Supervisor supervisor, CancellationToken cancellationToken)
     {
         await supervisor.StartOthersAsync(new JoiningPace(_time, ProcessorTimes.Read), cancellationToken);
-        if (Plan.Options is { Silos: > 1, OwnSilos: false })
+        if (Plan.Options is { Silos: > 1, OwnSilos: false } && FirstCalls.AreServed(Plan.Options))
             await new FirstCalls(Clients, _time).MakeEverywhereAsync(cancellationToken);
     }
 
@@ -165,7 +165,7 @@ internal sealed class RunningWorld
             cancellationToken);
         if (Plan.Options.OwnSilos) return;
         await new ClusterProbe(http, Plan.Sites, Key, _time).WaitAsync(missing, cancellationToken);
-        await new FirstCalls(Clients, _time).MakeAsync(cancellationToken);
+        if (FirstCalls.AreServed(Plan.Options)) await new FirstCalls(Clients, _time).MakeAsync(cancellationToken);
     }
 
     /// <summary>Waits at most for the startup timeout.</summary>
