@@ -44,7 +44,7 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
             if (Events.Count > 0)
                 throw new InvalidOperationException(
                     $"{Grain.GrainId} has published an event that no write of its strong state followed, so the event was dropped. "
-                    + "Publish before WriteStateAsync or RaiseEvent.");
+                    + $"{(_hasWritten ? "The write before it was stored. " : "")}Publish before WriteStateAsync or RaiseEvent.");
         }
         catch (Exception)
         {

@@ -22,6 +22,7 @@ internal sealed class StrongOutbox(StrongStateRuntime runtime, StrongActivations
     public void Publish<TEvent>(IOutboxSubscriber<TEvent> subscriber, TEvent item)
     {
         ArgumentNullException.ThrowIfNull(subscriber);
+        ArgumentNullException.ThrowIfNull(item);
         var publisher = Publisher;
         var scope = CommitScope.Of(publisher.Context);
         var events = ChangeEvents.Running ?? (TransactionContext.GetTransactionInfo() is null ? scope?.Events : null)

@@ -147,7 +147,7 @@ internal static class Watches
         {
             Instrument = "activeactive.strong.reminders.late", IsBad = seconds => seconds > 60, Grace = Grace,
         },
-        new LevelWatch("SubscriberParked", (n, _) => $"has parked {Count(n, "event")} for a subscriber that keeps failing",
+        new LevelWatch("SubscriberParked", (n, _) => $"has parked {Count(n, "event")} for subscribers that keep failing",
             "see why with: client outbox list, then: client outbox replay")
         {
             Instrument = "activeactive.strong.outbox.parked", IsBad = n => n > 0,

@@ -10,10 +10,10 @@ namespace ActiveActive.Silo;
 internal sealed class RefusalLog(Checkup checkup) : IRefusalLog, IIncomingGrainCallFilter
 {
     private static readonly EventWatch TooLarge = Refusals(
-        "StateTooLarge", "as too large", "split the state over several grains, or raise the limit that is named");
+        "StateTooLarge", "as too large", "split the state over several grains, publish less, or raise the limit that is named");
 
     private static readonly EventWatch NotKept = Refusals(
-        "StateNotKept", "for what a state holds", "fix the state class, or raise the limit that is named");
+        "StateNotKept", "for what a state holds", "fix the state class or the event, or raise the limit that is named");
 
     private static readonly EventWatch Unreadable = Refusals(
         "StateUnreadable", "for stored state that it cannot read", "run the version that wrote it; if it is damaged: client repair");

@@ -7,6 +7,10 @@ namespace ActiveActive.Client.Commands;
 /// <summary><c>outbox</c>: the events of strong state that wait for their subscribers.</summary>
 internal static class OutboxCommands
 {
+    private const string Naming = "--subscriber takes a grain's type/key or its type, as 'outbox list' shows them, not the name of a class";
+    private const string OnlyParked = $"only parked backlogs count; {Naming}";
+    private const string OnlyFirst = "--id takes the 'first' of a backlog that has a failure, and of that --subscriber if one is given";
+
     public static Command Create(CommonOptions common) =>
         new("outbox", "List, replay and drop the events that grains have published with their strong state.")
         {
@@ -18,23 +22,29 @@ internal static class OutboxCommands
         var subscriber = SubscriberOption();
         var command = new Command("list", "Show the events that wait, and why. Exits 1 if a group does not answer.") { subscriber };
         return common.WithAdmin(command, async (parsed, admin, stop) =>
-            Show(common, parsed, "waiting", await admin.GetOutboxAsync(parsed.GetValue(subscriber), stop).ConfigureAwait(false)));
+        {
+            var report = await admin.GetOutboxAsync(parsed.GetValue(subscriber), stop).ConfigureAwait(false);
+            return Show(common, parsed, "waiting", report, parsed.GetValue(subscriber) is null ? null : Naming);
+        });
     }
 
     private static Command Replay(CommonOptions common)
     {
         var subscriber = SubscriberOption();
-        var command = new Command("replay", "Resume the delivery of parked events. 'outbox list' shows how it goes.") { subscriber };
-        return common.WithAdmin(command, async (parsed, admin, stop) => Show(
-            common, parsed, "resumed",
-            await admin.ChangeOutboxAsync("replay", new(parsed.GetValue(subscriber), null), stop).ConfigureAwait(false)));
+        var command = new Command("replay", "Resume the delivery of parked events. Exits 1 if --subscriber has none.") { subscriber };
+        return common.WithAdmin(command, async (parsed, admin, stop) =>
+        {
+            var report = await admin.ChangeOutboxAsync("replay", new(parsed.GetValue(subscriber), null), stop).ConfigureAwait(false);
+            var code = Show(common, parsed, "resumed", report, OnlyParked);
+            return report.Events > 0 || parsed.GetValue(subscriber) is null ? code : ClientProgram.Failed;
+        });
     }
 
     private static Command Drop(CommonOptions common)
     {
         var subscriber = SubscriberOption();
         var id = new Option<string?>("--id") { Description = "only this failing event; those behind it are delivered", HelpName = "ID" };
-        var command = new Command("drop", "Discard parked events for good. Exits 1 if there are none.") { subscriber, id };
+        var command = new Command("drop", "Discard one failing event, or parked ones. Exits 1 if there is none.") { subscriber, id };
         command.Validators.Add(result =>
         {
             if (result.GetResult(subscriber) is null && result.GetResult(id) is null) result.AddError("drop takes --id or --subscriber.");
@@ -43,7 +53,7 @@ internal static class OutboxCommands
         {
             var choice = new OutboxChoice(parsed.GetValue(subscriber), parsed.GetValue(id));
             var report = await admin.ChangeOutboxAsync("drop", choice, stop).ConfigureAwait(false);
-            var code = Show(common, parsed, "dropped", report);
+            var code = Show(common, parsed, "dropped", report, choice.Id is null ? OnlyParked : OnlyFirst);
             return report.Events > 0 ? code : ClientProgram.Failed;
         });
     }
@@ -51,7 +61,7 @@ internal static class OutboxCommands
     private static Option<string?> SubscriberOption() =>
         new("--subscriber") { Description = "only the events for this grain (type/key), or for all of this type", HelpName = "GRAIN" };
 
-    private static int Show(CommonOptions common, ParseResult parsed, string fate, OutboxReport report)
+    private static int Show(CommonOptions common, ParseResult parsed, string fate, OutboxReport report, string? ifNone)
     {
         common.Screen(parsed).Show(report, console =>
         {
@@ -63,6 +73,7 @@ internal static class OutboxCommands
                     one.IsParked && fate == "waiting" ? "parked" : fate, one.Failure ?? "");
             if (report.Backlogs.Count > 0) console.Write(table);
             console.WriteLine(FormattableString.Invariant($"events {fate}: {report.Events}"));
+            if (report.Events == 0 && ifNone is not null) console.WriteLine(ifNone);
             if (report.Unreached is [var first, ..])
                 console.WriteLine(FormattableString.Invariant($"groups without an answer: {report.Unreached.Count}, such as {first}"));
         });

@@ -26,6 +26,8 @@ public sealed class OutboxCommandTests(CreditRouteTests.Shop shop) : IClassFixtu
         await ExpectAsync(0, "FormatException: broken", "list", "--json");
         await ExpectAsync(2, "drop takes --id or --subscriber", "drop");
         await ExpectAsync(1, "events dropped: 0", "drop", "--subscriber", "nobody");
+        await ExpectAsync(1, "only parked backlogs count", "replay", "--subscriber", nameof(MovedLedger));
+        await ExpectAsync(1, "--id takes the 'first'", "drop", "--id", "foo");
         await ExpectAsync(0, "events dropped: 1", "drop", "--id", parked.First);
         await ParkingTests.ParkedAsync(grains, to);
         to.Mend();

@@ -94,6 +94,7 @@ public sealed class PublishingTests(LedgerSites fixture) : IClassFixture<LedgerS
         var large = await Assert.ThrowsAsync<StrongStateTooLargeException>(() => ChangeAsync(new string('.', 1 << 20)));
         var many = await Assert.ThrowsAsync<StrongStateTooLargeException>(() => ChangeAsync(new string('.', 1 << 19), times: 9));
         var unknown = await Assert.ThrowsAsync<StateNotKeptException>(() => ChangeAsync(new Signal()));
+        await Assert.ThrowsAsync<ArgumentNullException>(() => ChangeAsync(null!));
 
         Assert.All<ActiveActiveException>([large, many, unknown], error => Assert.Equal(CallOutcome.NotApplied, error.Outcome));
         Assert.Equal("0", await _owned.ReadAsync(g => g.Sheet.Value.Count));
