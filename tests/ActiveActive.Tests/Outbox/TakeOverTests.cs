@@ -27,6 +27,8 @@ public sealed class TakeOverTests
             await written.WaitAsync();
         }
 
+        // Now, or tidying would later bring the cells into the log again.
+        await OutboxOf(sites.A).Keeper.FlushAsync();
         // Behind a commit that never ends, the next events stay in their cells.
         _ = OutboxOf(sites.A).CommitAsync(
             "stuck", new([new(default, default, default, 0, default)], []), _ => new TaskCompletionSource<long?>().Task);
