@@ -112,12 +112,17 @@ internal sealed partial class SharingReport(
         if (obstacle is null && SharedStreams.IsWanted(Options, setting))
             return new("stream", name, "events and subscriptions are strong state");
         var remedy = obstacle ?? HowToShare(setting);
-        return !settings.StreamProviders.Contains(name) ? PerSite("stream", name, setting, $"{MissedEvents} {remedy}")
+        return !settings.StreamProviders.Contains(name) ? PerSite("stream", name, setting, $"{MissedEvents}{NameSubscribers()} {remedy}")
             : !grains.Classes.Any(MaySubscribeOnce) ? new("stream", name, "each site reads all its events (Streams:Hub)")
             : PerSite(
                 "stream", name, setting,
                 $"Each site reads all its events, so a subscriber that is not site-local can get them twice, or miss some. {remedy}");
     }
+
+    private string NameSubscribers() => grains.Classes
+        .Where(type => !type.IsAbstract && !GrainSharing.IsOfRuntime(type) && grains.Of(type).Activations == GrainActivations.Single)
+        .Where(StreamSubscribers.Includes).Select(type => type.Name).Order(StringComparer.Ordinal).ToArray() is [_, ..] names
+        ? $" Shared grains that subscribe to streams: {string.Join(", ", names)}." : "";
 
     /// <summary>An explicit subscription cannot be seen, but the compiler records only the assemblies that the code uses.</summary>
     private bool MaySubscribeOnce(Type grain) => grains.Of(grain) switch

@@ -78,6 +78,9 @@ internal sealed class OrleansStreams(IServiceProvider services)
     /// <summary>The token that a consumer expects once it has taken a batch.</summary>
     public object TokenAfter(IBatchContainer batch) => _delivered.Invoke(null, batch.SequenceToken)!;
 
+    /// <summary>Whether a token is such a one, and no wish of the application.</summary>
+    public bool IsOfDelivery(object token) => _kinds.GetValueOrDefault(token.GetType()) == HandshakeKind.Delivered;
+
     private static Type TypeOf(string name) => typeof(IStreamPubSub).Assembly.GetType($"Orleans.{name}") ?? throw Changed(name);
 
     private static MethodInvoker MethodOf(string type, string name, int parameters = 0) =>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActiveActive.Arbitration;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Providers;
 using Orleans.Streaming.EventHubs;
 using Orleans.Streams;
@@ -24,6 +25,10 @@ internal sealed class SharedStreams(StandInQueues registered, SharedGrains grain
         !registered.Factories.TryGetValue(name, out var factory) ? "Only Orleans' memory streams and Event Hubs streams can be shared."
         : factory == typeof(EventHubAdapterFactory) && registered.HasDataAdapter(name)
             ? "A provider with an IEventHubDataAdapter of its own cannot be shared." : null;
+
+    /// <summary>Whether it is a provider of memory streams that is not shared.</summary>
+    public bool HasQueuesPerSite(string name) =>
+        !Names.Contains(name) && registered.Factories.GetValueOrDefault(name) is { IsGenericType: true };
 
     /// <returns>Null unless it is shared.</returns>
     public SharedProvider? Find(string name) => Names.Contains(name) ? _providers.GetOrAdd(name, Make) : null;
@@ -60,6 +65,10 @@ internal sealed class StandInQueues(IServiceCollection services)
                 silo.GetRequiredService<SharedStreams>().Find(name) is { } shared
                     ? new SharedQueues(shared, (IQueueAdapterFactory)make(silo, key), silo) : make(silo, key));
         }
+
+        // Only a silo that has memory streams pays for the filter.
+        if (known.Factories.Values.Any(type => type.IsGenericType))
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, TokensPerSite>());
     }
 
     public bool HasDataAdapter(string name) =>
