@@ -30,6 +30,9 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
             "activeactive.transactions", "{attempt}", "Attempts at transactions over strong state that began here, by outcome.");
     }
 
+    /// <summary>Is told of each attempt that the running code commits or aborts, unless the outcome is unknown.</summary>
+    public static AsyncLocal<Action<Guid>?> OnDecided { get; } = new();
+
     public AttemptEnding Ending { get; }
 
     /// <summary>Replaces every agent that <c>UseTransactions</c> has registered so far with this one. Safe to call again.</summary>
@@ -97,6 +100,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     /// <returns>Why its reads may not form a consistent snapshot; null if they do.</returns>
     public async Task<TransactionRefusedException?> AbortAsync(TransactionInfo attempt)
     {
+        OnDecided.Value?.Invoke(attempt.TransactionId);
         var states = Enlistment.Of(attempt);
         foreach (var strong in attempt.Participants.Keys.Where(Enlistment.IsStrong).ToArray()) attempt.Participants.Remove(strong);
         var releasing = Ending.ReleaseAsync(attempt.TransactionId, states);
@@ -138,11 +142,13 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
             }
 
             Count("committed");
+            OnDecided.Value?.Invoke(attempt.TransactionId);
             return committed;
         }
         catch (ActiveActiveException error)
         {
             Count(error.Outcome == CallOutcome.NotApplied ? "aborted" : "unknown");
+            if (error.Outcome == CallOutcome.NotApplied) OnDecided.Value?.Invoke(attempt.TransactionId);
             throw;
         }
     }

@@ -1,3 +1,4 @@
+using ActiveActive.Transactions;
 using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
@@ -12,6 +13,9 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
 
     private readonly List<Task> _writes = [];
     private readonly HashSet<Guid> _attempts = [];
+
+    /// <summary>A handler's attempt that may still commit. No state shows its receipt before it is prepared.</summary>
+    private Guid? _undecided;
     private int _depth;
     private bool _hasWritten;
     private bool _hasDropped;
@@ -35,6 +39,7 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
     public async Task RunAsync(Func<Task> code)
     {
         (Ambient.Value, _depth) = (this, _depth + 1);
+        if (IsHandler) StrongTransactionAgent.OnDecided.Value = attempt => _undecided = _undecided == attempt ? null : _undecided;
         try
         {
             await code();
@@ -67,7 +72,7 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
     {
         RequireWritable();
         var followsTransaction = IsHandler && _attempts.Count > 0;
-        if (followsTransaction && TransactionContext.GetTransactionInfo() is not null) throw Twice();
+        if (_undecided is not null || (followsTransaction && TransactionContext.GetTransactionInfo() is not null)) throw Twice();
         var envelope = new Envelope([.. Events], Receipts);
         var writing = followsTransaction ? UnlessCommittedAsync() : write(envelope);
         Events.RemoveRange(0, envelope.Events.Length);
@@ -96,8 +101,9 @@ internal sealed class CommitScope(StrongActivation activation, Receipt? receipt)
     {
         RequireWritable();
         if (Events.Count > 0) throw StrongOutbox.OutsideChange();
-        var isAnother = _attempts.Add(attempt) && _attempts.Count > 1;
-        return isAnother && receipt is { } own && await activation.HasAsync(own) ? throw Twice() : new([], Receipts);
+        _attempts.Add(attempt);
+        if (IsHandler && (_undecided ??= attempt) != attempt) throw Twice();
+        return _attempts.Count > 1 && receipt is { } own && await activation.HasAsync(own) ? throw Twice() : new([], Receipts);
     }
 
     private static bool MayBeStored(Exception error) =>

@@ -28,6 +28,9 @@ public sealed class HandlerTests(LedgerSites fixture) : IClassFixture<LedgerSite
     [InlineData("transact-twice", "x||")]
     [InlineData("transact-both", "x|x|")]
     [InlineData("write-then-transact", "||x")]
+    [InlineData("transact-beside-transaction", "x||")]
+    [InlineData("write-beside-transaction", "x||")]
+    [InlineData("abort-then-transact", "|x|")]
     public async Task Handler_WithTransactions_CommitsOnce(string habit, string states)
     {
         await fixture.Sites.A.Grains.Ledger("changed").AddAsync(habit, _to);
@@ -91,6 +94,10 @@ public sealed class SeveralLedgers(
         "transact-twice" => InTurnAsync(() => TransactAsync(() => AddAsync(first)), () => TransactAsync(() => AddAsync(second))),
         "transact-both" => TransactAsync(() => AddAsync(first), () => AddAsync(second)),
         "write-then-transact" => InTurnAsync(() => WriteAsync(), () => TransactAsync(() => AddAsync(first))),
+        "transact-beside-transaction" => BesideTransactionAsync(() => TransactAsync(() => AddAsync(second))),
+        "write-beside-transaction" => BesideTransactionAsync(() => WriteAsync()),
+        "abort-then-transact" => InTurnAsync(
+            () => TryAsync(TransactAsync(() => AddAsync(first), () => WriteAsync("refused"))), () => TransactAsync(() => AddAsync(second))),
         "first-with-room" => TransactAsync(async () => await AddAsync(await first.PerformRead(now => now.All is []) ? first : second)),
         "follow-up" => InTurnAsync(PublishAsync, () => WriteAsync()),
         _ => WriteAsync(),
@@ -108,6 +115,13 @@ public sealed class SeveralLedgers(
     }
 
     private static Task<ConflictException> TryAsync(Task refused) => Assert.ThrowsAsync<ConflictException>(() => refused);
+
+    private Task<bool> BesideTransactionAsync(Func<Task> other)
+    {
+        var changed = new Signal();
+        var beside = InTurnAsync(() => changed.Task, other);
+        return TransactAsync(() => AddAsync(first), () => Task.FromResult(changed.TrySetResult()), () => Task.WhenAny(beside));
+    }
 
     private Task<bool> TransactAsync(params Func<Task>[] steps) => transactions.RunAsync(() => InTurnAsync(steps));
 
