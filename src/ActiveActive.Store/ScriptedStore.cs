@@ -18,7 +18,7 @@ namespace ActiveActive.Store;
 /// <para>Thread-safe. A call is sent once, unless it is known not to have run. Retrying is up to the caller, who knows whether the call is
 /// idempotent.</para>
 /// </remarks>
-public sealed class ScriptedStore : IAsyncDisposable
+public sealed class ScriptedStore : IAsyncDisposable, IStoreSession
 {
     /// <summary>A call may hit a closed connection, and then a server whose scripts were flushed.</summary>
     private const int MostLooks = 2;
@@ -41,6 +41,11 @@ public sealed class ScriptedStore : IAsyncDisposable
 
     /// <summary>Whether the server is in a cluster, where a script's keys must share a hash tag.</summary>
     public bool IsClustered => _lookout.Current is { Link.IsClustered: true };
+
+    /// <inheritdoc/>
+    AdmittedServer IStoreSession.Admitted => Server is not { } facts ? throw new InvalidOperationException("nothing is admitted yet") : new(
+        facts.RunId, StoreSettingsCheck.Durability(facts), StoreSettingsCheck.Describe(facts), facts.MayBePromoted,
+        StoreSettingsCheck.Refusal(facts, _options.Needed));
 
     /// <summary>Connects. Admission happens here too, so that a server that must not be used is refused at start-up.</summary>
     /// <param name="options">How to reach the server.</param>
@@ -136,7 +141,7 @@ public sealed class ScriptedStore : IAsyncDisposable
     /// both sites must not stop both. A server that hides them is not asked again and again.
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    internal async Task RereadSettingsAsync(CancellationToken cancellationToken)
+    async Task IStoreSession.RereadSettingsAsync(CancellationToken cancellationToken)
     {
         var current = await _lookout.CurrentAsync(cancellationToken).ConfigureAwait(false);
         if (current.Facts is not { Kind: StoreServerKind.Redis, HidesSettings: false }) return;

@@ -33,6 +33,9 @@ public sealed class ScriptedStoreOptions
     /// <summary>Where to report whether the store accepts writes; null for tools, which find out themselves.</summary>
     internal StoreStandings? Standings { get; set; }
 
+    /// <summary>The kind of store that the connection string is for; null for Redis.</summary>
+    internal IStoreProvider? Provider { get; set; }
+
     /// <summary>The key for trial writes; on a clustered store, any hash tag will do.</summary>
     internal RedisKey TrialKey { get; set; }
 }
@@ -53,6 +56,13 @@ public interface IStoreAdmission
     /// <exception cref="StackExchange.Redis.RedisException">The server went away or changed meanwhile. This is not a refusal: the next call
     /// checks it again.</exception>
     ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken);
+}
+
+/// <summary>For callers that accept any store incarnation: they only read, or name the intended incarnation in every request.</summary>
+internal sealed class AdmitAny : IStoreAdmission
+{
+    public ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken) =>
+        new((string?)null);
 }
 
 /// <summary>An admission that remembers what the store acknowledged, and so can find a loss that the server does not report.</summary>

@@ -268,11 +268,11 @@ internal sealed class OwnershipCommands
     private TimeSpan LeaseSpan(ParseResult parsed) =>
         new LeaseTimings { Duration = parsed.Time(_lease) }.ChallengerSpan;
 
-    private async Task<RedisGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, CancellationToken stop)
+    private async Task<StoredGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, CancellationToken stop)
     {
         var store = Access(parsed).AllStores().Where(s => s.Site == site).Select(s => s.Connection).FirstOrDefault()
             ?? throw new UsageException($"the store of site {site} is unknown: specify it with --store {site}=CONNECTION.");
-        return await RedisGroupLogs.ConnectAsync(site, store, parsed.GetValue(_service)!, stop).ConfigureAwait(false);
+        return await StoredGroupLogs.ConnectAsync(site, store, parsed.GetValue(_service)!, stop).ConfigureAwait(false);
     }
 
     private OpenArbiter Arbiter(ParseResult parsed) => new(Access(parsed).Connect(_common.Timeout(parsed)));

@@ -1,8 +1,6 @@
-using System.Globalization;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
-using StackExchange.Redis;
 
 namespace ActiveActive.Arbitration;
 
@@ -35,8 +33,7 @@ public sealed class StrongBackup
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly ScriptedStore _store;
-    private readonly StrongKeys _keys;
+    private readonly IStrongInspection _store;
     private readonly SiteId _site;
     private readonly IArbiter _arbiter;
     private readonly BackupWriter _backup;
@@ -48,10 +45,9 @@ public sealed class StrongBackup
     /// <summary>Whether any group has shown format 2. The file's version does not tell: replicated state raises it too.</summary>
     private bool _isFormatTwo;
 
-    private StrongBackup(
-        ScriptedStore store, string serviceId, SiteId site, IArbiter arbiter, BackupWriter backup, TimeProvider time, int groups)
+    private StrongBackup(IStrongInspection store, SiteId site, IArbiter arbiter, BackupWriter backup, TimeProvider time, int groups)
     {
-        (_store, _keys, _site, _arbiter, _backup, _time) = (store, new StrongKeys(serviceId), site, arbiter, backup, time);
+        (_store, _site, _arbiter, _backup, _time) = (store, site, arbiter, backup, time);
         _copies = [.. Enumerable.Range(0, groups).Select(_ => new GroupCopy())];
     }
 
@@ -83,14 +79,21 @@ public sealed class StrongBackup
     /// <exception cref="ConflictException">The store lacks something, or it cannot be read as fast as it is written to.</exception>
     /// <exception cref="ArbiterUnreachableException">The arbiter does not answer.</exception>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public static async Task SaveAsync(
+    public static Task SaveAsync(
         ScriptedStore store, string serviceId, SiteId site, IArbiter arbiter, BackupWriter backup, TimeProvider time,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(backup);
+        return SaveAsync(new RedisInspection(store, new(serviceId)), site, arbiter, backup, time, cancellationToken);
+    }
+
+    /// <summary>The same from any kind of store.</summary>
+    internal static async Task SaveAsync(
+        IStrongInspection store, SiteId site, IArbiter arbiter, BackupWriter backup, TimeProvider time, CancellationToken cancellationToken)
+    {
         var sets = await ReadSetsAsync(arbiter, site, cancellationToken).ConfigureAwait(false);
-        await new StrongBackup(store, serviceId, site, arbiter, backup, time, sets.Count).RunAsync(sets, cancellationToken)
+        await new StrongBackup(store, site, arbiter, backup, time, sets.Count).RunAsync(sets, cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -144,8 +147,11 @@ public sealed class StrongBackup
         // An entry may have shown format 2 before the group's hash does.
         copy.Begin(look with { IsFormatTwo = _isFormatTwo });
         if (copy.IsFormatTwo) await _backup.WriteAsync(StrongRecords.Beginning(group, look.Base), cancellationToken).ConfigureAwait(false);
-        var pages = new GroupPages(_store, _keys, new(group), look.Generation);
-        var reading = copy.IsFormatTwo ? pages.LivingAsync(look.Base, cancellationToken) : pages.CellsAsync(cancellationToken);
+        // In format 1, empty cells replace what an earlier reading found. In format 2, later results are in the entries.
+        var reading = _store.ReadCellsAsync(new(group), look.Generation, cancellationToken);
+        if (copy.IsFormatTwo)
+            reading = reading.Select(cells => cells.Where(cell => !StrongRecords.IsGrave(cell)))
+                .Concat(_store.ReadBatchesAsync(new(group), look.Generation, look.Base, cancellationToken));
         await foreach (var page in reading.ConfigureAwait(false))
         {
             foreach (var record in page) await _backup.WriteAsync(record, cancellationToken).ConfigureAwait(false);
@@ -166,7 +172,7 @@ public sealed class StrongBackup
     /// <summary>Reads all logs, and writes newly committed entries.</summary>
     private async Task<LogLook[]> FollowAsync(CancellationToken cancellationToken)
     {
-        var looks = _store.IsClustered ? new LogLook[_copies.Length] : await ReadLogsAsync(0, _copies.Length, cancellationToken)
+        var looks = !_store.SpansGroups ? new LogLook[_copies.Length] : await ReadLogsAsync(0, _copies.Length, cancellationToken)
             .ConfigureAwait(false);
         for (var group = 0; group < looks.Length; group++)
         {
@@ -181,28 +187,12 @@ public sealed class StrongBackup
 
     private async Task<LogLook[]> ReadLogsAsync(int first, int count, CancellationToken cancellationToken)
     {
-        RedisKey[] keys = [.. Enumerable.Range(first, count).Select(g => _keys.Log(new(g)))];
         // The entries of a group that is yet to be read would only crowd the others out.
         long[] known = [.. _copies.Skip(first).Take(count).Select(c => c.NeedsCells ? long.MaxValue / 2 : c.Known)];
-        var answer = await _store.ReadAsync(Script, keys, [.. known, _bytesOfLook], cancellationToken).ConfigureAwait(false);
-        var (looks, at) = (new LogLook[count], 0);
-        for (var i = 0; i < count; i++)
-        {
-            var head = answer.AsSpan(at, 8);
-            if (head[0].IsNullOrEmpty)
-                throw new ConflictException($"the store of site {_site} has no log of group {first + i}: it lost it. Use another site's.");
-            var (from, entries) = (Math.Max(known[i], Number(head[4])), new LogEntry[(int)head[7]]);
-            for (var k = 0; k < entries.Length; k++) entries[k] = GroupLogStore.Decode((byte[])answer[at + 8 + k]!, from + 1 + k);
-            var life = GroupLogStore.IncarnationIn(head[0].ToString());
-            looks[i] = new LogLook(
-                life, new Epoch(Number(head[1])), head[2].ToString(), head[3] == "1", Number(head[4]), Number(head[5]), Number(head[6]),
-                entries)
-            {
-                IsFormatTwo = head[0] != life || entries.Any(entry => entry.Body.Span is not [1, ..]),
-            };
-            at += 8 + entries.Length;
-        }
-
+        var found = await _store.ReadLogsAsync(first, known, _bytesOfLook, cancellationToken).ConfigureAwait(false);
+        LogLook[] looks = [.. found.Select((look, i) => look is null
+            ? throw new ConflictException($"the store of site {_site} has no log of group {first + i}: it lost it. Use another site's.")
+            : look with { IsFormatTwo = look.IsFormatTwo || look.Entries.Any(entry => entry.Body.Span is not [1, ..]) })];
         if (looks.Zip(known).Any(l => l.First.IsCutShort(l.Second))) _bytesOfLook = Math.Min(2 * _bytesOfLook, MostBytesOfLook);
         return looks;
     }
@@ -248,8 +238,6 @@ public sealed class StrongBackup
     private ConflictException TooFast(string how) => new(
         $"the store of site {_site} changes faster than it can be read: {how}. Back up under less write load, or from a machine closer to "
         + "it.");
-
-    private static long Number(RedisValue value) => value.IsNullOrEmpty ? 0 : long.Parse(value.ToString(), CultureInfo.InvariantCulture);
 
     /// <summary>What the arbiter says of one group and this site's store.</summary>
     private sealed record GroupSet(string Life, long Version, Epoch Epoch)

@@ -16,6 +16,14 @@ internal static class StrongRecords
 {
     public static BackupRecord Beginning(int group, long place) => Nameless(group, place, [new("b", default)]);
 
+    public static BackupRecord Cell(int group, StoredCell cell) => new(
+        BackupPart.Strong, group, cell.Name,
+        [
+            Place(cell.Place), new("s", cell.State), .. cell.Patches.Count > 0 ? [Number("n", cell.Patches.Count)] : (BackupField[])[],
+            .. cell.Patches.Select((patch, i) => new BackupField(PatchField(i + 1), patch)),
+            .. cell.Results.Select(result => new BackupField($"o{result.Key}", result.Value)),
+        ]);
+
     public static BackupRecord Batch(int group, long place, IEnumerable<(byte[] Key, byte[] Value)> records) =>
         Nameless(group, place, records.Select(record => new BackupField("r", (byte[])[.. record.Key, .. record.Value])));
 
@@ -45,7 +53,31 @@ internal static class StrongRecords
     public static long PlaceOf(BackupRecord record) =>
         long.Parse((record.Find("p") ?? default).Span, NumberStyles.None, CultureInfo.InvariantCulture);
 
-    public static StoredCell CellOf(BackupRecord record) => RedisCells.Cell(record.Name, record.Fields.Select(f => (f.Name, f.Value)));
+    public static StoredCell CellOf(BackupRecord record) => CellOf(record.Name, record.Fields.Select(f => (f.Name, f.Value)));
+
+    public static StoredCell CellOf(string name, IEnumerable<(string Name, ReadOnlyMemory<byte> Value)> fields)
+    {
+        var (cell, count) = (StoredCell.None(name), 0);
+        List<KeyValuePair<OperationId, ReadOnlyMemory<byte>>> results = [];
+        Dictionary<string, ReadOnlyMemory<byte>> patches = [];
+        foreach (var (field, value) in fields)
+        {
+            if (field == "p") cell = cell with { Place = long.Parse(value.Span, CultureInfo.InvariantCulture) };
+            else if (field == "s") cell = cell with { State = value };
+            else if (field == "n") count = int.Parse(value.Span, CultureInfo.InvariantCulture);
+            else if (field.StartsWith('d')) patches[field] = value;
+            else if (field.StartsWith('o')) results.Add(new(OperationId.Parse(field[1..]), value));
+        }
+
+        var chain = Enumerable.Range(1, Math.Clamp(count, 0, patches.Count + 1)).Select(n => patches.GetValueOrDefault(PatchField(n)));
+        return cell with { Results = results, Patches = [.. chain] };
+    }
+
+    public static string PatchField(int number) => string.Create(CultureInfo.InvariantCulture, $"d{number}");
+
+    public static bool IsGrave(BackupRecord cell) => !cell.Fields.Any(field =>
+        field.Name.StartsWith('o') || (field.Name == "s" && !field.Value.IsEmpty)
+        || (field.Name == "n" && field.Value.Span is not [(byte)'0']));
 
     public static RecordBatch BatchOf(BackupRecord record) => new(
         PlaceOf(record),
@@ -60,7 +92,10 @@ internal static class StrongRecords
     private static BackupRecord Nameless(int group, long place, IEnumerable<BackupField> fields) =>
         new(BackupPart.Strong, group, "", [Place(place), .. fields]);
 
-    private static BackupField Place(long place) => new("p", Encoding.ASCII.GetBytes(place.ToString(CultureInfo.InvariantCulture)));
+    private static BackupField Place(long place) => Number("p", place);
+
+    private static BackupField Number(string name, long value) =>
+        new(name, Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
 }
 
 /// <summary>See <see cref="StrongRecords"/>.</summary>

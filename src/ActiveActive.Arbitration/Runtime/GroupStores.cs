@@ -52,7 +52,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
         GroupId group, StoreRequest fence, IEnumerable<InSyncMember> set, bool isStarting, CancellationToken cancellationToken)
     {
         // Nothing was written before a group's first holder.
-        if (own is not RedisStrongStore store || fence.Epoch.Value <= 1)
+        if (DurableStrongStore.Behind(own) is not { } store || fence.Epoch.Value <= 1)
             return await own.ExecuteAsync(group, fence, cancellationToken).ConfigureAwait(false);
         // The others first: a fence may be a repeated one, and this holder may commit more meanwhile.
         var committed = await Task.WhenAll(set.Where(member => member.Site != ownSite)

@@ -163,7 +163,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private async Task RecordProgressAsync(CancellationToken cancellationToken)
     {
-        if (Engine.Stores.Own is not RedisStrongStore store || cancellationToken.IsCancellationRequested) return;
+        if (DurableStrongStore.Behind(Engine.Stores.Own) is not { } store || cancellationToken.IsCancellationRequested) return;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(Engine.Options.Timings.ArbiterTimeout);
         try

@@ -5,11 +5,15 @@ namespace ActiveActive.Arbitration;
 /// <summary>What an <see cref="IStrongStore"/> needs for format 2. <see cref="StoredGroup"/> defines the answers.</summary>
 /// <remarks>Safe for concurrent use. Every method may throw <see cref="Store.StoreException"/>, may be repeated, and returns null if the
 /// fence or the store incarnation is not the caller's.</remarks>
-internal interface ICellStore
+internal interface ICellStore : ICellReader
 {
     /// <summary>Executes a request. A holder without an incarnation means whichever the store is.</summary>
     Task<CellStanding?> ExecuteAsync(GroupId group, StoreHolder holder, CellRequest request, CancellationToken cancellationToken);
+}
 
+/// <summary>The reads of an <see cref="ICellStore"/>.</summary>
+internal interface ICellReader
+{
     /// <summary>Says how the group stands, and changes nothing.</summary>
     Task<CellStanding?> DescribeAsync(GroupId group, StoreHolder holder, CancellationToken cancellationToken);
 

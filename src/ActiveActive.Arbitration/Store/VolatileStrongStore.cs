@@ -129,21 +129,21 @@ public sealed class VolatileStrongStore : IStrongStore, ICellStore
     }
 
     /// <inheritdoc/>
-    Task<CellStanding?> ICellStore.DescribeAsync(GroupId group, StoreHolder holder, CancellationToken cancellationToken) =>
+    Task<CellStanding?> ICellReader.DescribeAsync(GroupId group, StoreHolder holder, CancellationToken cancellationToken) =>
         ReadAsync(group, holder, found => found.Standing);
 
     /// <inheritdoc/>
-    Task<ChangePage?> ICellStore.ReadChangesAsync(GroupId group, StoreHolder holder, long after, CancellationToken cancellationToken) =>
+    Task<ChangePage?> ICellReader.ReadChangesAsync(GroupId group, StoreHolder holder, long after, CancellationToken cancellationToken) =>
         ReadAsync(group, holder, found => found.ReadChanges(after, PageSize));
 
     /// <inheritdoc/>
-    Task<IReadOnlyList<StoredRecord>?> ICellStore.ReadRecordsAsync(
+    Task<IReadOnlyList<StoredRecord>?> ICellReader.ReadRecordsAsync(
         GroupId group, StoreHolder holder, IReadOnlyList<UInt128> keys, CancellationToken cancellationToken) =>
         ReadAsync<IReadOnlyList<StoredRecord>>(
             group, holder, found => [.. keys.Where(found.Current.Records.ContainsKey).Select(key => found.Current.Records[key])]);
 
     /// <inheritdoc/>
-    Task<IReadOnlyList<RecordKeys>?> ICellStore.ReadKeysAsync(
+    Task<IReadOnlyList<RecordKeys>?> ICellReader.ReadKeysAsync(
         GroupId group, StoreHolder holder, long after, CancellationToken cancellationToken) =>
         ReadAsync<IReadOnlyList<RecordKeys>>(group, holder, found => found.Current.Keys(after, PageSize));
 

@@ -12,43 +12,24 @@ internal static class ArchiveBackup
 {
     private const string Field = "operations";
     private const int HeadBytes = 24;
-    private const int PagesAtOnce = 64;
 
     /// <summary>Copies a partition's archive, after its grains.</summary>
     /// <param name="store">The site's store.</param>
-    /// <param name="keys">Its names.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="marks">The marks of the grains as they were copied. What was archived later is in the copy of the ring, or else its
     /// write is not in the backup, and its retry must be applied.</param>
     /// <param name="backup">The destination.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public static async Task SaveAsync(
-        ScriptedStore store, ReplicatedKeys keys, int partition, Dictionary<UInt128, long> marks, BackupWriter backup,
-        CancellationToken cancellationToken)
+        IOperationTable store, int partition, Dictionary<UInt128, long> marks, BackupWriter backup, CancellationToken cancellationToken)
     {
         if (marks.Count == 0) return;
-        IReadOnlyList<string> texts = [];
-        do
+        await foreach (var (grain, mark, operations) in store.ListAsync(partition, marks, cancellationToken).ConfigureAwait(false))
         {
-            texts = await store.ReadRangeAsync(
-                keys.ArchivePages(partition), texts.Count == 0 ? "" : texts[^1], PagesAtOnce, cancellationToken: cancellationToken)
+            BackupField[] fields = [new("rl", LifeSet.Empty.Encode()), new(Field, Encode(grain, mark, operations))];
+            await backup.WriteAsync(new BackupRecord(BackupPart.Replicated, partition, ReplicatedBackup.Lives, fields), cancellationToken)
                 .ConfigureAwait(false);
-            ArchivePage[] pages =
-                [.. texts.Select(ArchivePage.Decode).OfType<ArchivePage>().Where(page => page.Mark <= marks.GetValueOrDefault(page.Grain))];
-            var found = await Task.WhenAll(pages.Select(
-                page => OperationStore.FindAsync(store, keys.Archive(partition), page.Grain, page.Operations, cancellationToken)))
-                .ConfigureAwait(false);
-            foreach (var (page, operations) in pages.Zip(found))
-            {
-                // One that was applied again after it had expired belongs to a later page.
-                var content = Encode(page.Grain, page.Mark, Array.FindAll(operations, slot => slot.At <= page.Newest));
-                BackupField[] fields = [new("rl", LifeSet.Empty.Encode()), new(Field, content)];
-                await backup.WriteAsync(
-                    new BackupRecord(BackupPart.Replicated, partition, ReplicatedBackup.Lives, fields), cancellationToken)
-                    .ConfigureAwait(false);
-            }
         }
-        while (texts.Count == PagesAtOnce);
     }
 
     public static bool Holds(BackupRecord record) => record.Name == ReplicatedBackup.Lives && record.Find(Field) is not null;

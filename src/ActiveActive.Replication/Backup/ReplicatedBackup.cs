@@ -1,14 +1,12 @@
-using System.Globalization;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
-using StackExchange.Redis;
 
 namespace ActiveActive.Replication;
 
 /// <summary>Copies all of a site's replicated state into a backup while silos keep writing.</summary>
 /// <remarks>
-/// <para>Each grain is one hash and is read atomically. Different grains are read at different times, as another site would receive them,
+/// <para>Each grain is read atomically. Different grains are read at different times, as another site would receive them,
 /// so every such copy is a valid state of a site (G4).</para>
 /// <para>Pending deltas and the grain life of this site's writes are left out. A restored store begins new lives (G5), and the other site
 /// is filled by comparison. A state is copied whole, however it is stored.</para>
@@ -22,7 +20,6 @@ public static class ReplicatedBackup
     internal const string Parked = "/parked";
 
     private const int PageSize = 32;
-    private static readonly string[] NotKept = ["p", "d", "l", "h"];
 
     /// <summary>Copies.</summary>
     /// <param name="store">The site's store; nothing is written to it.</param>
@@ -31,30 +28,36 @@ public static class ReplicatedBackup
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Hashes of states that are damaged in the store and so left out. The other site has them.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public static async Task<IReadOnlyList<string>> SaveAsync(
+    public static Task<IReadOnlyList<string>> SaveAsync(
         ScriptedStore store, string serviceId, BackupWriter backup, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(backup);
+        return SaveAsync(RedisReplicatedData.ToRead(store, serviceId), serviceId, backup, cancellationToken);
+    }
+
+    /// <summary>The same from any kind of store.</summary>
+    internal static async Task<IReadOnlyList<string>> SaveAsync(
+        IReplicatedData store, string serviceId, BackupWriter backup, CancellationToken cancellationToken)
+    {
         var (keys, damaged) = (new ReplicatedKeys(serviceId), new List<string>());
         for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
         {
-            var marks = await SaveGrainsAsync(store, keys, partition, backup, damaged, cancellationToken).ConfigureAwait(false);
+            var marks = await SaveGrainsAsync(store.Grains, keys, partition, backup, damaged, cancellationToken).ConfigureAwait(false);
             // After the grains, so that it includes the lives of any grain that was collected before its turn.
-            var lives = (await RetiredLivesLog.ReadAsync(store, keys.Partition(partition), null, cancellationToken).ConfigureAwait(false))
+            var lives = (await new RetiredLivesLog(store.Tombstones).ReadAsync(partition, null, cancellationToken).ConfigureAwait(false))
                 .Retired.Lives;
             if (!lives.IsEmpty)
                 await backup.WriteAsync(
                     new BackupRecord(BackupPart.Replicated, partition, Lives, [new BackupField("rl", lives.Encode())]), cancellationToken)
                     .ConfigureAwait(false);
-            await ArchiveBackup.SaveAsync(store, keys, partition, marks, backup, cancellationToken).ConfigureAwait(false);
+            await ArchiveBackup.SaveAsync(store.Operations, partition, marks, backup, cancellationToken).ConfigureAwait(false);
             // One at a time: each may be as large as a state.
-            foreach (var id in await store.ReadFieldNamesAsync(keys.Parked(partition), cancellationToken).ConfigureAwait(false))
+            foreach (var id in await store.Notes.ListParkedAsync(partition, cancellationToken).ConfigureAwait(false))
             {
-                var parked = (await store.ReadAsync(keys.Parked(partition), [id], cancellationToken).ConfigureAwait(false))[0];
-                if (parked.IsNull) continue;
+                if (await store.Notes.ReadParkedAsync(partition, id, cancellationToken).ConfigureAwait(false) is not { } parked) continue;
                 await backup.WriteAsync(
-                    new BackupRecord(BackupPart.Replicated, partition, Parked, FieldsOf([new HashEntry(id, parked)])), cancellationToken)
+                    new BackupRecord(BackupPart.Replicated, partition, Parked, [new BackupField(id, parked)]), cancellationToken)
                     .ConfigureAwait(false);
             }
         }
@@ -64,22 +67,22 @@ public static class ReplicatedBackup
 
     /// <returns>The marks of the grains that have something in the archive.</returns>
     private static async Task<Dictionary<UInt128, long>> SaveGrainsAsync(
-        ScriptedStore store, ReplicatedKeys keys, int partition, BackupWriter backup, List<string> damaged,
+        IGrainTable store, ReplicatedKeys keys, int partition, BackupWriter backup, List<string> damaged,
         CancellationToken cancellationToken)
     {
         Dictionary<UInt128, long> marks = [];
         IReadOnlyList<string> page = [];
         do
         {
-            var after = page.Count == 0 ? "" : page[^1];
-            page = await store.ReadRangeAsync(keys.Grains(partition), after, PageSize, cancellationToken: cancellationToken)
+            var after = page.Count == 0 ? keys.BucketStart(partition, 0) : page[^1];
+            page = await store.ListAsync(partition, after, keys.BucketStart(partition, ReplicatedKeys.Buckets), PageSize, cancellationToken)
                 .ConfigureAwait(false);
-            var hashes = await Task.WhenAll(page.Select(key => store.ReadAllAsync(key, cancellationToken))).ConfigureAwait(false);
+            var grains = await Task.WhenAll(page.Select(key => ReadSoundAsync(store, key, cancellationToken))).ConfigureAwait(false);
             for (var i = 0; i < page.Count; i++)
             {
                 // The index may name one that was never written.
-                if (hashes[i].Length == 0) continue;
-                if (ReadSound(page[i], hashes[i]) is not { } grain)
+                if (grains[i] is { Version: 0 }) continue;
+                if (grains[i] is not { } grain)
                 {
                     damaged.Add(page[i]);
                     continue;
@@ -87,9 +90,8 @@ public static class ReplicatedBackup
 
                 if (!IsReadByEarlierReleases(grain)) await backup.RequireVersionTwoAsync(cancellationToken).ConfigureAwait(false);
                 if (grain.Archived.Newest > 0) marks[ArchivePage.DigestOf(page[i])] = grain.Archived.Count;
-                var fields = Whole(grain, hashes[i]).Where(f => !NotKept.Contains((string?)f.Name));
                 await backup.WriteAsync(
-                    new BackupRecord(BackupPart.Replicated, partition, ReplicatedKeys.ShortNameOf(page[i]), FieldsOf(fields)),
+                    new BackupRecord(BackupPart.Replicated, partition, ReplicatedKeys.ShortNameOf(page[i]), GrainHash.ToBackup(grain)),
                     cancellationToken).ConfigureAwait(false);
             }
         }
@@ -100,24 +102,16 @@ public static class ReplicatedBackup
     private static bool IsReadByEarlierReleases(GrainRecord grain) =>
         grain.State.Length <= ClassFormats.EarlierReadableBytes && grain.State.Span is not [MergedEncoding.Format, ..];
 
-    private static HashEntry[] Whole(GrainRecord grain, HashEntry[] fields) => grain.Patches.Count == 0 ? fields :
-    [
-        new("v", GrainHash.VersionOf(grain.Version, grain.WriteName, grain.Schema, grain.Digest)), new("s", grain.State),
-        .. fields.Where(field => (string?)field.Name is not ("v" or ['s', ..])),
-    ];
-
-    private static GrainRecord? ReadSound(string key, HashEntry[] fields)
+    private static async Task<GrainRecord?> ReadSoundAsync(IGrainTable store, string key, CancellationToken cancellationToken)
     {
         try
         {
-            return GrainHash.Read(fields) is var grain && GrainHash.IsSound(key, grain) ? grain : null;
+            var grain = await store.ReadAsync(key, GrainPart.All, cancellationToken).ConfigureAwait(false);
+            return GrainHash.IsSound(key, grain) ? grain : null;
         }
-        catch (StoreException)
+        catch (StoreException error) when (error.InnerException is FormatException)
         {
             return null;
         }
     }
-
-    private static BackupField[] FieldsOf(IEnumerable<HashEntry> fields) =>
-        [.. fields.Select(f => new BackupField(f.Name.ToString(), (ReadOnlyMemory<byte>)f.Value))];
 }

@@ -2,7 +2,6 @@ using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
-using StackExchange.Redis;
 
 namespace ActiveActive.Replication;
 
@@ -78,7 +77,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
     public async Task FinishAsync(CancellationToken cancellationToken = default)
     {
         await FlushAsync().ConfigureAwait(false);
-        await _store.EndRestoreAsync(cancellationToken).ConfigureAwait(false);
+        await _store.Data.EndRestoreAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -97,7 +96,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
 
     private async Task WriteGrainAsync(int partition, BackupRecord record)
     {
-        var grain = GrainHash.Read([.. record.Fields.Select(f => new HashEntry(f.Name, f.Value))]);
+        var grain = GrainHash.FromBackup(record);
         var portions = grain.Operations.Count == 0 ? [[]] : grain.Operations.Chunk(OperationsAtOnce).ToArray();
         for (var version = 0; version < portions.Length; version++)
         {

@@ -156,7 +156,7 @@ internal static class ToldFailures
         {
             await call;
         }
-        catch (StoreException error) when (error.InnerException is not (null or RedisServerException))
+        catch (StoreException error) when (error.InnerException is not (null or RedisServerException or StoreRejectionException))
         {
             const string Silent = "the site's store does not answer.";
             throw error.Outcome == CallOutcome.NotApplied ? new SiteUnavailableException(Silent) : new OutcomeUnknownException(Silent);

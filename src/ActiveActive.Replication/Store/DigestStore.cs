@@ -1,22 +1,19 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
-using Microsoft.Extensions.Logging.Abstractions;
-using StackExchange.Redis;
-using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
 /// <summary>The digests by which sites compare their grains, and by which damage in the store is found.</summary>
 /// <remarks>
-/// <para>A bucket's digest is the sum of its grains' digests (<see cref="GrainDigest"/>). Commits keep it current. A server that dies in
-/// the middle of a commit leaves it wrong, so digests are trusted only until the server restarts.</para>
+/// <para>A bucket's digest is the sum of its grains' digests (<see cref="GrainDigest"/>). Commits keep it current. A Redis that dies in
+/// the middle of a commit leaves it wrong, so its digests are trusted only until the server restarts.</para>
 /// <para>A damaged state no longer matches the digest it was written with, and only another copy can repair it. The rest of a grain's
 /// hash can be reset (<see cref="RenewAsync(int, string, CancellationToken)"/>).</para>
 /// </remarks>
-internal sealed class DigestStore(PartitionedStore store)
+internal sealed class DigestStore(ConnectedStore store)
 {
-    /// <summary>Grains per script: a few tenths of a millisecond, during which other calls wait.</summary>
-    private const int CountedAtOnce = 256;
+    /// <summary>Grains per call: a few tenths of a millisecond, during which other calls wait.</summary>
+    public const int CountedAtOnce = 256;
 
     /// <summary>States that are read at once, unless a single one has more bytes. Callers' replies wait behind them.</summary>
     private const int StatesAtOnce = 64;
@@ -27,27 +24,13 @@ internal sealed class DigestStore(PartitionedStore store)
     /// <summary>Counting uses this fraction (1/n) of the store's time.</summary>
     private const int Leisure = 5;
 
-    private static readonly StoreScript Recount = Script("digests-count");
-    private static readonly StoreScript Measure = Script("states-measure");
-    private static readonly StoreScript Renew = Script("grain-renew");
-    private static readonly RedisValue[] DigestFields =
-        ["r", .. Enumerable.Range(0, ReplicatedKeys.Buckets).Select(bucket => (RedisValue)ReplicatedKeys.BucketName(bucket))];
-
-    public static StoreScript[] Scripts => [Recount, Measure];
-
     /// <summary>Identifies the server process; changes with every restart.</summary>
-    public string Run => store.Redis.Server?.RunId ?? "";
+    public string Run => store.Data.Session.Admitted.Run;
 
     /// <summary>The digests of a partition's buckets; null when they were not counted since the server started.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<long[]?> ReadDigestsAsync(int partition, CancellationToken cancellationToken = default)
-    {
-        var fields = await store.Redis.ReadAsync(store.Partitions[partition].Head, DigestFields, cancellationToken).ConfigureAwait(false);
-        // A silo does not notice a restart if another silo has loaded the scripts since: it would trust the old digests and refuse the
-        // new ones. Checked after the read, so that the server it finds is not older than the one that answered.
-        await store.Redis.RecognizeAsync(cancellationToken).ConfigureAwait(false);
-        return fields[0] == Run ? Array.ConvertAll(fields[1..], GrainHash.Number) : null;
-    }
+    public Task<long[]?> ReadDigestsAsync(int partition, CancellationToken cancellationToken = default) =>
+        store.Data.Digests.ReadAsync(partition, cancellationToken);
 
     /// <summary>
     /// Recounts the digests of a partition while it is being written, with pauses that leave the store to others.
@@ -68,7 +51,7 @@ internal sealed class DigestStore(PartitionedStore store)
         {
             var started = store.Time.GetTimestamp();
             (bucket, var grains) =
-                await CountDigestsAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken).ConfigureAwait(false);
+                await store.Data.Digests.CountAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken).ConfigureAwait(false);
             var pause = bucket < ReplicatedKeys.Buckets ? store.Time.GetElapsedTime(started) * (Leisure - 1) : TimeSpan.Zero;
             await Task.WhenAll(pay(grains), Task.Delay(pause, store.Time, cancellationToken)).ConfigureAwait(false);
         }
@@ -78,7 +61,7 @@ internal sealed class DigestStore(PartitionedStore store)
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     /// <returns>The number of its grains.</returns>
     public async Task<int> CountDigestAsync(int partition, int bucket, CancellationToken cancellationToken = default) =>
-        (await CountDigestsAsync(partition, bucket, bucket + 1, "", cancellationToken).ConfigureAwait(false)).Grains;
+        (await store.Data.Digests.CountAsync(partition, bucket, bucket + 1, "", cancellationToken).ConfigureAwait(false)).Grains;
 
     /// <summary>All grains of a bucket that have a digest.</summary>
     /// <param name="partition">The partition.</param>
@@ -108,8 +91,7 @@ internal sealed class DigestStore(PartitionedStore store)
         while (true)
         {
             var wanted = Math.Min(CountedAtOnce, most.Grains - read.Grains);
-            var keys = await store.Redis.ReadRangeAsync(store.Partitions[partition].Grains, after, wanted, before, cancellationToken)
-                .ConfigureAwait(false);
+            var keys = await store.Data.Grains.ListAsync(partition, after, before, wanted, cancellationToken).ConfigureAwait(false);
             foreach (var portion in readsStates ? await PortionAsync(keys, cancellationToken).ConfigureAwait(false) : keys.Chunk(wanted))
             {
                 var found = await Task.WhenAll(portion.Select(async key => readsStates
@@ -143,8 +125,17 @@ internal sealed class DigestStore(PartitionedStore store)
 
     /// <summary>The recorded digest of a grain's state.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<long> ReadDigestAsync(string grain, CancellationToken cancellationToken = default) =>
-        GrainHash.DigestIn((await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0]);
+    public async Task<long> ReadDigestAsync(string grain, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return (await store.Data.Grains.ReadAsync(grain, GrainPart.Version, cancellationToken).ConfigureAwait(false)).Digest;
+        }
+        catch (StoreException error) when (error.InnerException is FormatException)
+        {
+            return GrainHash.Unreadable;
+        }
+    }
 
     /// <summary>Reads a grain's state and checks that it is intact.</summary>
     /// <returns>The state, and false if it is damaged; <see cref="GrainRecord.None"/> if even its version is unreadable.</returns>
@@ -153,7 +144,7 @@ internal sealed class DigestStore(PartitionedStore store)
     {
         try
         {
-            var record = await store.ReadStateAsync(grain, cancellationToken).ConfigureAwait(false);
+            var record = await store.Data.Grains.ReadAsync(grain, GrainPart.State, cancellationToken).ConfigureAwait(false);
             return (record, GrainHash.IsSound(grain, record));
         }
         catch (StoreException error) when (error.InnerException is FormatException)
@@ -169,89 +160,17 @@ internal sealed class DigestStore(PartitionedStore store)
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task RenewAsync(int partition, string grain, CancellationToken cancellationToken = default)
     {
-        var version = (await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0];
-        var now = store.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        // Rarely needed, so the script is loaded only now, over a connection of its own.
-        var own = await ScriptedStore.ConnectAsync(
-            store.Options.Connection, [Renew], store.Admission, NullLogger.Instance, cancellationToken).ConfigureAwait(false);
-        await using (own.ConfigureAwait(false))
-        {
-            await own.RunAsync(
-                Renew, [store.Partitions[partition].Head, store.Partitions[partition].Dirty, grain],
-                [store.Incarnation.Value, version.IsNull ? "" : version, GrainHash.Renewed(version, now), now], cancellationToken)
-                .ConfigureAwait(false);
-        }
-
+        await store.Data.Grains.RenewAsync(partition, store.Incarnation.Value, grain, cancellationToken).ConfigureAwait(false);
         // The grain's digest may have changed.
         await CountDigestAsync(partition, ReplicatedKeys.BucketOf(grain), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<long[]> MeasureAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken) =>
-        grains.Count <= 1 ? new long[grains.Count] : Array.ConvertAll(
-            await store.Redis.ReadAsync(Measure, [.. grains.Select(grain => (RedisKey)grain)], [], cancellationToken).ConfigureAwait(false),
-            GrainHash.Number);
+    private Task<long[]> MeasureAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken) =>
+        grains.Count <= 1 ? Task.FromResult(new long[grains.Count]) : store.Data.Digests.MeasureAsync(grains, cancellationToken);
 
     private async Task<(long Digest, int Bytes)> CheckDigestAsync(string grain, CancellationToken cancellationToken)
     {
         var (record, isSound) = await ReadCheckedAsync(grain, cancellationToken).ConfigureAwait(false);
         return (isSound ? record.Digest : GrainHash.Unreadable, record.State.Length);
-    }
-
-    /// <summary>Counts as many buckets as one script should, and at least one.</summary>
-    /// <returns>The next bucket to count, and how many grains were counted.</returns>
-    private async Task<(int Next, int Grains)> CountDigestsAsync(
-        int partition, int first, int end, string run, CancellationToken cancellationToken)
-    {
-        var most = CountedAtOnce;
-        while (true)
-        {
-            var (start, limit) = (store.Keys.BucketStart(partition, first), store.Keys.BucketStart(partition, end));
-            var listed = await store.Redis.ReadRangeAsync(store.Partitions[partition].Grains, start, most, limit, cancellationToken)
-                .ConfigureAwait(false);
-            // The last bucket of a full page may continue on the next.
-            var behind = listed.Count < most ? end : ReplicatedKeys.BucketOf(listed[^1]);
-            if (behind == first)
-            {
-                most *= 2;
-                continue;
-            }
-
-            RedisKey[] keys =
-                [store.Partitions[partition].Head, store.Partitions[partition].Grains,
-                    .. listed.TakeWhile(key => ReplicatedKeys.BucketOf(key) < behind).Select(key => (RedisKey)key)];
-            RedisValue[] arguments =
-                [store.Incarnation.Value, first, behind, start, store.Keys.BucketStart(partition, behind), store.BucketPlace,
-                    behind == ReplicatedKeys.Buckets ? run : ""];
-            RedisValue[]? answer;
-            try
-            {
-                answer = await store.AskAsync(Recount, keys, arguments, cancellationToken).ConfigureAwait(false);
-            }
-            catch (StoreException error) when (error.InnerException is RedisServerException)
-            {
-                if (!await RenewAsync(partition, listed, cancellationToken).ConfigureAwait(false)) throw;
-                continue;
-            }
-
-            if (answer is not null && answer[0] == Ok) return (behind, keys.Length - 2);
-            // Grains were added meanwhile. That is less likely with fewer buckets.
-            most = 1;
-        }
-    }
-
-    /// <summary>Resets the grains whose metadata is unreadable: a single one would fail the whole count.</summary>
-    /// <returns>Whether there was any.</returns>
-    private async Task<bool> RenewAsync(int partition, IEnumerable<string> grains, CancellationToken cancellationToken)
-    {
-        var found = false;
-        foreach (var grain in grains)
-        {
-            var version = (await store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0];
-            if (version.IsNull || GrainHash.DigestIn(version) != GrainHash.Unreadable) continue;
-            await RenewAsync(partition, grain, cancellationToken).ConfigureAwait(false);
-            found = true;
-        }
-
-        return found;
     }
 }

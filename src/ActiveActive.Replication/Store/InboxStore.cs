@@ -1,8 +1,6 @@
 using System.Globalization;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
-using StackExchange.Redis;
-using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
@@ -10,40 +8,29 @@ namespace ActiveActive.Replication;
 internal sealed class InboxStore
 {
     private const char ChainSeparator = ' ';
-    private static readonly RedisValue[] InboxFields =
-        ["i", "hub", "offset", "chains", "asked", "answered", "whole", "owed", "told", "received"];
-    private static readonly StoreScript Advance = Script("inbox-advance");
-    private static readonly StoreScript Repair = Script("inbox-repair");
-    private static readonly StoreScript Inboxes = Script("inboxes-read");
 
-    private readonly PartitionedStore _store;
+    private readonly ConnectedStore _store;
     private readonly StoreLane<AdvanceRequest, bool>[] _advances;
-    private readonly StoreLane<ReadRequest, RedisValue[]>[] _inboxes;
+    private readonly StoreLane<ReadRequest<InboxId>, InboxRecord>[] _inboxes;
 
-    public InboxStore(PartitionedStore store)
+    public InboxStore(ConnectedStore store)
     {
         _store = store;
         _advances = store.Lanes<AdvanceRequest, bool>(AdvanceBatchAsync, store.Options.BatchSize);
-        _inboxes = store.Lanes<ReadRequest, RedisValue[]>(ReadBatchAsync, ReadAtOnce);
+        _inboxes = store.Lanes<ReadRequest<InboxId>, InboxRecord>(
+            batch => store.Data.Shipping.ReadInboxesAsync([.. batch.Select(request => request.Key)]), ConnectedStore.ReadAtOnce);
     }
-
-    public static StoreScript[] Scripts => [Advance, Repair, Inboxes];
 
     /// <summary>What is applied here of a partition of another site.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<StoredInbox> ReadAsync(int partition, SiteId origin, CancellationToken cancellationToken = default)
     {
         var incarnation = _store.Incarnation.Value;
-        var fields = await _inboxes[partition % _inboxes.Length].RunAsync(new ReadRequest(partition, _store.Keys.Inbox(partition, origin)))
-            .WaitAsync(cancellationToken).ConfigureAwait(false);
-        var holds = fields[0] == incarnation && !fields[1].IsNull;
-        var checkpoint = holds
-            ? new InboxCheckpoint((string)fields[1]!, GrainHash.Number(fields[2]), ReadChains((string?)fields[3] ?? "")) : null;
-        return new StoredInbox(
-            checkpoint, GrainHash.Number(fields[4]), GrainHash.Number(fields[5]), fields[6] == incarnation, GrainHash.Number(fields[7]),
-            GrainHash.Number(fields[8]))
+        var found = await ReadAsync(new InboxId(partition, origin), cancellationToken).ConfigureAwait(false);
+        var checkpoint = found.Incarnation == incarnation ? new InboxCheckpoint(found.Hub, found.Offset, ReadChains(found.Chains)) : null;
+        return new StoredInbox(checkpoint, found.Asked, found.Answered, found.WholeUnder == incarnation, found.Owed, found.Told)
         {
-            Received = ReadChains((string?)fields[9] ?? "").FirstOrDefault(),
+            Received = ReadChains(found.Received).FirstOrDefault(),
         };
     }
 
@@ -63,8 +50,7 @@ internal sealed class InboxStore
         ArgumentNullException.ThrowIfNull(checkpoint);
         ArgumentNullException.ThrowIfNull(shippedUnder);
         var request = new AdvanceRequest(
-            partition, incarnation, _store.Keys.Inbox(partition, origin), checkpoint.Hub, checkpoint.Offset,
-            WriteChains(checkpoint.Chains), shippedUnder);
+            new(partition, origin), incarnation, checkpoint.Hub, checkpoint.Offset, WriteChains(checkpoint.Chains), shippedUnder);
         return await _advances[partition % _advances.Length].RunAsync(request).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -77,9 +63,8 @@ internal sealed class InboxStore
         int hubPartition, SiteId origin, string hub, CancellationToken cancellationToken = default)
     {
         var incarnation = _store.Incarnation.Value;
-        var fields = await _store.Redis.ReadAsync(
-            _store.Keys.HubCheckpoint(hubPartition, origin), ["i", "hub", "offset"], cancellationToken).ConfigureAwait(false);
-        return fields[0] == incarnation && fields[1] == hub ? GrainHash.Number(fields[2]) : null;
+        var found = await ReadAsync(new InboxId(hubPartition, origin, IsOfHub: true), cancellationToken).ConfigureAwait(false);
+        return found.Incarnation == incarnation && found.Hub == hub ? found.Offset : null;
     }
 
     /// <summary>Moves the checkpoint of a partition of a hub forward.</summary>
@@ -87,19 +72,14 @@ internal sealed class InboxStore
     public Task AdvanceHubCheckpointAsync(
         int hubPartition, SiteId origin, string hub, long offset, CancellationToken cancellationToken = default) =>
         _advances[hubPartition % _advances.Length].RunAsync(new AdvanceRequest(
-            hubPartition, _store.Incarnation.Value, _store.Keys.HubCheckpoint(hubPartition, origin), hub, offset, "", []))
+            new(hubPartition, origin, IsOfHub: true), _store.Incarnation.Value, hub, offset, "", []))
             .WaitAsync(cancellationToken);
 
     /// <summary>Records durably that another site has to be asked for a partition's state.</summary>
     /// <returns>This request's number; null if this store's incarnation changed, which itself triggers a request.</returns>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
-    public async Task<long?> AskForStateAsync(int partition, SiteId origin, CancellationToken cancellationToken = default)
-    {
-        var answer = await _store.RunAsync(
-            Repair, [_store.Keys.Partition(partition), _store.Keys.Inbox(partition, origin)], [_store.Incarnation.Value, "ask"],
-            cancellationToken).ConfigureAwait(false);
-        return answer is null ? null : Number(answer[1]);
-    }
+    public Task<long?> AskForStateAsync(int partition, SiteId origin, CancellationToken cancellationToken = default) =>
+        NoteAsync(new(partition, origin), InboxNote.Ask, 0, "", cancellationToken);
 
     /// <summary>Records that a partition's full state was received.</summary>
     /// <param name="partition">The partition.</param>
@@ -112,10 +92,9 @@ internal sealed class InboxStore
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<bool> ReceivedStateAsync(
         int partition, SiteId origin, long asking, string incarnation, ShipChain? shipped, CancellationToken cancellationToken) =>
-        await _store.RunAsync(
-            Repair, [_store.Keys.Partition(partition), _store.Keys.Inbox(partition, origin)],
-            shipped is { } chain ? [incarnation, "done", asking, WriteChains([chain])] : [incarnation, "done", asking], cancellationToken)
-            .ConfigureAwait(false) is not null;
+        await _store.Data.Shipping.NoteAsync(
+            new(partition, origin), incarnation, InboxNote.Done, asking, shipped is { } chain ? WriteChains([chain]) : "",
+            cancellationToken).ConfigureAwait(false) is not null;
 
     /// <summary>
     /// Records the incarnation of another site's store that asks for a partition's state. Call it before the state is read: an event
@@ -123,12 +102,12 @@ internal sealed class InboxStore
     /// </summary>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NotePeerAsync(int partition, SiteId peer, string incarnation, CancellationToken cancellationToken = default) =>
-        RepairAsync(partition, peer, "peer", incarnation, cancellationToken);
+        NoteAsync(new(partition, peer), InboxNote.Peer, 0, incarnation, cancellationToken);
 
     /// <summary>Notes that an event was applied late, e.g. one that was parked; see <see cref="NotePeerAsync"/>.</summary>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteLateAsync(int partition, SiteId origin, string shippedUnder, CancellationToken cancellationToken = default) =>
-        RepairAsync(partition, origin, "owe", shippedUnder, cancellationToken);
+        NoteAsync(new(partition, origin), InboxNote.Owe, 0, shippedUnder, cancellationToken);
 
     /// <summary>Notes that another site was told to ask for state again.</summary>
     /// <param name="partition">The partition.</param>
@@ -137,37 +116,16 @@ internal sealed class InboxStore
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteToldAsync(int partition, SiteId peer, long debt, CancellationToken cancellationToken = default) =>
-        RepairAsync(partition, peer, "told", debt, cancellationToken);
+        NoteAsync(new(partition, peer), InboxNote.Told, debt, "", cancellationToken);
 
-    private async Task<IReadOnlyList<RedisValue[]>> ReadBatchAsync(IReadOnlyList<ReadRequest> batch)
-    {
-        var answer = await _store.Redis.ReadAsync(Inboxes, [.. batch.Select(r => r.Key)], InboxFields).ConfigureAwait(false);
-        return [.. answer.Chunk(InboxFields.Length)];
-    }
+    private async Task<IReadOnlyList<bool>> AdvanceBatchAsync(IReadOnlyList<AdvanceRequest> batch) =>
+        [.. Enumerable.Repeat(await _store.Data.Shipping.AdvanceAsync(batch).ConfigureAwait(false), batch.Count)];
 
-    private async Task<IReadOnlyList<bool>> AdvanceBatchAsync(IReadOnlyList<AdvanceRequest> batch)
-    {
-        var keys = new RedisKey[2 * batch.Count];
-        var arguments = new RedisValue[1 + 4 * batch.Count + batch.Sum(r => r.ShippedUnder.Count)];
-        arguments[0] = batch[0].Incarnation;
-        var (key, argument) = (0, 1);
-        foreach (var request in batch)
-        {
-            (keys[key++], keys[key++]) = (_store.Partitions[request.Partition].Head, request.Inbox);
-            (arguments[argument++], arguments[argument++], arguments[argument++], arguments[argument++]) =
-                (request.Hub, request.Offset, request.Chains, request.ShippedUnder.Count);
-            foreach (var incarnation in request.ShippedUnder) arguments[argument++] = incarnation;
-        }
+    private Task<InboxRecord> ReadAsync(InboxId inbox, CancellationToken cancellationToken) =>
+        _inboxes[inbox.Partition % _inboxes.Length].RunAsync(new(inbox.Partition, inbox)).WaitAsync(cancellationToken);
 
-        var advanced = await _store.AskAsync(Advance, keys, arguments, default).ConfigureAwait(false) is not null;
-        return [.. Enumerable.Repeat(advanced, batch.Count)];
-    }
-
-    private Task<string[]?> RepairAsync(
-        int partition, SiteId peer, string what, RedisValue argument, CancellationToken cancellationToken) =>
-        _store.RunAsync(
-            Repair, [_store.Keys.Partition(partition), _store.Keys.Inbox(partition, peer)], [_store.Incarnation.Value, what, argument],
-            cancellationToken);
+    private Task<long?> NoteAsync(InboxId inbox, InboxNote note, long number, string text, CancellationToken cancellationToken) =>
+        _store.Data.Shipping.NoteAsync(inbox, _store.Incarnation.Value, note, number, text, cancellationToken);
 
     private static string WriteChains(IReadOnlyList<ShipChain> chains) =>
         string.Join(ChainSeparator, chains.Select(c => string.Create(CultureInfo.InvariantCulture, $"{c.Incarnation}:{c.Number}")));
@@ -214,9 +172,10 @@ public sealed record StoredInbox(InboxCheckpoint? Checkpoint, long Asked, long A
 
 /// <summary>How far a partition of another site's hub is applied.</summary>
 internal readonly record struct AdvanceRequest(
-    int Partition, string Incarnation, RedisKey Inbox, string Hub, long Offset, string Chains, IReadOnlyCollection<string> ShippedUnder)
+    InboxId Inbox, string Incarnation, string Hub, long Offset, string Chains, IReadOnlyCollection<string> ShippedUnder)
     : IStoreRequest
 {
+    public int Partition => Inbox.Partition;
     public int Grains => 1;
     public int Bytes => 0;
     public string? Name => null;

@@ -1,37 +1,28 @@
 using ActiveActive.Store;
-using StackExchange.Redis;
-using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
 /// <summary>Which grains have something to ship, and how much of it is in the hub.</summary>
 internal sealed class OutboxStore
 {
-    /// <summary>Marks carry no state, so one script can take more of them.</summary>
+    /// <summary>Marks carry no state, so one batch can take more of them.</summary>
     private const int MarksAtOnce = 512;
 
-    private static readonly StoreScript Shipped = Script("grains-shipped");
-
-    private readonly PartitionedStore _store;
+    private readonly ConnectedStore _store;
     private readonly StoreLane<ShippedRequest, IReadOnlyList<bool>?>[] _marks;
 
-    public OutboxStore(PartitionedStore store)
+    public OutboxStore(ConnectedStore store)
     {
         _store = store;
         _marks = store.Lanes<ShippedRequest, IReadOnlyList<bool>?>(MarkBatchAsync, MarksAtOnce);
     }
 
-    public static StoreScript[] Scripts => [Shipped];
-
     /// <summary>The grains of a partition that may have something to ship, oldest first.</summary>
     /// <returns>Their hashes, and since when in milliseconds of Unix time. May name a grain with nothing to ship; never misses
     /// one.</returns>
-    public async Task<IReadOnlyList<(string Grain, long Since)>> ReadDirtyAsync(
-        int partition, int most, CancellationToken cancellationToken = default)
-    {
-        var entries = await _store.Redis.ReadLowestAsync(_store.Keys.Dirty(partition), most, cancellationToken).ConfigureAwait(false);
-        return [.. entries.Select(e => ((string)e.Element!, (long)e.Score))];
-    }
+    public Task<IReadOnlyList<(string Grain, long Since)>> ReadDirtyAsync(
+        int partition, int most, CancellationToken cancellationToken = default) =>
+        _store.Data.Shipping.ReadDirtyAsync(partition, most, cancellationToken);
 
     /// <summary>Records for several grains of a partition up to which dot their writes are in the hub.</summary>
     /// <param name="partition">The partition.</param>
@@ -53,30 +44,10 @@ internal sealed class OutboxStore
 
     private async Task<IReadOnlyList<IReadOnlyList<bool>?>> MarkBatchAsync(IReadOnlyList<ShippedRequest> batch)
     {
-        var grains = batch.Sum(r => r.Marks.Count);
-        var keys = new RedisKey[2 * batch.Count + grains];
-        var arguments = new RedisValue[2 + 2 * batch.Count + 2 * grains];
-        (arguments[0], arguments[1]) = (batch[0].Incarnation, batch.Count);
-        var (key, argument) = (0, 2);
-        foreach (var request in batch)
-        {
-            (keys[key++], keys[key++]) = (_store.Partitions[request.Partition].Head, _store.Partitions[request.Partition].Dirty);
-            (arguments[argument++], arguments[argument++]) = (request.Confirmed, request.Marks.Count);
-            foreach (var (grain, life, dot) in request.Marks) (keys[key++], arguments[argument++], arguments[argument++]) =
-                (grain, life, dot);
-        }
-
-        var answer = await _store.AskAsync(Shipped, keys, arguments, default).ConfigureAwait(false);
+        var areClean = await _store.Data.Shipping.MarkShippedAsync(batch).ConfigureAwait(false);
         var results = new IReadOnlyList<bool>?[batch.Count];
-        if (answer is null) return results;
-        var at = 1;
-        for (var i = 0; i < results.Length; i++)
-        {
-            var clean = new bool[batch[i].Marks.Count];
-            for (var k = 0; k < clean.Length; k++) clean[k] = (long)answer[at++] == 1;
-            results[i] = clean;
-        }
-
+        if (areClean is null) return results;
+        for (var (i, at) = (0, 0); i < results.Length; at += batch[i++].Marks.Count) results[i] = areClean[at..(at + batch[i].Marks.Count)];
         return results;
     }
 }

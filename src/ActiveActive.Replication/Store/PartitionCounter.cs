@@ -1,29 +1,14 @@
 using ActiveActive.Store;
-using StackExchange.Redis;
-using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
 /// <summary>Counts what the partitions hold.</summary>
-/// <remarks>A silo queries all its partitions at the same moment, and the queries share one script, so an idle site costs next to
+/// <remarks>A silo queries all its partitions at the same moment, and the queries share one batch, so an idle site costs next to
 /// nothing.</remarks>
-internal sealed class PartitionCounter
+internal sealed class PartitionCounter(ConnectedStore store)
 {
-    private const int CountKeys = 5;
-    private const int CountValues = 10;
-
-    private static readonly StoreScript Count = Script("partitions-count");
-
-    private readonly PartitionedStore _store;
-    private readonly StoreLane<ReadRequest, PartitionCounts>[] _counts;
-
-    public PartitionCounter(PartitionedStore store)
-    {
-        _store = store;
-        _counts = store.Lanes<ReadRequest, PartitionCounts>(CountBatchAsync, ReadAtOnce);
-    }
-
-    public static StoreScript[] Scripts => [Count];
+    private readonly StoreLane<ReadRequest<int>, PartitionCounts>[] _counts = store.Lanes<ReadRequest<int>, PartitionCounts>(
+        batch => store.Data.Grains.CountAsync([.. batch.Select(request => request.Key)]), ConnectedStore.ReadAtOnce);
 
     /// <summary>What each of some partitions holds.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
@@ -34,32 +19,7 @@ internal sealed class PartitionCounter
     /// <summary>What a partition holds.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<PartitionCounts> ReadAsync(int partition, CancellationToken cancellationToken = default) =>
-        _counts[partition % _counts.Length].RunAsync(new ReadRequest(partition, default)).WaitAsync(cancellationToken);
-
-    private async Task<IReadOnlyList<PartitionCounts>> CountBatchAsync(IReadOnlyList<ReadRequest> batch)
-    {
-        var keys = new RedisKey[CountKeys * batch.Count];
-        for (var i = 0; i < batch.Count; i++)
-        {
-            var partition = _store.Partitions[batch[i].Partition];
-            (keys[CountKeys * i], keys[CountKeys * i + 1], keys[CountKeys * i + 2], keys[CountKeys * i + 3], keys[CountKeys * i + 4]) =
-                (partition.Head, partition.Grains, partition.Dirty, partition.Graves, partition.Parked);
-        }
-
-        var answer = await _store.Redis.ReadAsync(Count, keys, []).ConfigureAwait(false);
-        return [.. batch.Select((request, i) => ReadCounts(request.Partition, answer.AsSpan(CountValues * i, CountValues)))];
-    }
-
-    private static PartitionCounts ReadCounts(int partition, ReadOnlySpan<RedisValue> values) =>
-        new(partition, (long)values[0], (long)values[1], Since(values[2]), (long)values[5], (string?)values[6] ?? "",
-            GrainHash.Number(values[7]))
-        {
-            Tombstones = (long)values[3], OldestTombstone = Since(values[4]), RetiredIntervals = GrainHash.Number(values[8]),
-            HasUntoldLives = !values[9].IsNullOrEmpty,
-        };
-
-    /// <summary>A score, which is a time; 0 when there is none.</summary>
-    private static long Since(RedisValue score) => score.IsNullOrEmpty ? 0 : (long)(double)score;
+        _counts[partition % _counts.Length].RunAsync(new(partition, partition)).WaitAsync(cancellationToken);
 }
 
 /// <summary>What a partition holds.</summary>

@@ -17,7 +17,7 @@ public sealed partial class ReplicatedStore
         CancellationToken cancellationToken = default) =>
         Outbox.MarkShippedAsync(partition, incarnation, confirmed, grains, cancellationToken);
 
-    /// <inheritdoc cref="InboxStore.ReadAsync"/>
+    /// <inheritdoc cref="InboxStore.ReadAsync(int, SiteId, CancellationToken)"/>
     public Task<StoredInbox> ReadInboxAsync(int partition, SiteId origin, CancellationToken cancellationToken = default) =>
         Inbox.ReadAsync(partition, origin, cancellationToken);
 

@@ -3,49 +3,37 @@ using System.Text.Json;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
-using StackExchange.Redis;
-using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Replicated state in a site's store: one write is one commit of one hash, with its pending delta (G1), under the store's incarnation
+/// Replicated state in a site's store: one write is one commit, with its pending delta (G1), under the store's incarnation
 /// (G5).
 /// </summary>
 /// <remarks>This class connects, and reads and writes grains. Everything else stored has its own class, exposed as a property. Thread-safe.
 /// Nothing is retried here: a <see cref="StoreException"/> says what is known.</remarks>
 public sealed partial class ReplicatedStore : IAsyncDisposable
 {
-    private const int SectionKeys = 4;
-
     /// <summary>The next commit is built while the store runs one. More would only make batches smaller.</summary>
-    private const int ScriptsAtOnce = WriteCounts.CommitSlots;
+    private const int CommitsAtOnce = WriteCounts.CommitSlots;
 
     /// <summary>Versions that one script reads.</summary>
     private const int LooksAtOnce = 256;
 
-    private const string LifeCounter = "n";
-    private const string ShipCounter = "m";
-    private static readonly RedisValue Full = "full";
-    private static readonly RedisValue Retired = "retired";
-    private static readonly StoreScript Commit = CountedScript("grains-commit");
-    private static readonly StoreScript Reserve = CountedScript("numbers-reserve");
-    private static readonly StoreScript Register = Script("site-register");
-    private static readonly StoreScript Versions = Script("versions-read");
-    private static readonly StoreScript Restored = Script("restore-end");
     private static readonly Meter Meter = new("ActiveActive.Replication");
     private static readonly Histogram<int> BatchSizes = Meter.CreateHistogram<int>(
         "activeactive.replication.commit.batch", "{write}", "Writes in one commit.");
 
-    private readonly PartitionedStore _store;
+    private readonly ConnectedStore _store;
     private readonly StoreLane<WriteRequest, GrainCommit>[] _writers;
-    private readonly StoreLane<ReadRequest, GrainRecord?>[] _looks;
+    private readonly StoreLane<ReadRequest<string>, GrainRecord?>[] _looks;
 
-    private ReplicatedStore(PartitionedStore store)
+    private ReplicatedStore(ConnectedStore store)
     {
         _store = store;
-        _writers = store.Lanes<WriteRequest, GrainCommit>(CommitAsync, store.Options.BatchSize, ScriptsAtOnce, BatchSizes);
-        _looks = store.Lanes<ReadRequest, GrainRecord?>(LookAsync, LooksAtOnce);
+        _writers = store.Lanes<WriteRequest, GrainCommit>(CommitAsync, store.Options.BatchSize, CommitsAtOnce, BatchSizes);
+        _looks = store.Lanes<ReadRequest<string>, GrainRecord?>(
+            batch => Data.Grains.ReadVersionsAsync([.. batch.Select(request => request.Key)]), LooksAtOnce);
         (Outbox, Inbox, Parking, Digests) = (new(store), new(store), new(store), new(store));
         (Tombstones, Conflicts, Counts, Operations) = (new(store), new(store), new(store), new(store));
     }
@@ -57,20 +45,21 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     public StoreIncarnation Incarnation => _store.Incarnation;
 
     /// <summary>What acknowledged writes survive on the server admitted last.</summary>
-    public StoreDurability Durability => _store.Redis.Server is { } server ? StoreSettingsCheck.Durability(server) : StoreDurability.None;
+    public StoreDurability Durability => Data.Session.Admitted.Durability;
 
     /// <summary>The same as reports name it: also whether it is only declared, or unknown.</summary>
-    internal string DurabilityName => _store.Redis.Server is { } server ? StoreSettingsCheck.Describe(server) : "unknown";
+    internal string DurabilityName => Data.Session.Admitted.DurabilityName;
 
     /// <summary>Whether the server shows, or the operator declares, that no restart or failover loses writes unannounced.</summary>
-    internal bool ClaimsToLoseNothing => Durability == StoreDurability.PowerLoss && _store.Redis.Server is { MayBePromoted: false };
+    internal bool ClaimsToLoseNothing => Data.Session.Admitted is { Durability: StoreDurability.PowerLoss, MayBePromoted: false };
 
     /// <summary>Why the server's present settings would not be admitted; null if they would.</summary>
-    internal string? SettingsRefusal =>
-        _store.Redis.Server is { } server ? StoreSettingsCheck.Refusal(server, _store.Options.Connection.Needed) : null;
+    internal string? SettingsRefusal => Data.Session.Admitted.Refusal;
 
     /// <summary>What commits and reservations wait for; it never fails.</summary>
     internal Lazy<Task> Vouched { get; set; } = new(Task.CompletedTask);
+
+    internal IReplicatedData Data => _store.Data;
 
     internal OutboxStore Outbox { get; }
 
@@ -100,50 +89,36 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         ReplicatedStoreOptions options, Func<string> mint, TimeProvider time, ILogger logger, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return ConnectAsync(
-            options, new IncarnationAdmission(new ReplicatedKeys(options.ServiceId), mint, "", logger), time, logger, cancellationToken);
+        return ConnectAsync(options, new Incarnations(mint, "", logger), time, logger, cancellationToken);
     }
 
     /// <summary>Connects to an empty store to restore a backup. Silos are refused until the restore ends.</summary>
     internal static Task<ReplicatedStore> ConnectAsync(
         ReplicatedStoreOptions options, string restored, Func<string> mint, TimeProvider time, ILogger logger,
         CancellationToken cancellationToken) =>
-        ConnectAsync(
-            options, new IncarnationAdmission(new ReplicatedKeys(options.ServiceId), mint, restored), time, logger, cancellationToken);
+        ConnectAsync(options, new Incarnations(mint, restored), time, logger, cancellationToken);
 
     private static async Task<ReplicatedStore> ConnectAsync(
-        ReplicatedStoreOptions options, IncarnationAdmission admission, TimeProvider time, ILogger logger,
-        CancellationToken cancellationToken)
+        ReplicatedStoreOptions options, Incarnations incarnations, TimeProvider time, ILogger logger, CancellationToken cancellationToken)
     {
-        StoreScript[] scripts =
-        [
-            Commit, Reserve, Register, Versions, Restored, .. OutboxStore.Scripts, .. InboxStore.Scripts, .. ParkingStore.Scripts,
-            .. DigestStore.Scripts, .. TombstoneStore.Scripts, .. ConflictStore.Scripts, .. PartitionCounter.Scripts,
-            .. OperationStore.Scripts,
-        ];
-        options.Connection.TrialKey = new ReplicatedKeys(options.ServiceId).Trial;
-        var store = await ScriptedStore.ConnectAsync(options.Connection, scripts, admission, logger, cancellationToken)
-            .ConfigureAwait(false);
-        return new ReplicatedStore(new PartitionedStore(store, admission, new ReplicatedKeys(options.ServiceId), options, time));
+        var data = await IReplicatedStoreProvider.Of(options.Connection)
+            .ConnectAsync(options, incarnations, time, logger, cancellationToken).ConfigureAwait(false);
+        return new ReplicatedStore(new ConnectedStore(data, incarnations, options, time));
     }
-
-    /// <summary>Ends the restore: silos may connect.</summary>
-    internal Task EndRestoreAsync(CancellationToken cancellationToken) =>
-        _store.RunAsync(Restored, [Keys.Identity], [], cancellationToken);
 
     /// <summary>Verifies that the current incarnation is the one somebody else saw.</summary>
     /// <exception cref="StoreException">It is another one; nothing was done.</exception>
     public async Task ExpectAsync(string incarnation, CancellationToken cancellationToken = default)
     {
         if (Incarnation.Value == incarnation) return;
-        await _store.Redis.ReadmitAsync(cancellationToken).ConfigureAwait(false);
+        await Data.Session.ReadmitAsync(cancellationToken).ConfigureAwait(false);
         if (Incarnation.Value != incarnation)
             throw new StoreException(CallOutcome.NotApplied, $"the store is incarnation {Incarnation.Value}, not {incarnation}.");
     }
 
     /// <summary>Checks that the server is still the admitted one. For a caller that finds data missing.</summary>
     /// <exception cref="StoreException">The store did not answer, or must not be used.</exception>
-    public Task RecognizeAsync(CancellationToken cancellationToken = default) => _store.Redis.RecognizeAsync(cancellationToken);
+    public Task RecognizeAsync(CancellationToken cancellationToken = default) => Data.Session.RecognizeAsync(cancellationToken);
 
     /// <summary>
     /// Checks that the store has everything it acknowledged to this silo, and starts a new incarnation if not. It also writes, so that even
@@ -152,44 +127,39 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <exception cref="StoreException">The store did not answer, or must not be used.</exception>
     internal async Task AuditAsync(CancellationToken cancellationToken)
     {
-        await _store.Redis.AuditAsync(_store.Admission, cancellationToken).ConfigureAwait(false);
-        await ReserveAsync(0, LifeCounter, 0, cancellationToken).ConfigureAwait(false);
+        await Data.AuditAsync(cancellationToken).ConfigureAwait(false);
+        await ReserveAsync(0, Numbering.Lives, 0, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <inheritdoc cref="ScriptedStore.RereadSettingsAsync"/>
-    internal Task RereadSettingsAsync(CancellationToken cancellationToken) => _store.Redis.RereadSettingsAsync(cancellationToken);
+    /// <inheritdoc cref="IStoreSession.RereadSettingsAsync"/>
+    internal Task RereadSettingsAsync(CancellationToken cancellationToken) => Data.Session.RereadSettingsAsync(cancellationToken);
 
-    /// <inheritdoc cref="PartitionedStore.CondemnAsync"/>
+    /// <inheritdoc cref="ConnectedStore.CondemnAsync"/>
     internal Task CondemnAsync(string incarnation, string evidence, CancellationToken cancellationToken) =>
         _store.CondemnAsync(incarnation, evidence, cancellationToken);
 
     /// <summary>Reads a grain; <see cref="GrainRecord.None"/> when it does not exist.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<GrainRecord> ReadAsync(string grain, CancellationToken cancellationToken = default) =>
-        GrainHash.Read(await _store.Redis.ReadAllAsync(grain, cancellationToken).ConfigureAwait(false));
+    public Task<GrainRecord> ReadAsync(string grain, CancellationToken cancellationToken = default) =>
+        Data.Grains.ReadAsync(grain, GrainPart.All, cancellationToken);
 
     /// <summary>Reads a grain's pending delta, without its state and operations.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<GrainRecord> ReadPendingAsync(string grain, CancellationToken cancellationToken = default)
-    {
-        var fields = await _store.Redis.ReadAsync(grain, GrainHash.PendingFields, cancellationToken).ConfigureAwait(false);
-        // All in one read: two reads could see two different writes.
-        return GrainHash.ReadPending(fields) ?? await ReadAsync(grain, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<GrainRecord> ReadPendingAsync(string grain, CancellationToken cancellationToken = default) =>
+        Data.Grains.ReadAsync(grain, GrainPart.Pending, cancellationToken);
 
     /// <summary>Reads a grain's version, schema and state, without the rest.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<GrainRecord> ReadStateAsync(string grain, CancellationToken cancellationToken = default) =>
-        _store.ReadStateAsync(grain, cancellationToken);
+        Data.Grains.ReadAsync(grain, GrainPart.State, cancellationToken);
 
     /// <summary>
     /// Reads what identifies a grain's state: version, name of the last write, schema and digest. It is one small field, and concurrent
     /// reads are pipelined, so it adds next to nothing to a call.
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<GrainRecord> ReadVersionAsync(string grain, CancellationToken cancellationToken = default) =>
-        GrainHash.ReadState(
-            [(await _store.Redis.ReadAsync(grain, VersionField, cancellationToken).ConfigureAwait(false))[0], RedisValue.Null]);
+    public Task<GrainRecord> ReadVersionAsync(string grain, CancellationToken cancellationToken = default) =>
+        Data.Grains.ReadAsync(grain, GrainPart.Version, cancellationToken);
 
     /// <summary>
     /// As <see cref="ReadVersionAsync"/>, batched with concurrent ones. For reads that no call waits for.
@@ -197,7 +167,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <returns>What the store has; null where it cannot be read.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
     internal Task<GrainRecord?> LookAsync(int partition, string grain) =>
-        _looks[partition % _looks.Length].RunAsync(new ReadRequest(partition, grain));
+        _looks[partition % _looks.Length].RunAsync(new(partition, grain));
 
     /// <summary>
     /// Reads a grain or a part of it. If the metadata in its hash is unreadable, resets that and reads again.
@@ -244,12 +214,12 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <returns>The numbers; null when the incarnation changed meanwhile.</returns>
     /// <exception cref="StoreException">The store call failed. Safe to retry: numbers are plentiful.</exception>
     public Task<ReservedNumbers?> ReserveLivesAsync(int partition, int count, CancellationToken cancellationToken = default) =>
-        ReserveAsync(partition, LifeCounter, count, cancellationToken);
+        ReserveAsync(partition, Numbering.Lives, count, cancellationToken);
 
     /// <summary>Reserves numbers for events to be shipped from a partition.</summary>
     /// <inheritdoc cref="ReserveLivesAsync"/>
     public Task<ReservedNumbers?> ReserveShipNumbersAsync(int partition, int count, CancellationToken cancellationToken = default) =>
-        ReserveAsync(partition, ShipCounter, count, cancellationToken);
+        ReserveAsync(partition, Numbering.Shipments, count, cancellationToken);
 
     /// <summary>A page of the grains of a partition, in ordinal order of their hashes' names.</summary>
     /// <param name="partition">The partition.</param>
@@ -259,14 +229,16 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <returns>Their hashes; may name one that was never written. Shorter than <paramref name="most"/> at the end.</returns>
     public Task<IReadOnlyList<string>> ListGrainsAsync(
         int partition, string after, int most, CancellationToken cancellationToken = default) =>
-        _store.Redis.ReadRangeAsync(Keys.Grains(partition), after, most, cancellationToken: cancellationToken);
+        Data.Grains.ListAsync(
+            partition, after is "" ? Keys.BucketStart(partition, 0) : after, Keys.BucketStart(partition, ReplicatedKeys.Buckets), most,
+            cancellationToken);
 
     /// <summary>The sites this store knows, in the order of their ids.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<IReadOnlyList<RegisteredSite>> ReadSitesAsync(CancellationToken cancellationToken = default)
     {
-        var entries = await _store.Redis.ReadAllAsync(Keys.Sites, cancellationToken).ConfigureAwait(false);
-        return [.. entries.Select(e => ReadSite(e.Value.ToString())).OrderBy(s => s.Site)];
+        var entries = await Data.Notes.ReadAsync(Register.Sites, cancellationToken).ConfigureAwait(false);
+        return [.. entries.Select(e => ReadSite(e.Value)).OrderBy(s => s.Site)];
     }
 
     /// <summary>Records whether a site takes part.</summary>
@@ -279,90 +251,36 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(site);
         var record = JsonSerializer.Serialize(site, SiteRegistryJson.Default.RegisteredSite);
-        var answer = await _store.RunAsync(Register, [Keys.Sites], [site.Site.Value, record, isNew], cancellationToken)
-            .ConfigureAwait(false);
-        return ReadSite(answer![1]);
+        return ReadSite(
+            await Data.Notes.RegisterAsync(Register.Sites, site.Site.Value, record, isNew, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>All that is noted of the application's classes.</summary>
-    internal async Task<Dictionary<string, string>> ReadClassNotesAsync(CancellationToken cancellationToken) =>
-        (await _store.Redis.ReadAllAsync(Keys.Classes, cancellationToken).ConfigureAwait(false))
-        .ToDictionary(note => note.Name.ToString(), note => note.Value.ToString(), StringComparer.Ordinal);
+    internal Task<Dictionary<string, string>> ReadClassNotesAsync(CancellationToken cancellationToken) =>
+        Data.Notes.ReadAsync(Register.Classes, cancellationToken);
 
     /// <summary>Notes something of the application's classes, unless that has a note already.</summary>
     /// <returns>The note that holds.</returns>
-    internal async Task<string> NoteClassAsync(string what, string note, CancellationToken cancellationToken) =>
-        (await _store.RunAsync(Register, [Keys.Classes], [what, note, true], cancellationToken).ConfigureAwait(false))![1].ToString();
+    internal Task<string> NoteClassAsync(string what, string note, CancellationToken cancellationToken) =>
+        Data.Notes.RegisterAsync(Register.Classes, what, note, isNew: true, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _store.Redis.DisposeAsync();
+    public ValueTask DisposeAsync() => Data.Session.DisposeAsync();
 
-    private async Task<ReservedNumbers?> ReserveAsync(int partition, string counter, int count, CancellationToken cancellationToken)
+    private async Task<ReservedNumbers?> ReserveAsync(int partition, Numbering what, int count, CancellationToken cancellationToken)
     {
         await Vouched.Value.WaitAsync(cancellationToken).ConfigureAwait(false);
-        var incarnation = Incarnation.Value;
-        RedisValue[] arguments = [incarnation, counter, count, .. new RedisValue[WriteCounts.Arguments]];
-        var answer = await _store.WriteAsync(
-            Reserve, partition, isCommit: false, [Keys.Partition(partition), default], arguments, cancellationToken).ConfigureAwait(false);
-        return answer is null ? null : new ReservedNumbers(incarnation, (long)answer[1], (long)answer[2], (long)answer[3]);
-    }
-
-    private async Task<IReadOnlyList<GrainRecord?>> LookAsync(IReadOnlyList<ReadRequest> batch)
-    {
-        var answer = await _store.Redis.ReadAsync(Versions, [.. batch.Select(r => r.Key)], []).ConfigureAwait(false);
-        return Array.ConvertAll(answer, GrainHash.ReadVersion);
+        return await Data.Grains.ReserveAsync(partition, Incarnation.Value, what, count, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<IReadOnlyList<GrainCommit>> CommitAsync(IReadOnlyList<WriteRequest> batch)
     {
         await Vouched.Value.ConfigureAwait(false);
-        var sections = Sections(batch);
-        var conflicts = ConflictMarks.Of(batch);
-        var keys = new RedisKey[SectionKeys * sections + batch.Count + (conflicts?.Partitions ?? 0) + 1];
-        var arguments = new RedisValue[
-            6 + sections + batch.Sum(w => GrainHash.ArgumentsOf(w.Write)) + (conflicts?.Arguments ?? 0) + WriteCounts.Arguments];
-        (arguments[0], arguments[1], arguments[2], arguments[3]) =
-            (batch[0].Incarnation, _store.Time.GetUtcNow().ToUnixTimeMilliseconds(), _store.Options.MaxDirtyGrains, sections);
-        arguments[5] = _store.BucketPlace;
-        var (key, argument) = (0, 6);
-        for (var i = 0; i < batch.Count;)
-        {
-            var (begin, partition) = (i, batch[i].Partition);
-            var section = _store.Partitions[partition];
-            (keys[key++], keys[key++], keys[key++], keys[key++]) = (section.Head, section.Dirty, section.Grains, section.Graves);
-            for (; i < batch.Count && batch[i].Partition == partition; i++) keys[key++] = batch[i].Write.Key;
-            arguments[argument++] = i - begin;
-        }
-
-        foreach (var request in batch) GrainHash.Append(arguments, ref argument, request.Write);
-        arguments[4] = argument + 1; // Lua counts from 1
-        conflicts?.Append(keys.AsSpan(key..^1), arguments.AsSpan(argument..^WriteCounts.Arguments), Keys, _store.Options.MaxConflicts);
-        var answer = await _store.WriteAsync(Commit, batch[0].Partition, isCommit: true, keys, arguments, default).ConfigureAwait(false);
-        var commits = new GrainCommit[batch.Count];
-        for (var i = 0; i < commits.Length; i++)
-            commits[i] = answer is null
-                ? new GrainCommit(GrainCommitStatus.NewIncarnation, batch[i].Write.ExpectedVersion, 0)
-                : Read(answer[1 + i], batch[i].Write);
-        if (answer is not null) await RequireNothingLostAsync(batch, commits).ConfigureAwait(false);
-        ConflictMetrics.Committed(batch, commits, answer?.Length > 2 + batch.Count ? (long)answer[^2] : 0);
+        if (await Data.Grains.CommitAsync(batch).ConfigureAwait(false) is not var (commits, unlisted))
+            return [.. batch.Select(request => new GrainCommit(GrainCommitStatus.NewIncarnation, request.Write.ExpectedVersion, 0))];
+        await RequireNothingLostAsync(batch, commits).ConfigureAwait(false);
+        ConflictMetrics.Committed(batch, commits, unlisted);
         return commits;
-    }
-
-    /// <summary>The script answers with the last shipped dot for a commit, and with <c>-version - 1</c> for a conflict.</summary>
-    private static GrainCommit Read(RedisValue answer, GrainWrite write) => answer == Full
-        ? new GrainCommit(GrainCommitStatus.OutboxFull, write.ExpectedVersion, 0)
-        : answer == Retired
-        ? new GrainCommit(GrainCommitStatus.LivesRetired, write.ExpectedVersion, 0)
-        : (long)answer is >= 0 and var shipped
-            ? new GrainCommit(GrainCommitStatus.Committed, write.Version, write.BeginsLife ? 0 : shipped)
-            : new GrainCommit(GrainCommitStatus.Conflict, -(long)answer - 1, 0);
-
-    private static int Sections(IReadOnlyList<WriteRequest> batch)
-    {
-        var sections = 1;
-        for (var i = 1; i < batch.Count; i++)
-            if (batch[i].Partition != batch[i - 1].Partition) sections++;
-        return sections;
     }
 
     /// <summary>
@@ -376,8 +294,8 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
             var (found, expected) = (commits[i].Version, batch[i].Write.ExpectedVersion);
             if (commits[i].Status != GrainCommitStatus.Conflict || found >= expected) continue;
             // A missing grain may have been collected. The partition remembers the highest version that it removed.
-            var head = _store.Partitions[batch[i].Partition].Head;
-            if (found == 0 && GrainHash.Number((await _store.Redis.ReadAsync(head, ["rv"]).ConfigureAwait(false))[0]) >= expected)
+            if (found == 0
+                && (await Data.Tombstones.ReadVersionAsync(batch[i].Partition, default).ConfigureAwait(false)).Version >= expected)
                 continue;
             await CondemnAsync(batch[i].Incarnation, $"{batch[i].Write.Key} is at version {found} but was at {expected}", default)
                 .ConfigureAwait(false);

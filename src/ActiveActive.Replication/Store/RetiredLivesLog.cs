@@ -1,10 +1,7 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
-using StackExchange.Redis;
-using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
@@ -12,16 +9,10 @@ namespace ActiveActive.Replication;
 /// Stores a partition's retired lives as a log, so that writing and rereading them costs what was added. Once the additions weigh as much
 /// as the whole set, the set is appended in ranges and everything before is deleted: the log follows the set's size, not its history.
 /// </summary>
-/// <remarks>
-/// <para>Fields of the partition's hash: <c>r:1</c>, <c>r:2</c>… the parts, <c>rn</c> the last of them, <c>rf</c> the last that was
-/// deleted, <c>rw</c> the weight added since. The lives are the union of all parts and of <c>rl</c>, where format 1 keeps them in one
-/// value. When that has moved into the log, <c>rl</c> is the byte 2, which earlier releases refuse as an unknown format.</para>
-/// <para>A part is deleted only after later parts cover it. So whoever reads on to the end has everything, whatever happens
-/// meanwhile.</para>
-/// </remarks>
-internal sealed class RetiredLivesLog(PartitionedStore store)
+/// <remarks>The lives are the union of all parts and of the one value in which format 1 keeps them. A part is deleted only after later
+/// parts cover it. So whoever reads on to the end has everything, whatever happens meanwhile.</remarks>
+internal sealed class RetiredLivesLog(ITombstoneTable table)
 {
-    private const byte MovedToLog = 2;
     private const int PartIntervals = 2048;
 
     /// <summary>What a part weighs at least, in intervals. Bounds the number of parts, and so the round trips of a first read.</summary>
@@ -32,46 +23,29 @@ internal sealed class RetiredLivesLog(PartitionedStore store)
 
     private const int PartsAtOnce = 16;
 
-    private static readonly StoreScript Append = Script("lives-append");
-    private static readonly StoreScript Trim = Script("lives-trim");
-    private static readonly RedisValue[] HeadFields = ["i", "rv", "rl", "rf", "rn", "rw"];
-
-    public static StoreScript[] Scripts => [Append, Trim];
-
-    /// <summary>Reads a partition's retired lives, in either form. Needs no script.</summary>
-    /// <param name="redis">The store.</param>
-    /// <param name="head">The partition's hash.</param>
+    /// <summary>Reads a partition's retired lives, in either form.</summary>
+    /// <param name="partition">The partition.</param>
     /// <param name="known">An earlier result, which need not be read again; null for none.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public static async Task<StoredLives> ReadAsync(
-        ScriptedStore redis, RedisKey head, StoredLives? known, CancellationToken cancellationToken)
+    public async Task<StoredLives> ReadAsync(int partition, StoredLives? known, CancellationToken cancellationToken)
     {
         var (before, incarnation, last) = (known?.Retired ?? RetiredLives.None, known?.Incarnation, known?.LastPart ?? 0);
         var parts = new List<LifeSet>();
         while (true)
         {
-            RedisValue[] names = [.. HeadFields, .. Enumerable.Range(1, PartsAtOnce).Select(next => PartField(last + next))];
-            var fields = await redis.ReadAsync(head, names, cancellationToken).ConfigureAwait(false);
-            var (found, version, end) = ((string?)fields[0] ?? "", GrainHash.Number(fields[1]), GrainHash.Number(fields[4]));
+            var page = await table.ReadLivesAsync(partition, last, PartsAtOnce, cancellationToken).ConfigureAwait(false);
             // A store that has lost data numbers other parts as it did the lost ones.
-            if ((incarnation ?? found) != found || end < last || version < before.Version)
-                return await ReadAsync(redis, head, null, cancellationToken).ConfigureAwait(false);
-            parts.AddRange(fields.Skip(HeadFields.Length).Where(part => !part.IsNull).Select(part => Decode(part)));
-            (incarnation, last) = (found, Math.Max(last + PartsAtOnce, GrainHash.Number(fields[3])));
-            if (last < end) continue;
-
-            ReadOnlyMemory<byte> oneValue = fields[2];
-            if (oneValue.Span is [MovedToLog]) oneValue = default;
-            if (!oneValue.IsEmpty) parts.Add(Decode(oneValue));
+            if ((incarnation ?? page.Incarnation) != page.Incarnation || page.LastPart < last || page.Version < before.Version)
+                return await ReadAsync(partition, null, cancellationToken).ConfigureAwait(false);
+            parts.AddRange(page.Parts.Select(part => Decode(part)));
+            (incarnation, last) = (page.Incarnation, Math.Max(last + PartsAtOnce, page.Trimmed));
+            if (last < page.LastPart) continue;
+            if (!page.OneValue.IsEmpty) parts.Add(Decode(page.OneValue));
             var lives = before.Lives.Union(LifePages.Join(CollectionsMarshal.AsSpan(parts)));
-            return new StoredLives(new RetiredLives(version, lives), found, end, GrainHash.Number(fields[5]), oneValue);
+            return new StoredLives(new RetiredLives(page.Version, lives), incarnation, page.LastPart, page.Weight, page.OneValue);
         }
     }
-
-    /// <inheritdoc cref="ReadAsync(ScriptedStore, RedisKey, StoredLives?, CancellationToken)"/>
-    public Task<StoredLives> ReadAsync(int partition, StoredLives? known, CancellationToken cancellationToken) =>
-        ReadAsync(store.Redis, store.Partitions[partition].Head, known, cancellationToken);
 
     /// <summary>Retires lives, unless the store has another incarnation. Only once no silo of an earlier release uses the store.</summary>
     /// <param name="partition">The partition.</param>
@@ -84,39 +58,31 @@ internal sealed class RetiredLivesLog(PartitionedStore store)
     public async Task AddAsync(
         int partition, string incarnation, StoredLives known, LifeSet lives, bool areUntold, CancellationToken cancellationToken)
     {
-        RedisKey[] head = [store.Partitions[partition].Head];
         if (!known.OneValue.IsEmpty || known.Weight > Slack + known.Retired.Lives.Intervals)
-            await CompactAsync(head, known, cancellationToken).ConfigureAwait(false);
+            await CompactAsync(partition, known, cancellationToken).ConfigureAwait(false);
         var intervals = known.Retired.Lives.Union(lives).Intervals;
         await AppendAsync(
-            head,
-            LifePages.Of(lives, PartIntervals).Where(part => !known.Retired.Lives.Covers(part)).Select(
-                part => new RedisValue[] { incarnation, part.Encode(), Math.Max(LeastWeight, part.Intervals), intervals, areUntold }),
-            cancellationToken).ConfigureAwait(false);
+            LifePages.Of(lives, PartIntervals).Where(part => !known.Retired.Lives.Covers(part)).Select(part => table.AppendLivesAsync(
+                partition, incarnation, part.Encode(), new(Math.Max(LeastWeight, part.Intervals), intervals, areUntold),
+                cancellationToken))).ConfigureAwait(false);
     }
-
-    private static RedisValue PartField(long place) => string.Create(CultureInfo.InvariantCulture, $"r:{place}");
 
     private static LifeSet Decode(ReadOnlyMemory<byte> bytes) => LifeSet.Decode(bytes, TombstoneStore.AllLives);
 
     /// <summary>Runs under the incarnation that was read: under another one, the same numbers name other parts.</summary>
-    private async Task CompactAsync(RedisKey[] head, StoredLives known, CancellationToken cancellationToken)
+    private async Task CompactAsync(int partition, StoredLives known, CancellationToken cancellationToken)
     {
-        var parts = LifePages.Of(known.Retired.Lives, PartIntervals).Select(part => new RedisValue[] { known.Incarnation, part.Encode() });
-        var isLeft = await AppendAsync(head, parts, cancellationToken).ConfigureAwait(false);
-        RedisValue[] trim = [known.Incarnation, known.LastPart, known.OneValue.IsEmpty ? RedisValue.EmptyString : known.OneValue];
-        while (isLeft) isLeft = await store.RunAsync(Trim, head, trim, cancellationToken).ConfigureAwait(false) is ["ok", "1"];
+        var appends = LifePages.Of(known.Retired.Lives, PartIntervals)
+            .Select(part => table.AppendLivesAsync(partition, known.Incarnation, part.Encode(), added: null, cancellationToken));
+        if (await AppendAsync(appends).ConfigureAwait(false))
+            await table.TrimLivesAsync(partition, known, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<bool> AppendAsync(RedisKey[] head, IEnumerable<RedisValue[]> parts, CancellationToken cancellationToken)
+    /// <param name="appends">Each begins when it is enumerated.</param>
+    private static async Task<bool> AppendAsync(IEnumerable<Task<bool>> appends)
     {
-        foreach (var portion in parts.Chunk(PartsAtOnce))
-        {
-            var answers = await Task.WhenAll(portion.Select(part => store.RunAsync(Append, head, part, cancellationToken)))
-                .ConfigureAwait(false);
-            if (answers.Any(answer => answer is not ["ok"])) return false;
-        }
-
+        foreach (var portion in appends.Chunk(PartsAtOnce))
+            if ((await Task.WhenAll(portion).ConfigureAwait(false)).Contains(false)) return false;
         return true;
     }
 }

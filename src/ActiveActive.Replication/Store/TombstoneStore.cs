@@ -1,29 +1,18 @@
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
-using StackExchange.Redis;
-using static ActiveActive.Replication.PartitionedStore;
 
 namespace ActiveActive.Replication;
 
 /// <summary>The tombstones and the retired lives of each partition.</summary>
-/// <remarks>Retired lives are fields of the partition's hash: <c>rv</c> version, <c>rl</c> the lives, <c>ri</c> number of their intervals,
-/// <c>ru</c> the version from which grains may still remember lives without knowing that they are retired. In format 2 the lives are
-/// in a <see cref="RetiredLivesLog"/>.</remarks>
-internal sealed class TombstoneStore(PartitionedStore store)
+internal sealed class TombstoneStore(ConnectedStore store)
 {
     /// <summary>
     /// No size limit for a partition's retired lives: they come from the local store or another site, both authenticated.
     /// </summary>
     public static readonly CrdtLimits AllLives = new() { MaxBytes = int.MaxValue };
 
-    private static readonly StoreScript Retire = Script("lives-retire");
-    private static readonly StoreScript Unmark = Script("graves-unmark");
-    private static readonly StoreScript Told = Script("lives-told");
-
-    public static StoreScript[] Scripts => [Retire, Unmark, Told, .. RetiredLivesLog.Scripts];
-
-    public RetiredLivesLog Log { get; } = new(store);
+    public RetiredLivesLog Log { get; } = new(store.Data.Tombstones);
 
     /// <summary>The retired lives of a partition.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
@@ -35,7 +24,7 @@ internal sealed class TombstoneStore(PartitionedStore store)
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<string> ReadUntoldAsync(int partition, CancellationToken cancellationToken = default) =>
-        (string?)(await store.Redis.ReadAsync(store.Partitions[partition].Head, ["ru"], cancellationToken).ConfigureAwait(false))[0] ?? "";
+        (await store.Data.Tombstones.ReadVersionAsync(partition, cancellationToken).ConfigureAwait(false)).Untold;
 
     /// <summary>Retires a partition's lives in one value, which every release reads, unless others were retired since the read.</summary>
     /// <param name="partition">The partition.</param>
@@ -52,37 +41,29 @@ internal sealed class TombstoneStore(PartitionedStore store)
     {
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(lives);
-        var answer = await store.RunAsync(
-            Retire, [store.Partitions[partition].Head], [incarnation, before.Version, lives.Encode(), lives.Intervals, areUntold],
-            cancellationToken).ConfigureAwait(false);
-        return answer is ["ok", var version] ? new RetiredLives(Number(version), lives) : null;
+        return await store.Data.Tombstones.ReplaceLivesAsync(
+            partition, incarnation, before.Version, lives.Encode(), lives.Intervals, areUntold, cancellationToken).ConfigureAwait(false)
+            ? new RetiredLives(before.Version + 1, lives) : null;
     }
 
     /// <summary>Notes that all grains that remembered retired lives were told.</summary>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteToldAsync(int partition, string incarnation, string untold, CancellationToken cancellationToken = default) =>
-        store.RunAsync(Told, [store.Partitions[partition].Head], [incarnation, untold], cancellationToken);
+        store.Data.Tombstones.NoteToldAsync(partition, incarnation, untold, cancellationToken);
 
     /// <summary>The tombstones of a partition that have been unchanged longest.</summary>
     /// <returns>Their hashes, and since when in ms of Unix time. May name grains that hold something again, or that do not exist; never
     /// misses a tombstone.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
-        int partition, int most, CancellationToken cancellationToken = default)
-    {
-        var entries = await store.Redis.ReadLowestAsync(store.Partitions[partition].Graves, most, cancellationToken).ConfigureAwait(false);
-        return [.. entries.Select(e => ((string)e.Element!, (long)e.Score))];
-    }
+    public Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
+        int partition, int most, CancellationToken cancellationToken = default) =>
+        store.Data.Tombstones.ListOldestAsync(partition, most, cancellationToken);
 
     /// <summary>The tombstones of a partition up to a time, latest first; see the other overload.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public async Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
-        int partition, long until, int skip, int most, CancellationToken cancellationToken = default)
-    {
-        var entries = await store.Redis.ReadHighestAsync(store.Partitions[partition].Graves, 0, until, skip, most, cancellationToken)
-            .ConfigureAwait(false);
-        return [.. entries.Select(e => ((string)e.Element!, (long)e.Score))];
-    }
+    public Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
+        int partition, long until, int skip, int most, CancellationToken cancellationToken = default) =>
+        store.Data.Tombstones.ListLatestAsync(partition, until, skip, most, cancellationToken);
 
     /// <summary>Updates the index of tombstones for those that were not collected.</summary>
     /// <param name="partition">The partition.</param>
@@ -98,10 +79,6 @@ internal sealed class TombstoneStore(PartitionedStore store)
     {
         ArgumentNullException.ThrowIfNull(living);
         ArgumentNullException.ThrowIfNull(postponed);
-        RedisKey[] keys = [store.Partitions[partition].Head, store.Partitions[partition].Graves, .. living.Select(g => (RedisKey)g.Grain)];
-        RedisValue[] arguments =
-            [incarnation, living.Count, .. living.Select(g => (RedisValue)g.Version), store.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-                .. postponed.Select(g => (RedisValue)g)];
-        return store.RunAsync(Unmark, keys, arguments, cancellationToken);
+        return store.Data.Tombstones.SettleAsync(partition, incarnation, living, postponed, cancellationToken);
     }
 }

@@ -1,6 +1,3 @@
-using System.Globalization;
-using StackExchange.Redis;
-
 namespace ActiveActive.Replication;
 
 /// <summary>
@@ -13,8 +10,7 @@ namespace ActiveActive.Replication;
 /// <para>Where a script cannot span partitions, each partition has a hash of counts. Otherwise partition 0 has the only one.</para>
 /// </remarks>
 /// <param name="incarnation">The incarnation that acknowledged.</param>
-/// <param name="writer">This silo's number, below <see cref="Writers"/>.</param>
-internal sealed class WriteCounts(string incarnation, int writer)
+internal sealed class WriteCounts(string incarnation)
 {
     /// <summary>Bounds the fields that silos leave behind. Two silos with one number may miss a loss, but never imagine one.</summary>
     public const int Writers = 4_096;
@@ -22,13 +18,7 @@ internal sealed class WriteCounts(string incarnation, int writer)
     /// <summary>Commits in flight on one hash of counts. Each takes a slot below this.</summary>
     public const int CommitSlots = 2;
 
-    /// <summary>What <c>write-counts.lua</c> adds to a script's arguments.</summary>
-    public const int Arguments = 2 * Slots;
-
-    private const int Slots = CommitSlots + 1;
-
-    private readonly RedisValue[] _fields =
-        [.. Enumerable.Range(0, Slots).Select(slot => (RedisValue)string.Create(CultureInfo.InvariantCulture, $"{writer}.{slot}"))];
+    public const int Slots = CommitSlots + 1;
 
     private readonly Lock _gate = new();
     private readonly long[] _acknowledged = new long[ReplicatedKeys.Partitions * Slots];
@@ -36,9 +26,9 @@ internal sealed class WriteCounts(string incarnation, int writer)
 
     public string Incarnation => incarnation;
 
-    /// <summary>Takes a slot for a write, and fills in the script's last <see cref="Arguments"/>.</summary>
-    /// <returns>The slot, for <see cref="End"/>.</returns>
-    public int Begin(int partition, bool isCommit, Span<RedisValue> arguments)
+    /// <summary>Takes a slot for a write.</summary>
+    /// <returns>The slot whose count it raises, and what the store must have in each.</returns>
+    public (int Slot, long[] Acknowledged) Begin(int partition, bool isCommit)
     {
         var first = partition * Slots;
         lock (_gate)
@@ -46,21 +36,17 @@ internal sealed class WriteCounts(string incarnation, int writer)
             var own = isCommit ? 0 : CommitSlots;
             while (own < CommitSlots && _isTaken[first + own]) own++;
             _isTaken[first + own] = true;
-            for (var i = 0; i < Slots; i++)
-            {
-                arguments[i] = _fields[(own + i) % Slots];
-                arguments[Slots + i] = _acknowledged[first + (own + i) % Slots];
-            }
-
-            return first + own;
+            return (own, _acknowledged[first..(first + Slots)]);
         }
     }
 
     /// <summary>A write has ended.</summary>
+    /// <param name="partition">Where it was counted.</param>
     /// <param name="slot">What <see cref="Begin"/> gave it.</param>
     /// <param name="count">What the store answered; 0 if it did not.</param>
-    public void End(int slot, long count)
+    public void End(int partition, int slot, long count)
     {
+        slot += partition * Slots;
         lock (_gate)
         {
             _isTaken[slot] = false;
@@ -69,15 +55,13 @@ internal sealed class WriteCounts(string incarnation, int writer)
     }
 
     /// <summary>Whether a store has every count that was acknowledged before this call.</summary>
-    public async Task<bool> AreInAsync(IDatabase store, ReplicatedKeys keys)
+    /// <param name="read">Reads this silo's counts in a partition.</param>
+    public async Task<bool> AreInAsync(Func<int, Task<long[]>> read)
     {
         long[] acknowledged;
         lock (_gate) acknowledged = [.. _acknowledged];
         var checks = acknowledged.Chunk(Slots).Index().Where(hash => hash.Item.Any(count => count > 0)).Select(async hash =>
-        {
-            var found = await store.HashGetAsync(keys.WriteCounts(hash.Index), _fields).ConfigureAwait(false);
-            return found.Zip(hash.Item).All(count => (count.First.TryParse(out long number) ? number : 0) >= count.Second);
-        });
+            (await read(hash.Index).ConfigureAwait(false)).Zip(hash.Item).All(count => count.First >= count.Second));
         return (await Task.WhenAll(checks).ConfigureAwait(false)).All(isThere => isThere);
     }
 }

@@ -55,11 +55,11 @@ internal sealed partial class StoreWatch : IAsyncDisposable
     /// <summary>The write failed, as far as is known here.</summary>
     public void Failed(Exception error)
     {
-        var answer = (error as RedisServerException ?? error.InnerException as RedisServerException)?.Message;
+        var answer = AnswerIn(error) ?? AnswerIn(error.InnerException);
         if (IsRefusal(error))
         {
-            _refusal = answer is not null ? StoreTrouble.Refusal(answer)
-                : error is StoreException { InnerException: null } ? new("must not be used", error.Message) : StoreTrouble.Absence;
+            _refusal = answer
+                ?? (error is StoreException { InnerException: null } ? new("must not be used", error.Message) : StoreTrouble.Absence);
             Interlocked.Increment(ref _refused);
         }
 
@@ -74,6 +74,9 @@ internal sealed partial class StoreWatch : IAsyncDisposable
         await _looking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
     }
+
+    private static StoreTrouble? AnswerIn(Exception? error) =>
+        error is RedisServerException ? StoreTrouble.Refusal(error.Message) : (error as StoreRejectionException)?.Trouble;
 
     private static bool IsRefusal(Exception error) =>
         error is StoreException { Outcome: CallOutcome.NotApplied } || StoreFailures.OutcomeOf(error) == CallOutcome.NotApplied;
@@ -110,7 +113,7 @@ internal sealed partial class StoreWatch : IAsyncDisposable
         catch (Exception error)
         {
             // This is the simplest write: if the store rejects it, it rejects all.
-            return IsRefusal(error) || error.InnerException is RedisServerException ? StoreTrial.Refused : StoreTrial.None;
+            return IsRefusal(error) || AnswerIn(error.InnerException) is not null ? StoreTrial.Refused : StoreTrial.None;
         }
     }
 

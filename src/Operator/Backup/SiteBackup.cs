@@ -1,8 +1,6 @@
 using ActiveActive.Arbitration;
-using ActiveActive.Operator.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.Store;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operator.Backup;
 
@@ -14,9 +12,6 @@ namespace ActiveActive.Operator.Backup;
 /// <param name="time">The clock.</param>
 internal sealed class SiteBackup(SiteId site, string connection, string serviceId, IArbiter? arbiter, TimeProvider time)
 {
-    /// <summary>Nobody is waiting for these calls, and the store has other clients to serve.</summary>
-    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
-
     private BackupWriter? _writer;
 
     /// <summary>Its progress.</summary>
@@ -28,10 +23,11 @@ internal sealed class SiteBackup(SiteId site, string connection, string serviceI
     public async Task<(BackupHeader Header, BackupSummary Summary, IReadOnlyList<string> Damaged)> SaveAsync(
         Stream stream, CancellationToken cancellationToken)
     {
-        await using var store = await ScriptedStore.ConnectAsync(
-            new ScriptedStoreOptions { ConnectionString = connection, CallTimeout = CallTimeout, Needed = StoreDurability.None },
-            [StrongBackup.Script], new AdmitAny(), NullLogger.Instance, cancellationToken).ConfigureAwait(false);
-        await using var states = await SiteStates.ConnectAsync(connection, serviceId).ConfigureAwait(false);
+        var store = new SiteStore(connection, serviceId);
+        await using var strong = await store.InspectStrongAsync(mayFence: false, cancellationToken).ConfigureAwait(false);
+        var replicated = await store.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = replicated.Session;
+        await using var states = await store.OpenSiteStatesAsync().ConfigureAwait(false);
         var (groups, epoch) = arbiter is null
             ? default : await StrongBackup.LookAsync(arbiter, site, cancellationToken).ConfigureAwait(false);
         var header = new BackupHeader
@@ -42,9 +38,9 @@ internal sealed class SiteBackup(SiteId site, string connection, string serviceI
         using var writer = _writer = await BackupWriter.CreateAsync(stream, header, cancellationToken).ConfigureAwait(false);
         // Strong state last, so the backup never has a cart emptied by an order without that order.
         await states.SaveAsync(writer, cancellationToken).ConfigureAwait(false);
-        var damaged = await ReplicatedBackup.SaveAsync(store, serviceId, writer, cancellationToken).ConfigureAwait(false);
+        var damaged = await ReplicatedBackup.SaveAsync(replicated, serviceId, writer, cancellationToken).ConfigureAwait(false);
         if (arbiter is not null)
-            await StrongBackup.SaveAsync(store, serviceId, site, arbiter, writer, time, cancellationToken).ConfigureAwait(false);
+            await StrongBackup.SaveAsync(strong, site, arbiter, writer, time, cancellationToken).ConfigureAwait(false);
         return (header, await writer.CompleteAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false), damaged);
     }
 }

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
-using ActiveActive.Operator.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -34,14 +33,11 @@ internal sealed class SiteRestore(
             throw new UsageException($"it is a backup of service '{backup.ServiceId}', not of '{serviceId}': see --service-id.");
         foreach (var (other, connection) in stores)
             await RequireEmptyAsync(other, connection, other == site ? backup.Id : null, cancellationToken).ConfigureAwait(false);
-        var own = stores.First(s => s.Site == site).Connection;
-        await using var states = await SiteStates.ConnectAsync(own, serviceId).ConfigureAwait(false);
+        var own = new SiteStore(stores.First(s => s.Site == site).Connection, serviceId);
+        await using var states = await own.OpenSiteStatesAsync().ConfigureAwait(false);
         await using var replicated = await ReplicatedRestore.BeginAsync(
-            new ReplicatedStoreOptions { ServiceId = serviceId, Connection = Connection(own), MaxParked = int.MaxValue }, backup.Id, Mint,
-            time, NullLogger.Instance, cancellationToken).ConfigureAwait(false);
-        await using var strongStore = arbiter is null || backup.Groups == 0 ? null : new RedisStrongStore(
-            new RedisStrongStoreOptions { ConnectionString = own, CallTimeout = SiteBackup.CallTimeout, Needed = StoreDurability.None },
-            serviceId, site, backup.Groups, arbiter, Mint, NullLogger<RedisStrongStore>.Instance);
+            own.Replicated, backup.Id, Mint, time, NullLogger.Instance, cancellationToken).ConfigureAwait(false);
+        await using var strongStore = arbiter is null || backup.Groups == 0 ? null : own.OpenStrong(site, backup.Groups, arbiter);
         var strong = strongStore is null
             ? null : await StrongRestore.BeginAsync(strongStore, arbiter!, site, backup, time, cancellationToken).ConfigureAwait(false);
 
@@ -66,20 +62,17 @@ internal sealed class SiteRestore(
     /// <summary>Existing data would be merged with the backup, or lost.</summary>
     private async Task RequireEmptyAsync(SiteId other, string connection, string? restored, CancellationToken cancellationToken)
     {
-        await using var store = await ScriptedStore.ConnectAsync(
-            Connection(connection), [], new AdmitAny(), NullLogger.Instance, cancellationToken).ConfigureAwait(false);
-        var identity = await store.ReadAsync(new ReplicatedKeys(serviceId).Identity, ["i", "restoring"], cancellationToken)
-            .ConfigureAwait(false);
-        if (restored is not null && identity[1] == restored) return;
-        if (!identity[0].IsNull
-            || await store.CountFieldsAsync(new StrongKeys(serviceId).Store, cancellationToken).ConfigureAwait(false) > 0)
+        var store = new SiteStore(connection, serviceId);
+        var replicated = await store.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = replicated.Session;
+        var (isUsed, restoring) = await replicated.ReadUseAsync(cancellationToken).ConfigureAwait(false);
+        if (restoring == restored) return;
+        await using var strong = await store.InspectStrongAsync(mayFence: false, cancellationToken).ConfigureAwait(false);
+        if (isUsed || await strong.IsUsedAsync(cancellationToken).ConfigureAwait(false))
             throw new ConflictException(
                 $"the store of site {other} is not empty. A restore needs an empty installation: stop all silos, empty every site's store "
                 + "and the arbiter, and try again.");
     }
-
-    private static ScriptedStoreOptions Connection(string connection) =>
-        new() { ConnectionString = connection, CallTimeout = SiteBackup.CallTimeout, Needed = StoreDurability.None };
 
     private static string Mint() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
 }

@@ -145,7 +145,7 @@ public abstract class GroupLogConformance : StoreServerTests
             await store.ExecuteAsync(group, Append(1, 0, "ab"), Life, Cancellation);
         }
 
-        await connection.RunAsync(StrongStoreAdmission.Adopt, [keys.Log(group)], ["a1"], Cancellation);
+        await connection.RunAsync(RedisMarks.Adopt, [keys.Log(group)], ["a1"], Cancellation);
         var join = new StoreRequest(2, StoreRequestKind.BeginJoin, new Epoch(1), "x") { Attempt = 2 };
 
         Assert.Equal((LogStatus.OtherIncarnation, "a1"), Told(await store.ExecuteAsync(group, join, Life, Cancellation)));
@@ -162,7 +162,7 @@ public abstract class GroupLogConformance : StoreServerTests
     {
         await using var connection = await ConnectAsync();
         var keys = new StrongKeys("test");
-        await connection.RunAsync(StrongStoreAdmission.Adopt, [keys.Log(new(1))], [Life], Cancellation);
+        await connection.RunAsync(RedisMarks.Adopt, [keys.Log(new(1))], [Life], Cancellation);
 
         Assert.Equal(LogStatus.OtherIncarnation,
             (await new GroupLogStore(connection, keys).ExecuteAsync(new(1), Fence(1), Life, Cancellation)).Status);
@@ -271,7 +271,7 @@ public abstract class GroupLogConformance : StoreServerTests
 
     private protected Task<ScriptedStore> ConnectAsync(StoreScript? script = null) => ScriptedStore.ConnectAsync(
         new ScriptedStoreOptions { ConnectionString = Server.ConnectionString, CallTimeout = TestStore.Patience },
-        [GroupLogStore.Script, GroupAppends.Script, StrongStoreAdmission.Adopt, .. script is null ? (StoreScript[])[] : [script]],
+        [GroupLogStore.Script, GroupAppends.Script, RedisMarks.Adopt, .. script is null ? (StoreScript[])[] : [script]],
         new Admission(), NullLogger.Instance, Cancellation);
 
     private static string Show(LogReply reply) =>

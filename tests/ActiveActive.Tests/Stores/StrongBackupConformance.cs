@@ -165,7 +165,7 @@ public abstract class StrongBackupConformance
     {
         await using var store = await ScriptedStore.ConnectAsync(
             new() { ConnectionString = ConnectionString, CallTimeout = LastResort.Limit, Needed = StoreDurability.None },
-            [StrongBackup.Script], new Operator.Ownership.AdmitAny(), NullLogger.Instance, Cancelled);
+            [StrongBackup.Script], new AdmitAny(), NullLogger.Instance, Cancelled);
         using var stream = new WatchedStream(() => times-- > 0 ? meanwhile!() : Task.CompletedTask);
         var header = new BackupHeader { Id = "1f", ServiceId = group.Service, Site = "a", BeganAt = default, Groups = 1, Epoch = 1 };
         using var writer = await BackupWriter.CreateAsync(stream, header, Cancelled);

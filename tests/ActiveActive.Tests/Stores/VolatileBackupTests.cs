@@ -95,7 +95,7 @@ public sealed class VolatileBackupTests() : ReplicatedStoreTests(new VolatileSto
         using var file = new MemoryStream();
         await using var redis = await ScriptedStore.ConnectAsync(
             new ScriptedStoreOptions { ConnectionString = Server.ConnectionString, CallTimeout = TestStore.Patience }, [],
-            new IncarnationAdmission(Keys, () => "backup", "", NullLogger.Instance), NullLogger.Instance, Cancelled);
+            new AdmitAny(), NullLogger.Instance, Cancelled);
         using var writer = await BackupWriter.CreateAsync(
             file, new BackupHeader { Id = "b", ServiceId = "test", Site = "a", BeganAt = DateTimeOffset.UnixEpoch }, Cancelled);
         Assert.Empty(await ReplicatedBackup.SaveAsync(redis, "test", writer, Cancelled));

@@ -25,8 +25,8 @@ public sealed class GarnetStrongBackupTests : StrongBackupConformance, IAsyncLif
         await using var group = await BackedUpGroup.CreateAsync(ConnectionString, isFormatTwo: true);
         await group.WriteAsync(group.Put(0, 1_000), group.Change(0));
         await group.TrimAsync(1);
-        await using var own = await RedisGroupLogs.ConnectAsync(BackedUpGroup.Site, ConnectionString, group.Service, stop);
-        await using var other = await RedisGroupLogs.ConnectAsync(b, ConnectionString, group.Service, stop);
+        await using var own = await StoredGroupLogs.ConnectAsync(BackedUpGroup.Site, ConnectionString, group.Service, stop);
+        await using var other = await StoredGroupLogs.ConnectAsync(b, ConnectionString, group.Service, stop);
         var register = new OwnershipRegister(group.Arbiter);
         var takeOver = new ForcedTakeOver(register, TimeSpan.Zero, TimeProvider.System);
 

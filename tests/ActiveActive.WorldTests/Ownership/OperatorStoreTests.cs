@@ -66,8 +66,8 @@ public sealed class OperatorStoreTests : IAsyncLifetime
         Assert.Equal(("b0", new Epoch(1005)), await b.ReadAsync(Group, stop));
     }
 
-    private static Task<RedisGroupLogs> ConnectAsync(SiteId site, StoreProcess store) =>
-        RedisGroupLogs.ConnectAsync(site, store.ConnectionString, Service, TestContext.Current.CancellationToken);
+    private static Task<StoredGroupLogs> ConnectAsync(SiteId site, StoreProcess store) =>
+        StoredGroupLogs.ConnectAsync(site, store.ConnectionString, Service, TestContext.Current.CancellationToken);
 
     /// <summary>Makes the group's log, empty, and writes to it as a holder does.</summary>
     private static async Task WriteAsync(StoreProcess process, string incarnation, Epoch epoch, params string[] operations)

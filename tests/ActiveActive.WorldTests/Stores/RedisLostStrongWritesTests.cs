@@ -30,7 +30,7 @@ public sealed class RedisLostStrongWritesTests() : StoreServerTests(new RedisPro
             life = await BeginAsync(store);
             await Redis.RememberAsync();
             await AppendAsync(store, life, 0);
-            if (stopsGracefully) await store.RecordProgressAsync("a-1", default);
+            if (stopsGracefully) await store.Inner.RecordProgressAsync("a-1", default);
             else await Until.HoldsAsync("a probe to be recorded", async () => await ProbeAsync(store) is null ? "none is" : null);
         }
 

@@ -83,7 +83,7 @@ public sealed class StoreIncarnationTests() : ReplicatedStoreTests(new RedisProc
     public async Task Admit_OvertakenByANewIncarnation_ChangesNoPartitionAndFails()
     {
         await using var connection = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
-        var (slow, fast) = (new IncarnationAdmission(Keys, () => "slow"), new IncarnationAdmission(Keys, () => "fast"));
+        var (slow, fast) = (new IncarnationAdmission(Keys, new(() => "slow")), new IncarnationAdmission(Keys, new(() => "fast")));
         var overtaken = new Evaluator(connection.GetDatabase(), async script =>
         {
             if (script.Name != "incarnation-admit") return;

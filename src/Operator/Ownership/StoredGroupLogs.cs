@@ -1,70 +1,43 @@
-using System.Globalization;
-using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operator.Ownership;
 
-/// <summary>The logs in a site's Redis. Only reads and fences, and does not decide which store incarnation is valid.</summary>
-public sealed class RedisGroupLogs : IGroupLogs, IAsyncDisposable
+/// <summary>The logs in a site's store. Only reads and fences, and does not decide which store incarnation is valid.</summary>
+public sealed class StoredGroupLogs : IGroupLogs, IAsyncDisposable
 {
-    private readonly ScriptedStore _store;
-    private readonly StrongKeys _keys;
-    private readonly GroupLogStore _logs;
+    private readonly IStrongInspection _store;
 
-    private RedisGroupLogs(SiteId site, ScriptedStore store, string serviceId)
-    {
-        Site = site;
-        _store = store;
-        _keys = new StrongKeys(serviceId);
-        _logs = new GroupLogStore(store, _keys);
-    }
+    private StoredGroupLogs(SiteId site, IStrongInspection store) => (Site, _store) = (site, store);
 
     /// <inheritdoc/>
     public SiteId Site { get; }
 
     /// <summary>Connects.</summary>
     /// <param name="site">Whose store it is.</param>
-    /// <param name="connection">Its StackExchange.Redis connection string.</param>
+    /// <param name="connection">Its connection string.</param>
     /// <param name="serviceId">Constant for the life of the data.</param>
     /// <param name="cancellationToken">Cancels it.</param>
     /// <exception cref="StoreException">It is unreachable, or not configured to keep acknowledged writes.</exception>
-    public static async Task<RedisGroupLogs> ConnectAsync(
-        SiteId site, string connection, string serviceId, CancellationToken cancellationToken) => new(
-        site,
-        await ScriptedStore.ConnectAsync(
-            new ScriptedStoreOptions { ConnectionString = connection, CallTimeout = TimeSpan.FromSeconds(10) },
-            [GroupLogStore.Script], new AdmitAny(), NullLogger.Instance, cancellationToken).ConfigureAwait(false),
-        serviceId);
-
-    /// <inheritdoc/>
-    public async Task<(string Incarnation, Epoch Fence)> ReadAsync(GroupId group, CancellationToken cancellationToken)
+    public static async Task<StoredGroupLogs> ConnectAsync(
+        SiteId site, string connection, string serviceId, CancellationToken cancellationToken)
     {
-        // Fields of group-log.lua: the incarnation and the fence's epoch. Without the epoch, the log knows its store incarnation but has
-        // not been created yet.
-        var fields = await _store.ReadAsync(_keys.Log(group), ["i", "e"], cancellationToken).ConfigureAwait(false);
-        return fields[1].IsNull
-            ? ("", default)
-            : (GroupLogStore.IncarnationIn((string)fields[0]!), new Epoch(long.Parse((string)fields[1]!, CultureInfo.InvariantCulture)));
+        var store = new SiteStore(connection, serviceId) { CallTimeout = TimeSpan.FromSeconds(10), Needed = StoreDurability.PowerLoss };
+        return new(site, await store.InspectStrongAsync(mayFence: true, cancellationToken).ConfigureAwait(false));
     }
 
     /// <inheritdoc/>
+    public async Task<(string Incarnation, Epoch Fence)> ReadAsync(GroupId group, CancellationToken cancellationToken) =>
+        await _store.ReadLogsAsync(group.Value, [0], bytes: 0, cancellationToken).ConfigureAwait(false) is [{ } log]
+            ? (log.Life, log.Epoch) : ("", default);
+
+    /// <inheritdoc/>
     public Task<LogReply> FenceAsync(GroupId group, string incarnation, Epoch epoch, string nonce, CancellationToken cancellationToken) =>
-        _logs.ExecuteAsync(
-            group, new StoreRequest(1, StoreRequestKind.Fence, epoch, nonce) { StoreIncarnation = incarnation }, incarnation,
-            cancellationToken);
+        _store.FenceAsync(group, new(1, StoreRequestKind.Fence, epoch, nonce) { StoreIncarnation = incarnation }, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _store.DisposeAsync();
-}
-
-/// <summary>For callers that accept any store incarnation: they only read, or name the intended incarnation in every request.</summary>
-internal sealed class AdmitAny : IStoreAdmission
-{
-    public ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken) =>
-        new((string?)null);
 }
 
 /// <summary>The logs of the groups in one site's store, as an operator reaches them.</summary>
@@ -95,11 +68,10 @@ internal sealed class SiteStores(
     IArbiter arbiter, IReadOnlyList<(SiteId Site, string Connection)> sites, string serviceId, int groups, TimeSpan timeout)
     : IAsyncDisposable
 {
-    private readonly IReadOnlyList<(SiteId Site, RedisStrongStore Store)> _stores =
+    private readonly IReadOnlyList<(SiteId Site, DurableStrongStore Store)> _stores =
     [
-        .. sites.Select(s => (s.Site, new RedisStrongStore(
-            new RedisStrongStoreOptions { ConnectionString = s.Connection, CallTimeout = timeout }, serviceId, s.Site, groups, arbiter,
-            () => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)), NullLogger<RedisStrongStore>.Instance))),
+        .. sites.Select(s => (s.Site, new SiteStore(s.Connection, serviceId) { CallTimeout = timeout, Needed = StoreDurability.PowerLoss }
+            .OpenStrong(s.Site, groups, arbiter))),
     ];
 
     /// <summary>As <see cref="GroupCreation"/> wants them.</summary>

@@ -33,11 +33,10 @@ internal sealed class GroupPages(ScriptedStore store, StrongKeys keys, GroupId g
         }
     }
 
-    /// <summary>The cells that are not deleted, and the results up to a position. Later ones are in the entries.</summary>
-    public async IAsyncEnumerable<IEnumerable<BackupRecord>> LivingAsync(
+    /// <summary>The results up to a position. Later ones are in the entries.</summary>
+    public async IAsyncEnumerable<IEnumerable<BackupRecord>> BatchesAsync(
         long upTo, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var page in CellsAsync(cancellationToken).ConfigureAwait(false)) yield return page.Where(cell => !IsGrave(cell));
         var set = keys.Set(group, generation);
         var (records, batches) = (set[4], set[5]);
         while (await store.ReadHighestAsync(batches, 0, upTo, 0, MostBatches, cancellationToken).ConfigureAwait(false) is [_, ..] found)
@@ -59,10 +58,6 @@ internal sealed class GroupPages(ScriptedStore store, StrongKeys keys, GroupId g
             upTo = places[^1] - 1;
         }
     }
-
-    private static bool IsGrave(BackupRecord cell) => !cell.Fields.Any(field =>
-        field.Name.StartsWith('o') || (field.Name == "s" && !field.Value.IsEmpty)
-        || (field.Name == "n" && field.Value.Span is not [(byte)'0']));
 
     private async Task<BackupRecord> ReadBatchAsync(RedisKey records, long place, byte[] list, CancellationToken cancellationToken)
     {

@@ -10,7 +10,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>Calls the scripts of format 2, as <see cref="ICellStore"/> describes them. Safe for concurrent use.</summary>
 /// <remarks>A script may only touch declared keys, and only the store knows which cells come next. So it answers with their names, and is
 /// called again.</remarks>
-internal sealed class RedisCells(ScriptedStore store, StrongKeys keys)
+internal sealed class RedisCells(ScriptedStore store, StrongKeys keys) : ICellReader
 {
     private const int MaxAttempts = 8;
     private const int StandingFields = 11;
@@ -93,28 +93,7 @@ internal sealed class RedisCells(ScriptedStore store, StrongKeys keys)
 
     /// <summary>Reads the fields of a cell's hash. A patch that is missing is read as an empty one, which fits no state.</summary>
     public static StoredCell Cell(string name, RedisResult[] fields) =>
-        Cell(name, fields.Chunk(2).Select(pair => ((string)pair[0]!, (ReadOnlyMemory<byte>)(byte[])pair[1]!)));
-
-    /// <inheritdoc cref="Cell(string, RedisResult[])"/>
-    public static StoredCell Cell(string name, IEnumerable<(string Name, ReadOnlyMemory<byte> Value)> fields)
-    {
-        var (cell, count) = (StoredCell.None(name), 0);
-        List<KeyValuePair<OperationId, ReadOnlyMemory<byte>>> results = [];
-        Dictionary<string, ReadOnlyMemory<byte>> patches = [];
-        foreach (var (field, value) in fields)
-        {
-            if (field == "p") cell = cell with { Place = long.Parse(value.Span, CultureInfo.InvariantCulture) };
-            else if (field == "s") cell = cell with { State = value };
-            else if (field == "n") count = int.Parse(value.Span, CultureInfo.InvariantCulture);
-            else if (field.StartsWith('d')) patches[field] = value;
-            else if (field.StartsWith('o')) results.Add(new(OperationId.Parse(field[1..]), value));
-        }
-
-        var chain = Enumerable.Range(1, Math.Clamp(count, 0, patches.Count + 1)).Select(n => patches.GetValueOrDefault(PatchField(n)));
-        return cell with { Results = results, Patches = [.. chain] };
-    }
-
-    private static string PatchField(int number) => string.Create(CultureInfo.InvariantCulture, $"d{number}");
+        StrongRecords.CellOf(name, fields.Chunk(2).Select(pair => ((string)pair[0]!, (ReadOnlyMemory<byte>)(byte[])pair[1]!)));
 
     private static UInt128 Key(byte[] bytes) => BinaryPrimitives.ReadUInt128LittleEndian(bytes);
 
@@ -131,7 +110,7 @@ internal sealed class RedisCells(ScriptedStore store, StrongKeys keys)
     {
         List<RedisValue> fields = cell.HasOnlyResults ? [] : ["s", cell.State];
         if (cell.Patches.Count > 0) fields.AddRange(["n", cell.Patches.Count]);
-        foreach (var (index, patch) in cell.Patches.Index()) fields.AddRange([PatchField(index + 1), patch]);
+        foreach (var (index, patch) in cell.Patches.Index()) fields.AddRange([StrongRecords.PatchField(index + 1), patch]);
         foreach (var (operation, record) in cell.Results) fields.AddRange([$"o{operation.Value}", record]);
         return [cell.Place, fields.Count, .. fields];
     }

@@ -63,8 +63,7 @@ internal static class GrainHash
         arguments[at++] = !TouchesPatches(write) ? FurtherOf(write)
             : string.Create(CultureInfo.InvariantCulture, $"{FurtherOf(write)} s{write.Patch?.Number} {write.ReplacedPatches}");
         if (TouchesPatches(write)) (arguments[at++], arguments[at++]) = (PatchFields.Head, PatchFields.HeadOf(write));
-        if (write.Eviction is { Mark: var mark })
-            (arguments[at++], arguments[at++]) = ("oa", string.Create(CultureInfo.InvariantCulture, $"{mark.Count} {mark.Newest}"));
+        if (write.Eviction is { Mark: var mark }) (arguments[at++], arguments[at++]) = ("oa", TextOf(mark));
         if (write.Lost is { } lost) (arguments[at++], arguments[at++]) = ("ol", lost.Encode());
         if (write.Pending is not null && !write.ShipsState) (arguments[at++], arguments[at++]) = ("d", write.Pending.Delta);
         // Dots restart in a new life: none of it is in the hub.
@@ -88,6 +87,21 @@ internal static class GrainHash
 
     public static string VersionOf(long version, string name, int schema, long digest) =>
         string.Create(CultureInfo.InvariantCulture, $"{version} {name} {schema} {digest}");
+
+    /// <summary>A backup of any kind of store has these fields, without patches, life and what is pending.</summary>
+    public static BackupField[] ToBackup(GrainRecord grain)
+    {
+        List<HashEntry> fields = [new("v", VersionOf(grain.Version, grain.WriteName, grain.Schema, grain.Digest)), new("s", grain.State)];
+        if (grain.Archived != default) fields.Add(new("oa", TextOf(grain.Archived)));
+        if (grain.Lost is { } lost) fields.Add(new("ol", lost.Encode()));
+        if (grain.ConflictCount > 0) fields.Add(new("kn", grain.ConflictCount));
+        fields.AddRange(grain.Conflicts.Select(conflict => new HashEntry(ConflictNames[conflict.Slot], conflict.Content)));
+        if (grain.OperationCount > 0) fields.Add(new("on", grain.OperationCount));
+        fields.AddRange(grain.Operations.Select(operation => new HashEntry(SlotNames[operation.Slot], operation.Encode())));
+        return [.. fields.Select(field => new BackupField(field.Name.ToString(), Bytes(field.Value)))];
+    }
+
+    public static GrainRecord FromBackup(BackupRecord record) => Read([.. record.Fields.Select(f => new HashEntry(f.Name, f.Value))]);
 
     public static GrainRecord Read(HashEntry[] fields)
     {
@@ -187,8 +201,7 @@ internal static class GrainHash
 
     public static long Number(RedisValue value) => value.IsNull ? 0 : (long)value;
 
-    /// <summary>The record in a field; null when there is none.</summary>
-    public static ConflictRecord? Conflict(RedisValue field) => field.IsNull ? null : ConflictRecord.Decode(Bytes(field).Span);
+    private static string TextOf(ArchiveMark mark) => string.Create(CultureInfo.InvariantCulture, $"{mark.Count} {mark.Newest}");
 
     private static bool TouchesPatches(GrainWrite write) => write.Patch is not null || write.ReplacedPatches > 0;
 

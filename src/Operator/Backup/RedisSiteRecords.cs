@@ -6,7 +6,7 @@ namespace ActiveActive.Operator.Backup;
 /// <summary>
 /// State kept with Orleans' own <c>[PersistentState]</c> in a site's store: one hash each, which that provider reads and writes whole.
 /// </summary>
-internal sealed class SiteStates : IAsyncDisposable
+internal sealed class RedisSiteRecords : ISiteRecords
 {
     /// <summary>Each may have many megabytes.</summary>
     private const int PageSize = 16;
@@ -14,16 +14,16 @@ internal sealed class SiteStates : IAsyncDisposable
     private readonly ConnectionMultiplexer _connection;
     private readonly string _prefix;
 
-    private SiteStates(ConnectionMultiplexer connection, string serviceId) =>
+    private RedisSiteRecords(ConnectionMultiplexer connection, string serviceId) =>
         (_connection, _prefix) = (connection, $"{serviceId}/state/");
 
     /// <summary>Connects.</summary>
     /// <exception cref="StoreException">Nothing answers there.</exception>
-    public static Task<SiteStates> ConnectAsync(string connection, string serviceId) => TryAsync(async () =>
+    public static Task<RedisSiteRecords> ConnectAsync(ScriptedStoreOptions store, string serviceId) => TryAsync(async () =>
     {
-        var options = StoreConnectionString.Parse(connection);
-        options.AsyncTimeout = options.SyncTimeout = (int)SiteBackup.CallTimeout.TotalMilliseconds;
-        return new SiteStates(await ConnectionMultiplexer.ConnectAsync(options).ConfigureAwait(false), serviceId);
+        var options = StoreConnectionString.Parse(store.ConnectionString);
+        options.AsyncTimeout = options.SyncTimeout = (int)store.CallTimeout.TotalMilliseconds;
+        return new RedisSiteRecords(await ConnectionMultiplexer.ConnectAsync(options).ConfigureAwait(false), serviceId);
     });
 
     /// <summary>Copies them. Every state that exists throughout is copied, possibly twice; the later copy wins.</summary>

@@ -1,0 +1,34 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Operator.Backup;
+using ActiveActive.Replication;
+using ActiveActive.Store;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActiveActive.Operator;
+
+/// <summary>Opens the parts of a site's store, of whatever kind. Each may throw <see cref="StoreException"/>.</summary>
+internal sealed class SiteStore(string connection, string serviceId)
+{
+    /// <summary>Nobody is waiting for these calls, and the store has other clients to serve.</summary>
+    public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    public StoreDurability Needed { get; init; } = StoreDurability.None;
+
+    public ReplicatedStoreOptions Replicated => new() { ServiceId = serviceId, Connection = Options, MaxParked = int.MaxValue };
+
+    private ScriptedStoreOptions Options =>
+        new() { ConnectionString = connection, CallTimeout = CallTimeout, Needed = Needed };
+
+    public async Task<ISiteRecords> OpenSiteStatesAsync() =>
+        (ISiteRecords?)Options.Provider?.OpenSiteStates(Options, serviceId, NullLogger.Instance)
+        ?? await RedisSiteRecords.ConnectAsync(Options, serviceId).ConfigureAwait(false);
+
+    public Task<IReplicatedData> InspectReplicatedAsync(CancellationToken cancellationToken) => IReplicatedStoreProvider.Of(Options)
+        .ConnectAsync(Replicated, incarnations: null, TimeProvider.System, NullLogger.Instance, cancellationToken);
+
+    public Task<IStrongInspection> InspectStrongAsync(bool mayFence, CancellationToken cancellationToken) =>
+        IStrongStoreProvider.Of(Options).InspectAsync(Options, serviceId, mayFence, cancellationToken);
+
+    public DurableStrongStore OpenStrong(SiteId site, int groups, IArbiter arbiter) =>
+        DurableStrongStore.Open(Options, serviceId, site, groups, arbiter, NullLogger.Instance);
+}
