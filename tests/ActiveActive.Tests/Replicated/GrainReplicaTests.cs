@@ -90,6 +90,22 @@ public sealed class GrainReplicaTests
         Assert.Equal(ending == Ending.Unknown ? ChangeOutcome.Unknown : ChangeOutcome.NotApplied, other.Outcome);
     }
 
+    /// <summary>The first attempt may still be on its way over another connection, and find room by then.</summary>
+    [Fact]
+    public void Write_SentAgainAndRefusedForAFullOutbox_StaysUnknown()
+    {
+        var stored = new GrainRecord { Version = 1, Schema = 1, State = Of("b", "x").Encode(), Life = Life.ToString() };
+        var (replica, change) = (Load(stored, "a0"), new Local((words, m) => words.Add(m, "y")));
+        replica.TryEnqueue(change);
+        Assert.Equal(ReplicaStepKind.Write, Next(replica).Kind);
+        replica.OnStoreFailed(new TimeoutException(), mayHaveHappened: true);
+        while (Next(replica).Kind == ReplicaStepKind.Read) replica.OnRead(stored, "a0");
+
+        replica.OnWritten(new GrainCommit(GrainCommitStatus.OutboxFull, 1, 0));
+
+        Assert.Equal(ChangeOutcome.Unknown, change.Outcome);
+    }
+
     /// <summary>G3: another activation may have written since. Burying the cached empty state would remove that write.</summary>
     [Fact]
     public void Burial_OfWhatWasReadBeforeItWasAskedFor_IsReadAgain()

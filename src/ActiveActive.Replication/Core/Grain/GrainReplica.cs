@@ -260,6 +260,10 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
             case GrainCommitStatus.Committed:
                 Commit(commit.Shipped);
                 break;
+            case GrainCommitStatus.OutboxFull when settling:
+                // The first attempt may still be on its way, and find room.
+                GiveUp(new OutcomeUnknownException("the store did not answer, and its outbox was full when the write was sent again."));
+                break;
             case GrainCommitStatus.OutboxFull:
                 _phase = Phase.Ready;
                 RefuseLocal();
