@@ -93,6 +93,21 @@ public static class ActiveActiveBuilderExtensions
         return builder;
     }
 
+    /// <summary>Keeps grain state in PostgreSQL, which has to be installed. Each site gets a server of its own.</summary>
+    /// <param name="builder">The two sites.</param>
+    /// <param name="site"><c>a</c> or <c>b</c>; null for both.</param>
+    /// <returns>The two sites.</returns>
+    public static IResourceBuilder<ActiveActiveResource> WithPostgresStore(
+        this IResourceBuilder<ActiveActiveResource> builder, string? site = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (site is not null && !ActiveActiveResource.Sites.Contains(site))
+            throw new ArgumentException($"there is no site '{site}': name a or b, or none for both.", nameof(site));
+        var one = $"{site}=postgres";
+        builder.Resource.Store = site is not null && (builder.Resource.Store ?? one) == one ? one : "postgres";
+        return builder;
+    }
+
     /// <summary>Stores both sites' data in a folder of your choice. To start over, delete it while the app host is stopped.</summary>
     /// <param name="builder">The two sites.</param>
     /// <param name="path">The folder; created if missing. A relative path is resolved against the app host's project.</param>

@@ -28,6 +28,9 @@ public sealed class ActiveActiveResource : Resource
     /// <summary>Folder of the data; null for one in the app host's own store.</summary>
     internal string? DataFolder { get; set; }
 
+    /// <summary>The kinds of store, as the launcher takes them; null for its default.</summary>
+    internal string? Store { get; set; }
+
     /// <summary>Service id of the application; null for the default.</summary>
     internal string? ServiceId { get; set; }
 

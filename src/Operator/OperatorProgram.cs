@@ -19,8 +19,8 @@ public static class OperatorProgram
     {
         var common = new CommonOptions(output, error, environment);
         var root = new RootCommand(
-            "Works directly on the arbiter and the stores: ownership of strong state, backup and restore. Also imports existing state. "
-            + "Exit codes: 0 success, 1 failure, 2 usage error.");
+            "Works directly on the arbiter and the stores: ownership of strong state, backup, restore and moving. Also imports existing "
+            + "state. Exit codes: 0 success, 1 failure, 2 usage error.");
         common.AddTo(root);
         new OwnershipCommands(common).AddTo(root);
         new ImportCommand(common).AddTo(root);

@@ -7,6 +7,7 @@ using ActiveActive.Client.Terminal;
 using ActiveActive.Client.World;
 using ActiveActive.Operator.Backup;
 using ActiveActive.Operator.Ownership;
+using ActiveActive.Operator.Stores;
 using ActiveActive.Protocol.Ownership;
 using Spectre.Console;
 
@@ -84,6 +85,7 @@ internal sealed class OwnershipCommands
             _service, _lease }) root.Options.Add(option);
         foreach (var command in new[] { Show(), Create(), TakeOver(), Repair() }) root.Subcommands.Add(command);
         new BackupCommands(_common, Access).AddTo(root);
+        new StoreCommands(_common, Access, parsed => parsed.Time(_lease)).AddTo(root);
     }
 
     private Command Show()

@@ -1,5 +1,7 @@
+using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Backup;
+using ActiveActive.PostgreSql;
 using ActiveActive.Replication;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -14,10 +16,12 @@ internal sealed class SiteStore(string connection, string serviceId)
 
     public StoreDurability Needed { get; init; } = StoreDurability.None;
 
-    public ReplicatedStoreOptions Replicated => new() { ServiceId = serviceId, Connection = Options, MaxParked = int.MaxValue };
+    public string ServiceId => serviceId;
+
+    private ReplicatedStoreOptions Replicated => new() { ServiceId = serviceId, Connection = Options, MaxParked = int.MaxValue };
 
     private ScriptedStoreOptions Options =>
-        new() { ConnectionString = connection, CallTimeout = CallTimeout, Needed = Needed };
+        new() { ConnectionString = connection, CallTimeout = CallTimeout, Needed = Needed, Provider = PostgresProvider.For(connection) };
 
     public async Task<ISiteRecords> OpenSiteStatesAsync() =>
         (ISiteRecords?)Options.Provider?.OpenSiteStates(Options, serviceId, NullLogger.Instance)
@@ -28,6 +32,22 @@ internal sealed class SiteStore(string connection, string serviceId)
 
     public Task<IStrongInspection> InspectStrongAsync(bool mayFence, CancellationToken cancellationToken) =>
         IStrongStoreProvider.Of(Options).InspectAsync(Options, serviceId, mayFence, cancellationToken);
+
+    /// <summary>Whether it has nothing, or only what one unfinished restore has written.</summary>
+    public async Task<bool> IsEmptyAsync(string? restore, CancellationToken cancellationToken)
+    {
+        var replicated = await InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = replicated.Session;
+        var (isUsed, restoring) = await replicated.ReadUseAsync(cancellationToken).ConfigureAwait(false);
+        if (restoring.Length > 0) return restoring == restore;
+        await using var strong = await InspectStrongAsync(mayFence: false, cancellationToken).ConfigureAwait(false);
+        return !isUsed && !await strong.IsUsedAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task<ReplicatedRestore> BeginRestoreAsync(string restore, TimeProvider time, CancellationToken cancellationToken) =>
+        ReplicatedRestore.BeginAsync(
+            Replicated, restore, () => RandomNumberGenerator.GetHexString(16, lowercase: true), time, NullLogger.Instance,
+            cancellationToken);
 
     public DurableStrongStore OpenStrong(SiteId site, int groups, IArbiter arbiter) =>
         DurableStrongStore.Open(Options, serviceId, site, groups, arbiter, NullLogger.Instance);

@@ -32,7 +32,8 @@ var quick = new Option<bool>(
 var inFlight = new Option<int?>("--in-flight") { Description = "b1: only this number of writes in flight, e.g. 64", Recursive = true };
 var overAmqp = new Option<bool>("--amqp") { Description = "b8: replicate over AMQP, and not over Kafka's protocol", Recursive = true };
 var rate = new Option<int?>("--rate") { Description = "b8: writes a second; half of what both take by default", Recursive = true };
-var minutes = new Option<int?>("--minutes") { Description = "idle, growth: how long; 5 and 30 by default", Recursive = true };
+var minutes = new Option<int?>("--minutes")
+{ Description = "idle, postgres-churn, growth: how long; 5, 8 and 30 by default", Recursive = true };
 var ids = new Option<int?>("--ids")
 {
     Description = "strong-ids, replicated-ids, transaction-ids: how many; a million by default, for transactions 120,000", Recursive = true
@@ -88,6 +89,9 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("idle", "processor and memory of a whole world that nobody calls, minute by minute", WorldLifeBenchmark.IdleAsync),
     ("cold", "replicated writes in a world's first 10 s and first minute, over those in its third", WorldLifeBenchmark.ColdAsync),
     ("growth", "processor, lag and memory while a world grows to a million grains", WorldLifeBenchmark.GrowthAsync),
+    ("stores", "writes in a whole world on PostgreSQL over one on Redis", StoresBenchmark.RunAsync),
+    ("postgres-large", "writes to busy grains beside data of ten times PostgreSQL's buffers", PostgresSizeBenchmark.LargeAsync),
+    ("postgres-churn", "the size of PostgreSQL's tables while the same grains are written", PostgresSizeBenchmark.ChurnAsync),
     ("tls", "replicated writes in a whole world with mutual TLS on Orleans' ports over one without", TlsBenchmark.RunAsync),
     ("traffic", "what callers notice of a shift between the sites and of a site's death; how soon gateways follow, and answer DNS",
         TrafficBenchmark.RunAsync),

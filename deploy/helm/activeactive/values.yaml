@@ -15,7 +15,7 @@ sites: {}
 #  a:
 #    # PostgreSQL for cluster membership. String or secret. Gateways of all sites read it.
 #    sql: Host=sql-a.example;Database=orleans;Username=orleans;Password=$(SQL_PASSWORD)
-#    # Redis for grain state. String or secret. It must flush writes before acknowledging them (docs/configuration.md).
+#    # Redis or PostgreSQL (docs/postgresql.md) for grain state. String or secret. It must flush writes before acknowledging them (docs/configuration.md).
 #    store: store-a.example:6379,password=$(STORE_PASSWORD)
 #    # Kafka or Event Hubs: any setting of Replication:Hubs:{site}, each a string or secret. Silos of all sites read it.
 #    hub: { BootstrapServers: "hub-a.example:9092" }

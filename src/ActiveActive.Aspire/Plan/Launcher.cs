@@ -13,10 +13,11 @@ internal interface ILauncher
     /// <param name="folder">The folder.</param>
     /// <param name="silosPerSite">Silos of each site.</param>
     /// <param name="serviceId">Service id of the application; null for the default.</param>
+    /// <param name="store">The launcher's <c>--store</c>; null for the default.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>A <see cref="PlannedWorld"/> as JSON.</returns>
     /// <exception cref="DistributedApplicationException">Planning failed; the message says why.</exception>
-    Task<string> PlanAsync(string folder, int silosPerSite, string? serviceId, CancellationToken cancellationToken);
+    Task<string> PlanAsync(string folder, int silosPerSite, string? serviceId, string? store, CancellationToken cancellationToken);
 }
 
 /// <summary>
@@ -32,9 +33,10 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
     private readonly List<Process> _running = [];
 
     /// <inheritdoc/>
-    public async Task<string> PlanAsync(string folder, int silosPerSite, string? serviceId, CancellationToken cancellationToken)
+    public async Task<string> PlanAsync(
+        string folder, int silosPerSite, string? serviceId, string? store, CancellationToken cancellationToken)
     {
-        var process = Start(folder, silosPerSite, serviceId);
+        var process = Start(folder, silosPerSite, serviceId, store);
         lock (_running) _running.Add(process);
         var trouble = process.StandardError.ReadToEndAsync(cancellationToken);
         if (await process.StandardOutput.ReadLineAsync(cancellationToken) is { } plan) return plan;
@@ -55,12 +57,15 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
             }
     }
 
-    private Process Start(string folder, int silosPerSite, string? serviceId)
+    private Process Start(string folder, int silosPerSite, string? serviceId, string? store)
     {
         var silos = silosPerSite.ToString(CultureInfo.InvariantCulture);
         var start = new ProcessStartInfo(
             "dotnet",
-            [Find(), "plan", "--data", folder, "--silos", silos, .. serviceId is null ? (string[])[] : ["--service-id", serviceId]])
+            [
+                Find(), "plan", "--data", folder, "--silos", silos, .. serviceId is null ? (string[])[] : ["--service-id", serviceId],
+                .. store is null ? (string[])[] : ["--store", store],
+            ])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

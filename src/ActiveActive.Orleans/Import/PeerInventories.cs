@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActiveActive.Arbitration;
 using ActiveActive.SiteLink;
-using StackExchange.Redis;
+using ActiveActive.Store;
 
 namespace ActiveActive.Silo.Import;
 
@@ -52,7 +52,7 @@ internal sealed partial class PeerInventories(
     {
         try
         {
-            await services.GetRequiredService<IConnectionMultiplexer>().GetDatabase().KeyDeleteAsync(KeyOf(site));
+            await services.GetRequiredService<ISiteNotes>().DeleteNoteAsync(KeyOf(site));
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -81,18 +81,18 @@ internal sealed partial class PeerInventories(
 
     private async Task LearnAsync(SiteId site)
     {
-        var store = services.GetRequiredService<IConnectionMultiplexer>().GetDatabase();
+        var store = services.GetRequiredService<ISiteNotes>();
         var key = KeyOf(site);
         try
         {
             var answer = await Link.GetPeer(site).CallAsync(SiteInventoryHandler.Name, ReadOnlyMemory<byte>.Empty, Patience);
             var inventory = SiteInventory.Decode(answer.Span);
-            await store.StringSetAsync(key, answer);
+            await store.WriteNoteAsync(key, "", answer);
             _known[site] = inventory;
         }
         catch (ActiveActiveException) when (!_known.ContainsKey(site))
         {
-            if ((byte[]?)await store.StringGetAsync(key) is not { } kept) throw;
+            if (await store.ReadNoteAsync(key, "") is not { } kept) throw;
             var inventory = SiteInventory.Decode(kept);
             inventory.NoDatabases.RemoveWhere(providers.IsDatabase); // that site may have got one too since
             _known[site] = inventory;

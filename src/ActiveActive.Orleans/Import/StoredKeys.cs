@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using ActiveActive.Membership;
+using ActiveActive.Store;
 using Azure.Data.Tables;
 using Azure.Storage.Blobs.Models;
 using Microsoft.Extensions.Options;
@@ -55,7 +56,8 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
 
     /// <summary>What stands between two parts of <c>type/key/state</c>, for each such record in the site's store.</summary>
     public IAsyncEnumerable<StoredKey> ListSiteStoreAsync(string before, string after) =>
-        ListRedisAsync(Options<RedisStorageOptions>(StoreHosting.RedisName), $"{serviceId}/state/{before}", after, hasOneMaster: true);
+        services.GetService<ISiteStates>()?.ListAsync(before, after).Select(name => new StoredKey(name[before.Length..^after.Length]))
+        ?? ListRedisAsync(Options<RedisStorageOptions>(StoreHosting.RedisName), $"{serviceId}/state/{before}", after, hasOneMaster: true);
 
     private T Options<T>(string name) => services.GetRequiredService<IOptionsMonitor<T>>().Get(name);
 

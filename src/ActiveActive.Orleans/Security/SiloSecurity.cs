@@ -28,11 +28,8 @@ internal sealed record SiloSecurity(
         if (settings.Memory is not null) return new SiloSecurity(tls.Own, null, problems.Warnings);
 
         MembershipDatabase.Check(rule, "Membership:ConnectionString", settings.Membership.Invariant, settings.Membership.ConnectionString);
-        var store = StoreConnectionString.Parse(settings.Store.ConnectionString);
-        rule.Check(
-            "Store:ConnectionString", settings.Store.ConnectionString,
-            store.EndPoints.Select(endpoint => endpoint is DnsEndPoint named ? named.Host : $"{endpoint}"), store.Ssl,
-            "add ssl=true, or authorityFile=FILE for a private CA");
+        var store = settings.Store.ReadAddress();
+        rule.Check("Store:ConnectionString", settings.Store.ConnectionString, store.Hosts, store.UsesTls, store.TlsRemedy);
         foreach (var (index, endpoint) in arbiter.Endpoints.Index()) rule.Check($"Arbiter:Endpoints:{index}", endpoint);
         if (settings.Replication.Enabled)
             foreach (var (site, hub) in settings.Replication.Hubs) Check(rule, $"Replication:Hubs:{site}", hub);

@@ -31,6 +31,16 @@ internal static class StateClassHosting
         return silo;
     }
 
+    /// <summary>Ours, which also reads what Orleans' serializers and the replaced one have written.</summary>
+    public static StateSerializer SerializerOf(IServiceProvider services, StoreOptions store, IGrainStorageSerializer? replaced) =>
+        new(store.MaxStateBytes, services.GetRequiredService<StateCodec>())
+        {
+            Replaced = replaced,
+            Former = new(() => (
+                ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services),
+                ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services))),
+        };
+
     /// <summary>A provider's serializer as the application has configured it; null if that is ours.</summary>
     public static IGrainStorageSerializer? AsConfigured(IGrainStorageSerializer serializer) => serializer switch
     {
@@ -44,13 +54,7 @@ internal static class StateClassHosting
         public void PostConfigure(string? name, RedisStorageOptions options)
         {
             var own = options.GrainStorageSerializer ?? services.GetRequiredService<IGrainStorageSerializer>();
-            var ours = new StateSerializer(store.MaxStateBytes, services.GetRequiredService<StateCodec>())
-            {
-                Replaced = own is StateSerializer or JsonGrainStorageSerializer ? null : own,
-                Former = new(() => (
-                    ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services),
-                    ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services))),
-            };
+            var ours = SerializerOf(services, store, own is StateSerializer or JsonGrainStorageSerializer ? null : own);
             options.GrainStorageSerializer = name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME ? ours : new OwnSerializer(own, ours);
         }
     }

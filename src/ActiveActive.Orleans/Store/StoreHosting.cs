@@ -1,20 +1,23 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using ActiveActive.Replication;
 using ActiveActive.Store;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Persistence;
 using Orleans.Serialization;
+using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 using StackExchange.Redis;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Keeps grain state in the site's Redis.</summary>
+/// <summary>Keeps grain state in the site's store.</summary>
 internal static class StoreHosting
 {
     public const string RedisName = "redis";
@@ -22,11 +25,11 @@ internal static class StoreHosting
     private const string DeletingName = "aa.redis-deleting";
     private const int ReconnectMilliseconds = 250;
 
+    private delegate ScriptedStoreOptions Reach(StoreDurability needed);
+
     public static ISiloBuilder AddSiteStore(this ISiloBuilder silo, StoreOptions options)
     {
         var password = PasswordFile.Follow("Store:PasswordFile", options.PasswordFile, "the store", keepsSpaces: true);
-        var configuration = Configuration(options, password);
-        var connections = new StoreConnections(configuration);
         // All users of the site's store connect the same way.
         silo.Services.PostConfigure<RedisStrongStoreOptions>(strong =>
         {
@@ -37,16 +40,61 @@ internal static class StoreHosting
         {
             replicated.Store.Connection.CurrentPassword = password;
             replicated.Store.Connection.Declared = options.Durability;
+            replicated.Store.Connection.Provider = options.Provider;
         });
+        if (options.Provider is null) AddRedis(silo, options, password);
+        else AddProvided(silo.Services, options, password);
+        silo.Services.AddHealthChecks().AddCheck<StoreHealthCheck>("store");
+        DefaultStorage.AddTo(silo.Services);
+        return silo;
+    }
+
+    /// <summary>Keeps strong state there too.</summary>
+    public static ISiloBuilder AddStrongStore(this ISiloBuilder silo, StoreOptions store)
+    {
+        if (store.Provider is null)
+            return silo.AddRedisStrongStore(
+                redis => (redis.ConnectionString, redis.CallTimeout) = (store.ConnectionString, store.CommandTimeout));
+        silo.Services.AddSingleton<IStrongStore>(services => DurableStrongStore.Open(
+            services.GetRequiredService<Reach>()(StoreDurability.PowerLoss), ServiceIdOf(services),
+            services.GetRequiredService<ISiteIdentity>().Site, services.GetRequiredService<IOptions<StrongStateOptions>>().Value.Groups,
+            services.GetRequiredService<IArbiter>(), services.GetRequiredService<ILogger<DurableStrongStore>>()));
+        return silo;
+    }
+
+    private static string ServiceIdOf(IServiceProvider services) => services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
+
+    private static void AddProvided(IServiceCollection silo, StoreOptions options, Func<string>? password)
+    {
+        silo.TryAddSingleton(TimeProvider.System);
+        silo.TryAddSingleton<StoreStandings>();
+        silo.AddSingleton<Reach>(services => needed => new()
+        {
+            Provider = options.Provider, ConnectionString = options.ConnectionString, CurrentPassword = password, Needed = needed,
+            Declared = options.Durability, CallTimeout = options.CommandTimeout, Standings = services.GetRequiredService<StoreStandings>(),
+        });
+        silo.AddSingleton(services => options.Provider!.OpenSiteStates(
+            services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath), ServiceIdOf(services),
+            services.GetRequiredService<ILogger<SiteGrainStorage>>()));
+        silo.AddSingleton<ISiteNotes>(services => services.GetRequiredService<ISiteStates>());
+        silo.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, EarlyConnection>();
+        foreach (var key in (string[])[DefaultStorage.SiteStore, DefaultStorage.Deleting])
+            silo.AddKeyedSingleton<IGrainStorage>(key, (services, _) => new SiteGrainStorage(
+                services.GetRequiredService<ISiteStates>(), StateClassHosting.SerializerOf(services, options, replaced: null),
+                services.GetRequiredService<IActivatorProvider>(), deletes: key == DefaultStorage.Deleting));
+    }
+
+    private static void AddRedis(ISiloBuilder silo, StoreOptions options, Func<string>? password)
+    {
+        var configuration = Configuration(options, password);
+        var connections = new StoreConnections(configuration);
         // The store client's exceptions have to travel between silos.
         silo.Services.Configure<ExceptionSerializationOptions>(
             exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(RedisException).Namespace!));
         silo.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(configuration));
-        silo.Services.AddHealthChecks().AddCheck<StoreHealthCheck>("store");
+        silo.Services.AddSingleton<ISiteNotes, RedisSiteNotes>();
         AddStorage(RedisName, DefaultStorage.SiteStore);
         AddStorage(DeletingName, DefaultStorage.Deleting);
-        DefaultStorage.AddTo(silo.Services);
-        return silo;
 
         void AddStorage(string name, string key)
         {
@@ -82,43 +130,6 @@ internal static class StoreHosting
     }
 }
 
-/// <summary>Section <c>Store</c>: the Redis that keeps the grain state of the site.</summary>
-public sealed class StoreOptions
-{
-    /// <summary>Connection string as <see cref="StoreConnectionString"/> reads it. Required.</summary>
-    [Description("the site's Redis: host:port,option=value,… in StackExchange.Redis syntax, or redis://user:password@host:port")]
-    public string ConnectionString { get; set; } = "";
-
-    /// <summary>
-    /// File with the password, if the connection string has none. Only the final line break is ignored. It may be replaced while the silo
-    /// runs.
-    /// </summary>
-    [Description("file with the password, which may contain any character; instead of one in the connection string")]
-    public string PasswordFile { get; set; } = "";
-
-    /// <summary>
-    /// How long one command may take before its outcome counts as unknown; 100 ms to 1 min, and less than <c>Silo:ResponseTimeout</c>, so
-    /// that a grain can still report that to its caller.
-    /// </summary>
-    [Description("command timeout, after which the outcome is unknown")]
-    public TimeSpan CommandTimeout { get; set; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>
-    /// Largest state of one grain in bytes, read or written; 1 KiB to 64 MiB. A state is rewritten as a whole with each change. The default
-    /// is above what the shop's own limits allow: a lower one turns writes near those limits into errors.
-    /// </summary>
-    [Description("maximum state per grain, in bytes")]
-    public int MaxStateBytes { get; set; } = 16 * 1024 * 1024;
-
-    /// <summary>
-    /// What acknowledged writes survive, for a managed store that hides its settings or keeps writes without an append-only file. Default
-    /// null: the server's settings decide. <see cref="StoreDurability.PowerLoss"/> also says that a failover loses nothing. A store whose
-    /// settings contradict it is refused.
-    /// </summary>
-    [Description("what a managed store's acknowledged writes survive, if it does not show that: PowerLoss or ProcessDeath")]
-    public StoreDurability? Durability { get; set; }
-}
-
 /// <summary>
 /// Tracks a store client's sockets, to close them when their server stops accepting writes: the address may now point to another server,
 /// and the client library keeps open connections.
@@ -138,9 +149,17 @@ internal sealed class StoreConnections
     }
 }
 
+/// <summary>Connects before the first grain needs its state. A store that is down does not stop the silo; its health check tells.</summary>
+internal sealed class EarlyConnection(ISiteNotes store) : ILifecycleParticipant<ISiloLifecycle>
+{
+    /// <inheritdoc/>
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe<EarlyConnection>(
+        ServiceLifecycleStage.RuntimeStorageServices,
+        async stop => await store.PingAsync().WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+}
+
 /// <summary>Healthy while the site's store answers and takes writes.</summary>
-internal sealed class StoreHealthCheck(
-    IConnectionMultiplexer store, TimeProvider time, StoreStandings? standings = null) : IHealthCheck
+internal sealed class StoreHealthCheck(ISiteNotes store, TimeProvider time, StoreStandings? standings = null) : IHealthCheck
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
@@ -150,51 +169,12 @@ internal sealed class StoreHealthCheck(
             return HealthCheckResult.Unhealthy($"the site's store {trouble}. To do: {standing.Remedy}.");
         try
         {
-            await store.GetDatabase().PingAsync().WaitAsync(Patience, time, cancellationToken);
+            await store.PingAsync().WaitAsync(Patience, time, cancellationToken);
             return HealthCheckResult.Healthy();
         }
-        catch (Exception error) when (StoreFailures.IsOfTheStore(error))
+        catch (Exception error) when (error is StoreException || StoreFailures.IsOfTheStore(error))
         {
-            var endpoints = string.Join(", ", store.GetEndPoints().Select(e => e.ToString()));
-            return HealthCheckResult.Unhealthy($"the store at {endpoints} does not answer.");
+            return HealthCheckResult.Unhealthy(error is StoreException ? error.Message : $"the store at {store.Address} does not answer.");
         }
-    }
-}
-
-/// <summary>Validates section <c>Store</c>.</summary>
-internal static class StoreOptionsValidator
-{
-    public static void Validate(StoreOptions options, TimeSpan responseTimeout, ConfigurationProblems problems)
-    {
-        const string Example = "Example: 127.0.0.1:6379,password=… or, for passwords with a comma, Store:PasswordFile.";
-        if (string.IsNullOrWhiteSpace(options.ConnectionString))
-        {
-            problems.Add("Store:ConnectionString", null, $"the site's Redis. {Example}");
-        }
-        else
-        {
-            try
-            {
-                if (StoreConnectionString.Parse(options.ConnectionString).Password is { Length: > 0 })
-                    problems.Require(
-                        options.PasswordFile.Length == 0, "Store:PasswordFile", options.PasswordFile,
-                        "Store:ConnectionString has a password, too: remove one of them.");
-            }
-            catch (FormatException error)
-            {
-                problems.AddSecret("Store:ConnectionString", options.ConnectionString, $"{error.Message}. {Example}");
-            }
-        }
-
-        SiloSettings.ValidateDuration(
-            "Store:CommandTimeout", options.CommandTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1), problems);
-        problems.Require(options.CommandTimeout < responseTimeout, "Store:CommandTimeout", options.CommandTimeout,
-            $"not less than Silo:ResponseTimeout ({responseTimeout:c}): callers would give up before the grain knows. "
-            + "Lower one or raise the other.");
-        problems.Require(
-            options.MaxStateBytes is >= 1024 and <= 64 * 1024 * 1024, "Store:MaxStateBytes", options.MaxStateBytes, "1024 to 67108864.");
-        problems.Require(
-            options.Durability is not StoreDurability.None, "Store:Durability", options.Durability,
-            "PowerLoss or ProcessDeath, or leave it out. A store whose writes survive nothing cannot be used.");
     }
 }

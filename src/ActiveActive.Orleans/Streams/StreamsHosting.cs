@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Globalization;
+using System.Text;
 using ActiveActive.EventHubs;
 using ActiveActive.Operations;
+using ActiveActive.Store;
 using Azure.Messaging.EventHubs;
 using Azure.Messaging.EventHubs.Consumer;
 using Microsoft.Extensions.Options;
@@ -9,7 +11,6 @@ using Orleans.Configuration;
 using Orleans.Statistics;
 using Orleans.Streaming.EventHubs;
 using Orleans.Streams;
-using StackExchange.Redis;
 
 namespace ActiveActive.Silo;
 
@@ -49,7 +50,7 @@ internal static class StreamsHosting
         // By default it would start from now and miss the events waiting in the hub.
         silo.Services.AddOptions<EventHubReceiverOptions>(name).Configure(options => options.StartFromNow = false);
         silo.Services.AddKeyedSingleton<IStreamQueueCheckpointerFactory>(name, (services, _) => new StoreCheckpoints(
-            services.GetRequiredService<IConnectionMultiplexer>(), $"{{{settings.Silo.ServiceId}:streams}}/{name}/{section.Hub}",
+            services.GetRequiredService<ISiteNotes>(), $"{{{settings.Silo.ServiceId}:streams}}/{name}/{section.Hub}",
             async () => (await AskAsync(section, hub, password, new EventHubsRetryOptions(), CancellationToken.None)).CreatedOn));
         silo.AddPersistentStreams(name, Create, Configure);
 
@@ -178,19 +179,19 @@ internal static class StreamsSectionValidator
 }
 
 /// <summary>
-/// Checkpoints Orleans' read position in a hub to the site's store, as a hash with one field per partition. Orleans advances it when it
+/// Checkpoints Orleans' read position in a hub to the site's store, as a note with one part per partition. Orleans advances it when it
 /// evicts events from memory and on graceful shutdown, so events are redelivered after a crash.
 /// </summary>
 /// <param name="store">The store.</param>
-/// <param name="key">Key of the hash.</param>
+/// <param name="key">Key of the note.</param>
 /// <param name="lifeOf">Asks the hub when it was created: offsets of a recreated hub mean something else.</param>
-internal sealed class StoreCheckpoints(IConnectionMultiplexer store, string key, Func<Task<DateTimeOffset>> lifeOf)
+internal sealed class StoreCheckpoints(ISiteNotes store, string key, Func<Task<DateTimeOffset>> lifeOf)
     : IStreamQueueCheckpointerFactory
 {
     public async Task<IStreamQueueCheckpointer<string>> Create(string partition) =>
-        new Checkpoint(store.GetDatabase(), $"{key}/{(await lifeOf()).ToUnixTimeMilliseconds()}", partition);
+        new Checkpoint(store, $"{key}/{(await lifeOf()).ToUnixTimeMilliseconds()}", partition);
 
-    private sealed class Checkpoint(IDatabase store, RedisKey key, string partition) : IStreamQueueCheckpointer<string>
+    private sealed class Checkpoint(ISiteNotes store, string key, string partition) : IStreamQueueCheckpointer<string>
     {
         private string? _offset;
         private Task _writing = Task.CompletedTask;
@@ -199,7 +200,7 @@ internal sealed class StoreCheckpoints(IConnectionMultiplexer store, string key,
 
         public async Task<string> Load()
         {
-            _offset = await store.HashGetAsync(key, partition);
+            _offset = await store.ReadNoteAsync(key, partition) is { } kept ? Encoding.UTF8.GetString(kept) : null;
             return _offset ?? "";
         }
 
@@ -208,7 +209,14 @@ internal sealed class StoreCheckpoints(IConnectionMultiplexer store, string key,
         {
             if (_offset == offset) return;
             _offset = offset;
-            _writing = store.HashSetAsync(key, partition, offset);
+            _writing = WriteAsync(_writing, offset);
+        }
+
+        /// <summary>One at a time: over several connections, an earlier offset could arrive last.</summary>
+        private async Task WriteAsync(Task earlier, string offset)
+        {
+            await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Volatile.Read(ref _offset) == offset) await store.WriteNoteAsync(key, partition, Encoding.UTF8.GetBytes(offset));
         }
 
         public async Task FlushAsync(CancellationToken cancellationToken) =>

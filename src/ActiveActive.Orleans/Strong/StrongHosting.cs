@@ -35,11 +35,7 @@ internal static class StrongHosting
             // Only part of the host's shutdown timeout: connections and the site link need time too.
             options.HandOverTimeout = settings.Silo.ShutdownTimeout / 2;
         })
-        .AddRedisStrongStore(options =>
-        {
-            options.ConnectionString = settings.Store.ConnectionString;
-            options.CallTimeout = settings.Store.CommandTimeout;
-        });
+        .AddStrongStore(settings.Store);
     }
 
     /// <summary>The lease timings; those without an option keep the library's defaults.</summary>

@@ -21,7 +21,7 @@ internal static class ArchiveBackup
     /// <param name="backup">The destination.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public static async Task SaveAsync(
-        IOperationTable store, int partition, Dictionary<UInt128, long> marks, BackupWriter backup, CancellationToken cancellationToken)
+        IOperationTable store, int partition, Dictionary<UInt128, long> marks, IRecordWriter backup, CancellationToken cancellationToken)
     {
         if (marks.Count == 0) return;
         await foreach (var (grain, mark, operations) in store.ListAsync(partition, marks, cancellationToken).ConfigureAwait(false))

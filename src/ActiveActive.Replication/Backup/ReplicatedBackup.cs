@@ -38,7 +38,7 @@ public static class ReplicatedBackup
 
     /// <summary>The same from any kind of store.</summary>
     internal static async Task<IReadOnlyList<string>> SaveAsync(
-        IReplicatedData store, string serviceId, BackupWriter backup, CancellationToken cancellationToken)
+        IReplicatedData store, string serviceId, IRecordWriter backup, CancellationToken cancellationToken)
     {
         var (keys, damaged) = (new ReplicatedKeys(serviceId), new List<string>());
         for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
@@ -67,7 +67,7 @@ public static class ReplicatedBackup
 
     /// <returns>The marks of the grains that have something in the archive.</returns>
     private static async Task<Dictionary<UInt128, long>> SaveGrainsAsync(
-        IGrainTable store, ReplicatedKeys keys, int partition, BackupWriter backup, List<string> damaged,
+        IGrainTable store, ReplicatedKeys keys, int partition, IRecordWriter backup, List<string> damaged,
         CancellationToken cancellationToken)
     {
         Dictionary<UInt128, long> marks = [];

@@ -21,10 +21,11 @@ public sealed class ReplicatedRestore : IAsyncDisposable
     private const int BytesAtOnce = 8 << 20;
 
     private readonly ReplicatedStore _store;
+    private readonly string _incarnation;
     private readonly List<(int Partition, BackupRecord Record)> _waiting = [];
     private int _waitingBytes;
 
-    private ReplicatedRestore(ReplicatedStore store) => _store = store;
+    private ReplicatedRestore(ReplicatedStore store) => (_store, _incarnation) = (store, store.Incarnation.Value);
 
     /// <summary>Connects, and marks the store as being restored.</summary>
     /// <param name="options">Where and how.</param>
@@ -55,7 +56,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
                 // Treated like a silo that was late to tell its grains: some may remember lives that were retired during the copy.
                 var lives = LifeSet.Decode(record.Find("rl") ?? default, TombstoneStore.AllLives);
                 if (await _store.Tombstones.RetireAsync(
-                        record.Section, _store.Incarnation.Value, RetiredLives.None, lives, areUntold: true, cancellationToken)
+                        record.Section, _incarnation, RetiredLives.None, lives, areUntold: true, cancellationToken)
                     .ConfigureAwait(false) is null
                     && (await _store.Tombstones.ReadRetiredAsync(record.Section, cancellationToken).ConfigureAwait(false)).Version == 0)
                     throw Refused("retired lives");
@@ -72,12 +73,25 @@ public sealed class ReplicatedRestore : IAsyncDisposable
         }
     }
 
+    /// <summary>Copies what a site has registered, which is in no backup: its sites, its classes, and the conflicts it replayed.</summary>
+    internal async Task CopyNotesAsync(INoteTables from, CancellationToken cancellationToken)
+    {
+        foreach (var register in Enum.GetValues<Register>())
+            foreach (var (name, value) in await from.ReadAsync(register, cancellationToken).ConfigureAwait(false))
+                await _store.Data.Notes.RegisterAsync(register, name, value, isNew: false, cancellationToken).ConfigureAwait(false);
+        foreach (var (conflict, at) in await from.ReadReplaysAsync(ConflictStore.MostReplays).ConfigureAwait(false))
+            await _store.Data.Notes.NoteReplayAsync(conflict, at, ConflictStore.MostReplays).ConfigureAwait(false);
+    }
+
     /// <summary>Flushes buffered records and lets silos in.</summary>
     /// <exception cref="StoreException">The store call failed. Start over.</exception>
     public async Task FinishAsync(CancellationToken cancellationToken = default)
     {
         await FlushAsync().ConfigureAwait(false);
-        await _store.Data.EndRestoreAsync(cancellationToken).ConfigureAwait(false);
+        // A store that has lost writes meanwhile is admitted again without a word, as another incarnation.
+        await _store.AuditAsync(cancellationToken).ConfigureAwait(false);
+        if (_store.Incarnation.Value != _incarnation) throw Refused("to end the restore");
+        await _store.Data.SetRestoringAsync("", cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -102,7 +116,7 @@ public sealed class ReplicatedRestore : IAsyncDisposable
         {
             var commit = await _store.WriteAsync(partition, new GrainWrite
             {
-                Key = _store.Keys.FromShortName(partition, record.Name), Incarnation = _store.Incarnation.Value, ExpectedVersion = version,
+                Key = _store.Keys.FromShortName(partition, record.Name), Incarnation = _incarnation, ExpectedVersion = version,
                 Name = grain.WriteName, Schema = grain.Schema, State = grain.State, Life = "", LastDot = 0, Digest = grain.Digest,
                 DigestBefore = version == 0 ? GrainDigest.Absent : grain.Digest, IsTombstone = grain.Digest == GrainDigest.Absent,
                 Operations = portions[version], OperationCount = grain.OperationCount, Lost = grain.Lost,

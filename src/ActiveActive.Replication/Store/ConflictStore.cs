@@ -6,7 +6,7 @@ namespace ActiveActive.Replication;
 /// <summary>Reads the conflict records, which only commits write, and tracks which ones operators have replayed here.</summary>
 internal sealed class ConflictStore(ConnectedStore store)
 {
-    private const int MostReplays = 1000;
+    public const int MostReplays = 1000;
 
     /// <summary>The newest marks of a partition's index of conflicts.</summary>
     /// <param name="partition">The partition.</param>

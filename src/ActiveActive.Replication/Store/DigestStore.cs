@@ -51,7 +51,8 @@ internal sealed class DigestStore(ConnectedStore store)
         {
             var started = store.Time.GetTimestamp();
             (bucket, var grains) =
-                await store.Data.Digests.CountAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken).ConfigureAwait(false);
+                await store.Data.Digests.CountAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken)
+                    .ConfigureAwait(false);
             var pause = bucket < ReplicatedKeys.Buckets ? store.Time.GetElapsedTime(started) * (Leisure - 1) : TimeSpan.Zero;
             await Task.WhenAll(pay(grains), Task.Delay(pause, store.Time, cancellationToken)).ConfigureAwait(false);
         }

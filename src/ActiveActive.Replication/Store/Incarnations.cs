@@ -10,6 +10,9 @@ namespace ActiveActive.Replication;
 /// <param name="logger">One line for each incarnation that is found to have lost data.</param>
 internal sealed partial class Incarnations(Func<string> mint, string restored = "", ILogger? logger = null)
 {
+    /// <summary>Begins the name of the restore that both stores of a move are marked with.</summary>
+    public const string Move = "move-";
+
     /// <summary>Ended incarnations that are remembered.</summary>
     private const int MostEnded = 16;
 
@@ -71,6 +74,9 @@ internal sealed partial class Incarnations(Func<string> mint, string restored = 
         return answer switch
         {
             ["restoring", ""] => (null, "it is not empty: a backup is restored to an empty store only."),
+            ["restoring", var move] when move.StartsWith(Move, StringComparison.Ordinal) => (null,
+                "'operator move-store' has moved the site away from it, or has not finished moving it here. Finish the move, and set "
+                + "Store:ConnectionString to the new store; or go back with 'operator move-store --reopen'."),
             ["restoring", var backup] =>
                 (null, $"the restore of backup {backup} to it is not finished: run 'operator restore' again, with the same backup."),
             [var incarnation, var reason] => (new(incarnation, Enum.Parse<StoreIncarnationReason>(reason, ignoreCase: true)), null),

@@ -14,9 +14,6 @@ namespace ActiveActive.Replication;
 /// Nothing is retried here: a <see cref="StoreException"/> says what is known.</remarks>
 public sealed partial class ReplicatedStore : IAsyncDisposable
 {
-    /// <summary>The next commit is built while the store runs one. More would only make batches smaller.</summary>
-    private const int CommitsAtOnce = WriteCounts.CommitSlots;
-
     /// <summary>Versions that one script reads.</summary>
     private const int LooksAtOnce = 256;
 
@@ -31,7 +28,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     private ReplicatedStore(ConnectedStore store)
     {
         _store = store;
-        _writers = store.Lanes<WriteRequest, GrainCommit>(CommitAsync, store.Options.BatchSize, CommitsAtOnce, BatchSizes);
+        _writers = store.Lanes<WriteRequest, GrainCommit>(CommitAsync, store.Options.BatchSize, Data.CommitsAtOnce, BatchSizes);
         _looks = store.Lanes<ReadRequest<string>, GrainRecord?>(
             batch => Data.Grains.ReadVersionsAsync([.. batch.Select(request => request.Key)]), LooksAtOnce);
         (Outbox, Inbox, Parking, Digests) = (new(store), new(store), new(store), new(store));

@@ -7,7 +7,7 @@ using System.Text.Json;
 namespace ActiveActive.Store;
 
 /// <summary>Writes a backup block by block, so memory use does not grow with its size. Not thread-safe.</summary>
-public sealed class BackupWriter : IDisposable
+public sealed class BackupWriter : IDisposable, IRecordWriter
 {
     private const int Quality = 1;
     private const int Window = 22;
@@ -72,6 +72,10 @@ public sealed class BackupWriter : IDisposable
         _stream.Position = end;
     }
 
+    /// <inheritdoc/>
+    async ValueTask IRecordWriter.RequireVersionTwoAsync(CancellationToken cancellationToken) =>
+        await RequireVersionTwoAsync(cancellationToken).ConfigureAwait(false);
+
     /// <summary>Completes the backup; without this it is rejected as truncated.</summary>
     /// <param name="endedAt">When its last data was read.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -125,4 +129,13 @@ public sealed class BackupWriter : IDisposable
         Bytes += bytes.Length;
         await _stream.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
     }
+}
+
+/// <summary>Takes the records that are read from a store.</summary>
+internal interface IRecordWriter
+{
+    ValueTask WriteAsync(BackupRecord record, CancellationToken cancellationToken);
+
+    /// <summary>What follows is not for the releases that know only version 1.</summary>
+    ValueTask RequireVersionTwoAsync(CancellationToken cancellationToken);
 }

@@ -23,14 +23,24 @@ internal sealed record SiteState(string ETag, ReadOnlyMemory<byte> Data);
 internal interface ISiteRecords : IAsyncDisposable
 {
     /// <summary>Copies every state that exists throughout, possibly twice; the later copy wins.</summary>
-    Task SaveAsync(BackupWriter backup, CancellationToken cancellationToken);
+    Task SaveAsync(IRecordWriter backup, CancellationToken cancellationToken);
 
     Task RestoreAsync(BackupRecord record);
+
+    /// <summary>The notes that have parts: how far the site has read its streams. A backup leaves them out, a move does not.</summary>
+    Task<List<(string Key, string Part, byte[] Value)>> ReadCheckpointsAsync();
+
+    Task WriteCheckpointAsync(string key, string part, byte[] value);
 }
 
 /// <summary>Small values that the silos of a site share, and can find out again.</summary>
 internal interface ISiteNotes
 {
+    /// <summary>For messages; it has no secret.</summary>
+    string Address { get; }
+
+    Task PingAsync();
+
     /// <param name="key">The note.</param>
     /// <param name="part">Which of its parts; empty for a note that has none.</param>
     /// <returns>Null if there is none.</returns>

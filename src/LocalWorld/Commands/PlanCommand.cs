@@ -31,14 +31,17 @@ internal static class PlanCommand
         var silos = new Option<int>("--silos") { Description = "Silos of each site.", Required = true };
         var service = new Option<string>("--service-id")
         { Description = "Service id of the application.", DefaultValueFactory = _ => new WorldOptions().ServiceId };
-        var command = new Command("plan", "Print what runs in a world, and hold its folder until the input ends.") { data, silos, service };
+        var store = StoreKinds.Option();
+        var command = new Command("plan", "Print what runs in a world, and hold its folder until the input ends.")
+        { data, silos, service, store };
         command.Hidden = true;
         command.SetAction((parsed, _) =>
         {
             var (folder, number) = (parsed.GetRequiredValue(data), parsed.GetRequiredValue(silos));
             var options = new WorldOptions
             { Data = folder, Silos = number, ServiceId = parsed.GetRequiredValue(service), FolderPatience = Patience };
-            return RunAsync(options, Console.In, Console.Out, Console.Error, TimeProvider.System);
+            return RunAsync(
+                options with { Store = parsed.GetValue(store) ?? "" }, Console.In, Console.Out, Console.Error, TimeProvider.System);
         });
         return command;
     }
@@ -104,6 +107,7 @@ internal static class PlanCommand
         ProcessRole.Silo => new() { ["operations"] = new Uri(process.OperationsUrl!) },
         ProcessRole.Gateway => new() { ["http"] = new Uri(process.Endpoint), ["console"] = new Uri(process.OperationsUrl!) },
         ProcessRole.Arbiter => new() { ["http"] = new Uri(process.Endpoint) },
+        _ when process.Kind == SiteStoreRole.Postgres => new() { ["tcp"] = new Uri($"tcp://{new Uri(process.Endpoint).Authority}") },
         _ => new() { ["tcp"] = new Uri($"tcp://{process.Endpoint}") },
     };
 

@@ -21,6 +21,7 @@ internal sealed class WorldOptionSet
         DefaultValueFactory = _ => WorldOptions.Embedded,
     };
 
+    private readonly Option<string> _store = StoreKinds.Option();
     private readonly Option<int?> _port = new("--port")
     { Description = "First port of the world's block of 100. Default: a free block." };
     private readonly Option<string?> _silo = new("--silo-program")
@@ -112,8 +113,8 @@ internal sealed class WorldOptionSet
     {
         foreach (var option in new Option[]
         {
-            _silos, _profile, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId, _ownSilos, _gateway,
-            _hub, _hubUnits, _arbiter,
+            _silos, _profile, _store, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId, _ownSilos,
+            _gateway, _hub, _hubUnits, _arbiter,
         })
             command.Options.Add(option);
     }
@@ -124,6 +125,7 @@ internal sealed class WorldOptionSet
         Silos = parsed.GetValue(_silos),
         Data = data,
         Profile = parsed.GetValue(_profile)!,
+        Store = parsed.GetValue(_store) ?? "",
         Port = parsed.GetValue(_port),
         SiloSettings = Settings(parsed.GetValue(_siloSettings)),
         GatewaySettings = Settings(parsed.GetValue(_gatewaySettings)),

@@ -34,6 +34,9 @@ internal sealed class FaultRules(
         [FaultKinds.Kill, FaultKinds.Pause, FaultKinds.Stall, FaultKinds.Refuse, FaultKinds.Cut, FaultKinds.Delay, FaultKinds.Disorder,
             FaultKinds.Erase, DrillFaultKinds.Stop, DrillFaultKinds.Demote, FaultKinds.Fill, FaultKinds.Abort, FaultKinds.Hold];
 
+    /// <summary>The stores that are PostgreSQL.</summary>
+    public IReadOnlyList<string> OnPostgres { get; init; } = [];
+
     /// <summary>Checks a request.</summary>
     /// <exception cref="InvalidRequestException">It is not legal; the exception names the field and what is legal.</exception>
     public FaultOrder Check(FaultRequest request)
@@ -48,6 +51,8 @@ internal sealed class FaultRules(
         FaultKinds.Kill or FaultKinds.Pause => ProcessesOrSite([.. silos, .. hubs, .. stores, .. others], kind, target),
         FaultKinds.Stall or FaultKinds.Refuse => OneOf(silos, kind, target),
         DrillFaultKinds.Stop => OneOf([.. silos, .. hubs, .. stores, .. others], kind, target),
+        DrillFaultKinds.Demote or FaultKinds.Fill when OnPostgres.Contains(target) =>
+            throw new InvalidRequestException("kind", $"'{kind}' needs Redis, and {target} is PostgreSQL: use kill, pause or erase."),
         DrillFaultKinds.Demote or FaultKinds.Fill => OneOf(stores, kind, target),
         FaultKinds.Abort or FaultKinds.Hold => ProcessesOrSite(silos, kind, target),
         FaultKinds.Disorder => OneOf(hubs, kind, target),

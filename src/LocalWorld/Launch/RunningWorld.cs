@@ -202,7 +202,10 @@ internal sealed class RunningWorld
         [.. specs.Where(s => s.Role == ProcessRole.Store).Select(s => s.Name)],
         [.. specs.Where(s => s.Role is not (ProcessRole.Silo or ProcessRole.Hub or ProcessRole.Store)).Select(s => s.Name)],
         WorldOptions.Sites,
-        name => specs.First(s => s.Name == name).Site);
+        name => specs.First(s => s.Name == name).Site)
+    {
+        OnPostgres = [.. specs.Where(s => s.Kind == SiteStoreRole.Postgres).Select(s => s.Name)],
+    };
 
     private T Own<T>(T owned) where T : IDisposable
     {

@@ -32,6 +32,9 @@ internal sealed record WorldOptions
     /// <summary><see cref="Embedded"/> or <see cref="Services"/>.</summary>
     public string Profile { get; init; } = Embedded;
 
+    /// <summary>The kind of each site's store that was named, as <see cref="StoreKinds"/> reads it.</summary>
+    public string Store { get; init; } = "";
+
     /// <summary>First port of the world's block; null to choose a free block.</summary>
     public int? Port { get; init; }
 

@@ -30,6 +30,9 @@ internal sealed record ProcessSpec
     /// <summary>Folder with all its data and nothing else; null if its data cannot be lost separately.</summary>
     public string? DataFolder { get; init; }
 
+    /// <summary>Makes that folder again once it is erased; null if an empty one will do.</summary>
+    public Func<Task>? MakeDataAsync { get; init; }
+
     /// <summary>Main address, as in <see cref="World.WorldProcess.Endpoint"/>.</summary>
     public string Endpoint { get; init; } = "";
 

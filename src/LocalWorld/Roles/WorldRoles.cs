@@ -14,10 +14,14 @@ internal static class WorldRoles
         profile == WorldOptions.Services
             ?
             [
-                new RedisRole(), new PostgresRole(), new EtcdRole(http), new HubRole(), new SiloRole(http), new NamesRole(),
-                new GatewayRole(http), new AlertsRole(http),
+                new SiteStoreRole(RedisRole.Plan), new PostgresRole(), new EtcdRole(http), new HubRole(), new SiloRole(http),
+                new NamesRole(), new GatewayRole(http), new AlertsRole(http),
             ]
-            : [new StoreRole(), new SqliteRole(), new ArbiterRole(http), new HubRole(), new SiloRole(http), new GatewayRole(http)];
+            :
+            [
+                new SiteStoreRole(StoreRole.Plan), new SqliteRole(), new ArbiterRole(http), new HubRole(), new SiloRole(http),
+                new GatewayRole(http),
+            ];
 
     /// <summary>Asks all of them.</summary>
     /// <exception cref="WorldException">A program or folder is unusable.</exception>
@@ -42,19 +46,13 @@ internal interface IWorldRole
 }
 
 /// <summary>Services profile: a redis-server per site that flushes each write to disk before acknowledging it.</summary>
-internal sealed class RedisRole : IWorldRole
+internal static class RedisRole
 {
-    /// <inheritdoc/>
-    public Task<IReadOnlyList<ProcessSpec>> PlanAsync(WorldPlan plan, CancellationToken cancellationToken)
+    public static ProcessSpec Plan(WorldPlan plan, SitePlan site)
     {
         var program = InstalledProgram.Find("redis-server") ?? throw new WorldException(
             "redis-server is not installed; profile 'services' needs the packages redis-server, postgresql and etcd-server (apt-get "
             + "install redis-server postgresql etcd-server).");
-        return Task.FromResult<IReadOnlyList<ProcessSpec>>([.. plan.Sites.Select(site => Plan(plan, site, program))]);
-    }
-
-    private static ProcessSpec Plan(WorldPlan plan, SitePlan site, string program)
-    {
         var port = plan.Ports.Take();
         var folder = Directory.CreateDirectory(Path.Combine(site.Folder, "redis")).FullName;
         site.StoreConnectionString = $"127.0.0.1:{port},abortConnect=false";
@@ -121,13 +119,9 @@ internal sealed class PostgresRole : IWorldRole
 }
 
 /// <summary>Embedded profile: a store per site, Garnet in its own process. Killing a silo loses no state.</summary>
-internal sealed class StoreRole : IWorldRole
+internal static class StoreRole
 {
-    /// <inheritdoc/>
-    public Task<IReadOnlyList<ProcessSpec>> PlanAsync(WorldPlan plan, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<ProcessSpec>>([.. plan.Sites.Select(site => Plan(plan, site))]);
-
-    private static ProcessSpec Plan(WorldPlan plan, SitePlan site)
+    public static ProcessSpec Plan(WorldPlan plan, SitePlan site)
     {
         var port = plan.Ports.Take();
         var folder = Directory.CreateDirectory(Path.Combine(site.Folder, "store")).FullName;

@@ -31,6 +31,11 @@ internal sealed class PostgresCluster
                 "PostgreSQL does not run as root, and setpriv (package util-linux), which runs it as another user, is missing.");
     }
 
+    public string Data => _data;
+
+    /// <summary>Small ones are made sooner, and suit few writes.</summary>
+    public int WalSegmentMegabytes { get; init; } = 1;
+
     /// <summary>Creates the cluster if it does not exist.</summary>
     /// <param name="superuser">Name of its one user.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
@@ -44,7 +49,8 @@ internal sealed class PostgresCluster
         Directory.CreateDirectory(_folder);
         RequireAccess();
         if (_user is not null) Posix.ChangeOwner(_folder, _user.UserId, _user.GroupId);
-        await WritePasswordAsync(passwordFile, cancellationToken);
+        // After its data was erased, its clients still have the password.
+        if (new FileInfo(passwordFile) is not { Exists: true, Length: > 0 }) await WritePasswordAsync(passwordFile, cancellationToken);
 
         // Created next to its destination, then moved: a start interrupted here leaves no partial cluster.
         var draft = Path.Combine(_folder, "draft");
@@ -52,7 +58,7 @@ internal sealed class PostgresCluster
         await InstalledProgram.RunAsync("initdb", AsUser(
         [
             _binaries.Program("initdb"), "--pgdata", draft, "--username", superuser, "--pwfile", passwordFile, "--auth", "scram-sha-256",
-            "--encoding", "UTF8", "--locale", "C", "--no-sync", "--wal-segsize", "1",
+            "--encoding", "UTF8", "--locale", "C", "--no-sync", "--wal-segsize", $"{WalSegmentMegabytes}",
         ]), cancellationToken);
         Directory.Move(draft, _data);
         return (await File.ReadAllTextAsync(passwordFile, cancellationToken)).Trim();
@@ -122,8 +128,8 @@ internal sealed record PostgresBinaries(string Folder, int Major)
         var installed = Installed();
         if (installed.Count == 0)
             throw new WorldException(
-                "PostgreSQL is not installed; profile 'services' needs the packages redis-server and postgresql (apt-get install "
-                + "redis-server postgresql), or initdb and postgres on the PATH.");
+                "PostgreSQL is not installed; profile 'services' and --store postgres need the package postgresql (apt-get install "
+                + "postgresql), or initdb and postgres on the PATH.");
         var versionFile = Path.Combine(dataFolder, "PG_VERSION");
         if (!File.Exists(versionFile)) return installed[0];
         var version = File.ReadAllText(versionFile).Trim();

@@ -297,11 +297,12 @@ internal sealed partial class SupervisedProcess(
         if (erased)
         {
             Directory.Delete(spec.DataFolder!, recursive: true);
-            Directory.CreateDirectory(spec.DataFolder!);
+            if (spec.MakeDataAsync is null) Directory.CreateDirectory(spec.DataFolder!);
             log.Note($"erased {spec.DataFolder}");
         }
 
         Set(s => s with { Status = WorldStatus.Down, Identity = null, Detail = $"ended with exit code {exitCode}" });
+        if (erased && spec.MakeDataAsync is { } make) await make();
         return new ProcessEnd(exitCode, time.GetElapsedTime(began), _everUp, commanded);
     }
 

@@ -40,7 +40,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             var file = parsed.GetValue(to) ?? throw new UsageException(
                 "--to FILE is required; to check a backup, use 'backup check FILE'.");
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
-            var (site, connection) = SiteOf(parsed, found.AllStores());
+            var (site, connection) = SiteOf(parsed.GetValue(_site), found.AllStores());
             var arbiter = parsed.GetValue(_withoutStrong) ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
             using var _ = arbiter as IDisposable;
             var backup = new SiteBackup(site, connection, found.ServiceId, arbiter, TimeProvider.System);
@@ -79,7 +79,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         {
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
             var stores = found.AllStores();
-            var (site, connection) = SiteOf(parsed, stores);
+            var (site, connection) = SiteOf(parsed.GetValue(_site), stores);
             // Without strong state, the other site may already have been restored from its own backup.
             if (parsed.GetValue(_withoutStrong)) stores = [(site, connection)];
             return await BackupFile.ReadAsync(parsed.GetValue(from)!, async (header, _, records) =>
@@ -101,9 +101,9 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         return command;
     }
 
-    private (SiteId Site, string Connection) SiteOf(ParseResult parsed, IReadOnlyList<(SiteId Site, string Connection)> stores)
+    public static (SiteId Site, string Connection) SiteOf(string? name, IReadOnlyList<(SiteId Site, string Connection)> stores)
     {
-        if (parsed.GetValue(_site) is not { } name) return stores[0];
+        if (name is null) return stores[0];
         return stores.Where(s => s.Site.Value == name).Select(s => ((SiteId, string)?)s).FirstOrDefault()
             ?? throw new UsageException($"the store of site {name} is unknown: specify it with --store {name}=CONNECTION.");
     }
@@ -146,7 +146,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     };
 
     /// <summary>Reports progress periodically.</summary>
-    private static async Task<T> TellingAsync<T>(Screen screen, Func<string> progress, Task<T> work)
+    public static async Task<T> TellingAsync<T>(Screen screen, Func<string> progress, Task<T> work)
     {
         while (await Task.WhenAny(work, Task.Delay(TellEvery, TimeProvider.System, CancellationToken.None)).ConfigureAwait(false) != work)
             screen.Line(progress());

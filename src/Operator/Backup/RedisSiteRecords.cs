@@ -13,9 +13,10 @@ internal sealed class RedisSiteRecords : ISiteRecords
 
     private readonly ConnectionMultiplexer _connection;
     private readonly string _prefix;
+    private readonly string _checkpoints;
 
     private RedisSiteRecords(ConnectionMultiplexer connection, string serviceId) =>
-        (_connection, _prefix) = (connection, $"{serviceId}/state/");
+        (_connection, _prefix, _checkpoints) = (connection, $"{serviceId}/state/", $"{{{serviceId}:streams}}/");
 
     /// <summary>Connects.</summary>
     /// <exception cref="StoreException">Nothing answers there.</exception>
@@ -28,10 +29,10 @@ internal sealed class RedisSiteRecords : ISiteRecords
 
     /// <summary>Copies them. Every state that exists throughout is copied, possibly twice; the later copy wins.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
-    public Task SaveAsync(BackupWriter backup, CancellationToken cancellationToken) => TryAsync(async () =>
+    public Task SaveAsync(IRecordWriter backup, CancellationToken cancellationToken) => TryAsync(async () =>
     {
         var database = _connection.GetDatabase();
-        foreach (var server in _connection.GetServers().Where(s => s.IsConnected && !s.IsReplica))
+        foreach (var server in Masters())
         {
             var keys = server.KeysAsync(database.Database, $"{Escape(_prefix)}*", pageSize: 1000);
             await foreach (var page in keys.Chunk(PageSize).WithCancellation(cancellationToken).ConfigureAwait(false))
@@ -60,7 +61,25 @@ internal sealed class RedisSiteRecords : ISiteRecords
     });
 
     /// <inheritdoc/>
+    public Task<List<(string Key, string Part, byte[] Value)>> ReadCheckpointsAsync() => TryAsync(async () =>
+    {
+        var (database, found) = (_connection.GetDatabase(), new List<(string, string, byte[])>());
+        foreach (var server in Masters())
+            await foreach (var key in server.KeysAsync(database.Database, $"{Escape(_checkpoints)}*", pageSize: 1000).ConfigureAwait(false))
+                foreach (var part in await database.HashGetAllAsync(key).ConfigureAwait(false)) found.Add((key!, part.Name!, part.Value!));
+        return found;
+    });
+
+    /// <inheritdoc/>
+    public Task WriteCheckpointAsync(string key, string part, byte[] value) =>
+        TryAsync(() => _connection.GetDatabase().HashSetAsync(key, part, value));
+
+    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
+
+    /// <summary>Without one, the store would seem empty.</summary>
+    private IServer[] Masters() => Array.FindAll(_connection.GetServers(), s => s.IsConnected && !s.IsReplica) is [_, ..] masters
+        ? masters : throw new StoreException(CallOutcome.NotApplied, "the store's master is not connected. Try again.");
 
     private static string Escape(string pattern) =>
         string.Concat(pattern.Select(c => c is '*' or '?' or '[' or ']' or '\\' ? $"\\{c}" : $"{c}"));

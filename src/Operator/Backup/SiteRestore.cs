@@ -1,9 +1,6 @@
-using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
-using ActiveActive.Replication;
 using ActiveActive.Store;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operator.Backup;
 
@@ -35,8 +32,7 @@ internal sealed class SiteRestore(
             await RequireEmptyAsync(other, connection, other == site ? backup.Id : null, cancellationToken).ConfigureAwait(false);
         var own = new SiteStore(stores.First(s => s.Site == site).Connection, serviceId);
         await using var states = await own.OpenSiteStatesAsync().ConfigureAwait(false);
-        await using var replicated = await ReplicatedRestore.BeginAsync(
-            own.Replicated, backup.Id, Mint, time, NullLogger.Instance, cancellationToken).ConfigureAwait(false);
+        await using var replicated = await own.BeginRestoreAsync(backup.Id, time, cancellationToken).ConfigureAwait(false);
         await using var strongStore = arbiter is null || backup.Groups == 0 ? null : own.OpenStrong(site, backup.Groups, arbiter);
         var strong = strongStore is null
             ? null : await StrongRestore.BeginAsync(strongStore, arbiter!, site, backup, time, cancellationToken).ConfigureAwait(false);
@@ -62,17 +58,9 @@ internal sealed class SiteRestore(
     /// <summary>Existing data would be merged with the backup, or lost.</summary>
     private async Task RequireEmptyAsync(SiteId other, string connection, string? restored, CancellationToken cancellationToken)
     {
-        var store = new SiteStore(connection, serviceId);
-        var replicated = await store.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
-        await using var session = replicated.Session;
-        var (isUsed, restoring) = await replicated.ReadUseAsync(cancellationToken).ConfigureAwait(false);
-        if (restoring == restored) return;
-        await using var strong = await store.InspectStrongAsync(mayFence: false, cancellationToken).ConfigureAwait(false);
-        if (isUsed || await strong.IsUsedAsync(cancellationToken).ConfigureAwait(false))
+        if (!await new SiteStore(connection, serviceId).IsEmptyAsync(restored, cancellationToken).ConfigureAwait(false))
             throw new ConflictException(
                 $"the store of site {other} is not empty. A restore needs an empty installation: stop all silos, empty every site's store "
                 + "and the arbiter, and try again.");
     }
-
-    private static string Mint() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
 }

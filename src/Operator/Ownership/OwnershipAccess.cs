@@ -74,12 +74,21 @@ internal sealed class OwnershipAccess
     {
         var given = Stores.Count > 0
             ? [.. Stores.Select(Parse)]
-            : World.TryReadWorld()?.Stores.Where(s => s.Kind is "garnet" or "redis").Select(s => (SiteId.Parse(s.Site), s.Endpoint))
-            .ToArray() ?? [];
+            : World.TryReadWorld()?.Stores.Where(s => s.Kind is "garnet" or "redis" or "postgres-store")
+            .Select(s => (SiteId.Parse(s.Site), s.Endpoint)).ToArray() ?? [];
         return given.Length > 0
             ? given : throw new UsageException(
                 "there are no stores: name each site's with --store SITE=CONNECTION, or a local world with --world DIR.");
     }
+
+    /// <summary>A connection string, or the one in <c>@FILE</c> or <c>$VARIABLE</c>.</summary>
+    public string ConnectionIn(string text) => text switch
+    {
+        ['@', .. var file] => Read(file)!,
+        ['$', .. var name] => Environment(name) is { Length: > 0 } value
+            ? value : throw new UsageException($"the environment variable '{name}' is not set."),
+        _ => text,
+    };
 
     private (SiteId, string) Parse(string text)
     {
@@ -88,15 +97,7 @@ internal sealed class OwnershipAccess
             throw new UsageException(
                 "--store takes SITE=CONNECTION, e.g. a=redis-a:6379, or SITE=@FILE or SITE=$VARIABLE to read the "
                 + "connection string from there.");
-        var (kind, name) = (parts[1][0], parts[1][1..]);
-        return (site, kind switch
-        {
-            '@' => Read(name)!,
-            '$' => Environment(name) is { Length: > 0 } value
-                ? value
-                : throw new UsageException($"the environment variable '{name}' is not set."),
-            _ => parts[1],
-        });
+        return (site, ConnectionIn(parts[1]));
     }
 
     private T Fill<T>(T options, TimeSpan timeout) where T : ArbiterHttpOptions

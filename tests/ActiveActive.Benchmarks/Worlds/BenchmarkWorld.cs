@@ -19,6 +19,7 @@ internal sealed class BenchmarkWorld : IDisposable
         (_launcher, _folder, Admin) = (launcher, folder, admin);
         Gateways = [.. world.Gateways.Select(g => new Uri(g.Endpoint))];
         (Home, Store) = (world.Gateways[0].Site, world.Stores[0].Endpoint);
+        Stores = [.. world.Stores.Where(store => store.Name.StartsWith("store-", StringComparison.Ordinal))];
         Processes = [.. world.Silos.Concat(world.Gateways).Concat(world.Stores).Concat(world.Arbiters).Select(p => p.Pid).OfType<int>()
             .Select(Process.GetProcessById)];
     }
@@ -33,6 +34,8 @@ internal sealed class BenchmarkWorld : IDisposable
 
     /// <summary>Address of the first site's Redis.</summary>
     public string Store { get; }
+
+    public IReadOnlyList<WorldProcess> Stores { get; }
 
     public AdminClient Admin { get; }
 

@@ -45,7 +45,7 @@ internal static class WorldWriteBenchmark
     }
 
     /// <summary>Keys that the gateway's own site owns, where a plain grain would be as well.</summary>
-    private static async Task<string[]> OwnedAsync(BenchmarkWorld world, HttpClient http)
+    public static async Task<string[]> OwnedAsync(BenchmarkWorld world, HttpClient http)
     {
         var owned = new List<string>();
         for (var k = 0; owned.Count < Keys; k += 32)

@@ -10,7 +10,7 @@ namespace ActiveActive.Tests.AppHosts;
 /// <summary>The app host's model of its two sites. The launcher's plan is built in this process; nothing is started.</summary>
 public sealed class AppHostModelTests
 {
-    private readonly string _folder = TestFolder.Create();
+    private readonly string _folder = TestFolder.CreateForWorld();
     private readonly IDistributedApplicationBuilder _builder =
         DistributedApplication.CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true });
 
@@ -162,8 +162,25 @@ public sealed class AppHostModelTests
         Assert.Contains("orders", await ArgumentsAsync("shop-groups"));
 
         var refused = await Assert.ThrowsAsync<DistributedApplicationException>(
-            () => new LauncherInProcess().PlanAsync(_folder, 1, null, TestContext.Current.CancellationToken));
+            () => new LauncherInProcess().PlanAsync(_folder, 1, null, null, TestContext.Current.CancellationToken));
         Assert.Contains("belongs to the service 'orders', not 'shop'", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Start_OneSiteOnPostgres_GivesItAServerAndKeepsThatChoice()
+    {
+        if (ActiveActive.LocalWorld.Services.PostgresBinaries.Installed() is []) Assert.Skip("PostgreSQL is not installed");
+        _builder.AddActiveActive("shop").WithDataFolder(_folder).WithPostgresStore("b").WithSilo<Shop>();
+
+        await StartAsync();
+
+        var (a, b) = (await EnvironmentAsync("shop-a-1"), await EnvironmentAsync("shop-b-1"));
+        Assert.StartsWith("127.0.0.1:", (string)a["Store__ConnectionString"], StringComparison.Ordinal);
+        Assert.Equal(Endpoint("shop-store-b", "tcp").Port, new Uri((string)b["Store__ConnectionString"]).Port);
+        Assert.Contains("postgres://", await new LauncherInProcess().PlanAsync(_folder, 1, null, null, default), StringComparison.Ordinal);
+        var refused = await Assert.ThrowsAsync<DistributedApplicationException>(
+            () => new LauncherInProcess().PlanAsync(_folder, 1, null, "redis", default));
+        Assert.Contains("which is not redis", refused.Message, StringComparison.Ordinal);
     }
 
     /// <summary>All that happens before the first process starts.</summary>
@@ -199,11 +216,12 @@ public sealed class AppHostModelTests
 
     private sealed class LauncherInProcess : ILauncher
     {
-        public async Task<string> PlanAsync(string folder, int silosPerSite, string? serviceId, CancellationToken cancellationToken)
+        public async Task<string> PlanAsync(
+            string folder, int silosPerSite, string? serviceId, string? store, CancellationToken cancellationToken)
         {
             using var output = new StringWriter();
             using var errors = new StringWriter();
-            var options = new WorldOptions { Data = folder, Silos = silosPerSite };
+            var options = new WorldOptions { Data = folder, Silos = silosPerSite, Store = store ?? "" };
             if (serviceId is not null) options = options with { ServiceId = serviceId };
             return await PlanCommand.RunAsync(options, TextReader.Null, output, errors, TimeProvider.System) == 0
                 ? output.ToString() : throw new DistributedApplicationException(errors.ToString());

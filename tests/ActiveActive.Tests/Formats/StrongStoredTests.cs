@@ -42,7 +42,7 @@ public sealed class StrongStoredTests(PrivateRedis redis) : IClassFixture<Privat
     {
         await using var content = await StoreContent.ConnectAsync(redis.ConnectionString());
         await using var store = BackedUpGroup.Open(redis.ConnectionString(), "shop", new VolatileArbiter());
-        ICellStore cells = store;
+        var cells = store;
         await store.PrepareAsync([Group], Cancelled);
         LogEntry[] entries =
         [
@@ -102,7 +102,7 @@ public sealed class StrongStoredTests(PrivateRedis redis) : IClassFixture<Privat
         return await DescribeAsync(store);
     }
 
-    private static async Task<string> DescribeAsync(RedisStrongStore store)
+    private static async Task<string> DescribeAsync(DurableStrongStore store)
     {
         var (x, y, gone) = (await ReadAsync("stock/x"), await ReadAsync("stock/y"), await ReadAsync("gone"));
         var records = (await ((ICellStore)store).ReadRecordsAsync(Group, Holder, [ResultRecord.Key], Cancelled))!;

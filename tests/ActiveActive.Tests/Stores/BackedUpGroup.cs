@@ -2,7 +2,6 @@ using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.Stores;
 
@@ -14,7 +13,7 @@ internal sealed class BackedUpGroup : IAsyncDisposable
     private static readonly StoreHolder Holder = new("a0", new Epoch(1), "n");
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(20_000);
 
-    private readonly RedisStrongStore _store;
+    private readonly DurableStrongStore _store;
     private readonly Random _random = new(1);
     private readonly Dictionary<string, byte[]> _states = [];
     private readonly Dictionary<(string Cell, OperationId Id), string?> _results = [];
@@ -38,9 +37,8 @@ internal sealed class BackedUpGroup : IAsyncDisposable
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    public static RedisStrongStore Open(string connection, string service, IArbiter arbiter) => new(
-        new RedisStrongStoreOptions { ConnectionString = connection, CallTimeout = LastResort.Limit, Needed = StoreDurability.None },
-        service, Site, 1, arbiter, () => "a0", NullLogger<RedisStrongStore>.Instance);
+    public static DurableStrongStore Open(string connection, string service, IArbiter arbiter) =>
+        TestStore.OpenStrong(TestStore.OptionsOf(connection, StoreDurability.None), service, new(arbiter, Site, 1, () => "a0"));
 
     public static async Task<BackedUpGroup> CreateAsync(string connection, bool isFormatTwo)
     {
@@ -97,7 +95,7 @@ internal sealed class BackedUpGroup : IAsyncDisposable
     }
 
     /// <summary>Another store has every state and result that was written here, and none that was deleted.</summary>
-    public async Task RequireInAsync(RedisStrongStore store, StoreHolder holder)
+    public async Task RequireInAsync(DurableStrongStore store, StoreHolder holder)
     {
         var (wrong, results) = (new List<string>(), _results.ToLookup(result => result.Key.Cell));
         foreach (var states in _states.Chunk(64))

@@ -1,7 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.Stores;
 
@@ -10,7 +9,7 @@ public abstract class CellStoreConformance : IAsyncLifetime
 {
     private readonly TestStore? _server;
     private readonly VolatileArbiter _arbiter = new();
-    private readonly List<RedisStrongStore> _stores = [];
+    private readonly List<DurableStrongStore> _stores = [];
     private readonly CellHistory _history = new(1);
     private CellSide _source = null!;
     private CellSide _joiner = null!;
@@ -296,11 +295,10 @@ public abstract class CellStoreConformance : IAsyncLifetime
         return rejoin;
     }
 
-    private RedisStrongStore Connect(string site)
+    private DurableStrongStore Connect(string site)
     {
-        _stores.Add(new(
-            new RedisStrongStoreOptions { ConnectionString = _server!.ConnectionString, CallTimeout = TestStore.Patience }, site,
-            SiteId.Parse(site), 4, _arbiter, () => $"life-{site}", NullLogger<RedisStrongStore>.Instance));
+        _stores.Add(TestStore.OpenStrong(
+            TestStore.OptionsOf(_server!.ConnectionString), site, new(_arbiter, SiteId.Parse(site), 4, () => $"life-{site}")));
         return _stores[^1];
     }
 }

@@ -25,8 +25,8 @@ public abstract class GroupLogConformance : StoreServerTests
     [InlineData(3)]
     public async Task Execute_ArbitraryRequests_AnswersLikeTheModel(int seed)
     {
-        await using var connection = await ConnectAsync();
-        var (difference, seen) = await CompareAsync(new GroupLogStore(connection, new StrongKeys("test")), seed, rounds: 40);
+        await using var store = await ConnectAsync();
+        var (difference, seen) = await CompareAsync(store, seed, rounds: 40);
 
         Assert.Null(difference);
         // The walk reached every status: one that never occurs was never compared.
@@ -39,31 +39,28 @@ public abstract class GroupLogConformance : StoreServerTests
     [InlineData(2)]
     public async Task Execute_ArbitraryRequestsToManyGroupsAtOnce_AnswersLikeTheirModels(int seed)
     {
-        await using var connection = await ConnectAsync();
-        Assert.Null(await CompareTogetherAsync(connection, GroupAppends.Script, seed));
+        await using var store = await ConnectAsync(batches: true);
+        Assert.Null(await CompareTogetherAsync(store, seed));
     }
 
     /// <summary>Walks in many groups at once, whose appends meet in scripts.</summary>
-    private protected static async Task<string?> CompareTogetherAsync(ScriptedStore connection, StoreScript script, int seed)
+    private protected static async Task<string?> CompareTogetherAsync(TestLogs store, int seed)
     {
         const int Walks = 48;
         const int Begin = 100_000; // behind the groups of other tests of this server
-        var keys = new StrongKeys("test");
-        var single = new GroupLogStore(connection, keys);
-        var together = new GroupAppends(connection, single, keys, groups: 2 * Begin, script);
         var differences = await Task.WhenAll(Enumerable.Range(0, Walks).Select(async walk =>
         {
             var (group, model) = (new GroupId(Begin + (seed * Walks) + walk), new GroupLog(Life));
-            await CreateAsync(single, group, model);
+            await CreateAsync(store, group, model);
             return await WalkAsync(
-                request => together.ExecuteAsync(group, request, Life, Cancellation), model,
+                request => store.ExecuteAsync(group, request, Life, Cancellation), model,
                 new ArbitraryRequests(new Random((seed * Walks) + walk), Life), []);
         }));
         return differences.FirstOrDefault(d => d is not null);
     }
 
     private protected static async Task<(string? Difference, HashSet<LogStatus> Seen)> CompareAsync(
-        GroupLogStore store, int seed, int rounds)
+        TestLogs store, int seed, int rounds)
     {
         var seen = new HashSet<LogStatus>();
         var requests = new ArbitraryRequests(new Random(seed), Life);
@@ -118,8 +115,7 @@ public abstract class GroupLogConformance : StoreServerTests
     [Fact]
     public async Task Execute_GroupThatWasNeverCreated_IsRefused()
     {
-        await using var connection = await ConnectAsync();
-        var store = new GroupLogStore(connection, new StrongKeys("test"));
+        await using var store = await ConnectAsync();
 
         var reply = await store.ExecuteAsync(
             new GroupId(1), new StoreRequest(1, StoreRequestKind.Fence, new Epoch(1), "x") { StoreIncarnation = Life }, Life, Cancellation);
@@ -135,9 +131,7 @@ public abstract class GroupLogConformance : StoreServerTests
     [InlineData(false)]
     public async Task Execute_StoreHasBegunAnotherLife_WhoMeansTheEarlierOneIsRefused(bool hasData)
     {
-        await using var connection = await ConnectAsync();
-        var keys = new StrongKeys("test");
-        var store = new GroupLogStore(connection, keys);
+        await using var store = await ConnectAsync();
         var group = new GroupId(1);
         if (hasData)
         {
@@ -145,7 +139,7 @@ public abstract class GroupLogConformance : StoreServerTests
             await store.ExecuteAsync(group, Append(1, 0, "ab"), Life, Cancellation);
         }
 
-        await connection.RunAsync(RedisMarks.Adopt, [keys.Log(group)], ["a1"], Cancellation);
+        await store.AdoptAsync(group, "a1");
         var join = new StoreRequest(2, StoreRequestKind.BeginJoin, new Epoch(1), "x") { Attempt = 2 };
 
         Assert.Equal((LogStatus.OtherIncarnation, "a1"), Told(await store.ExecuteAsync(group, join, Life, Cancellation)));
@@ -160,19 +154,17 @@ public abstract class GroupLogConformance : StoreServerTests
     [Fact]
     public async Task Execute_LogWasOnlyToldItsLife_TakesNothingBeforeAJoin()
     {
-        await using var connection = await ConnectAsync();
-        var keys = new StrongKeys("test");
-        await connection.RunAsync(RedisMarks.Adopt, [keys.Log(new(1))], [Life], Cancellation);
+        await using var store = await ConnectAsync();
+        await store.AdoptAsync(new(1), Life);
 
         Assert.Equal(LogStatus.OtherIncarnation,
-            (await new GroupLogStore(connection, keys).ExecuteAsync(new(1), Fence(1), Life, Cancellation)).Status);
+            (await store.ExecuteAsync(new(1), Fence(1), Life, Cancellation)).Status);
     }
 
     [Fact]
     public async Task Execute_ReceivedForAnEarlierAttempt_IsNotTakenForThisOne()
     {
-        await using var connection = await ConnectAsync();
-        var store = new GroupLogStore(connection, new StrongKeys("test"));
+        await using var store = await ConnectAsync();
         var group = new GroupId(1);
         await CreateAsync(store, group, new GroupLog(Life));
         await ExecuteAsync(new StoreRequest(1, StoreRequestKind.BeginJoin, new Epoch(1), "x") { Attempt = 1 });
@@ -198,13 +190,11 @@ public abstract class GroupLogConformance : StoreServerTests
     {
         var group = new GroupId(1);
         var model = new GroupLog(Life);
-        await using (var connection = await ConnectAsync()) await CreateAsync(
-            new GroupLogStore(connection, new StrongKeys("test")), group, model);
+        await using (var store = await ConnectAsync()) await CreateAsync(store, group, model);
         var confirmed = 0L;
         for (var round = 0; round < 5; round++)
         {
-            await using var connection = await ConnectAsync();
-            var store = new GroupLogStore(connection, new StrongKeys("test"));
+            await using var store = await ConnectAsync();
             var start = await store.ExecuteAsync(group, Fence(round + 1), Life, Cancellation);
             Assert.True(start.Log!.Last >= confirmed, $"round {round}: {confirmed} places were confirmed, {start.Log.Last} are there");
             Assert.Equal(0, start.Log.Last % 3); // whole requests only
@@ -259,7 +249,7 @@ public abstract class GroupLogConformance : StoreServerTests
     };
 
     /// <summary>The first join sets the log's incarnation; an empty copy makes it writable.</summary>
-    private protected static async Task CreateAsync(GroupLogStore store, GroupId group, GroupLog model)
+    private protected static async Task CreateAsync(TestLogs store, GroupId group, GroupLog model)
     {
         foreach (var request in new[]
         {
@@ -269,10 +259,20 @@ public abstract class GroupLogConformance : StoreServerTests
             Assert.Equal(Show(request.ApplyTo(model)), Show(await store.ExecuteAsync(group, request, Life, Cancellation)));
     }
 
-    private protected Task<ScriptedStore> ConnectAsync(StoreScript? script = null) => ScriptedStore.ConnectAsync(
-        new ScriptedStoreOptions { ConnectionString = Server.ConnectionString, CallTimeout = TestStore.Patience },
-        [GroupLogStore.Script, GroupAppends.Script, RedisMarks.Adopt, .. script is null ? (StoreScript[])[] : [script]],
-        new Admission(), NullLogger.Instance, Cancellation);
+    /// <param name="batches">Whether appends of several groups have to travel together.</param>
+    /// <param name="script">In place of the script that then takes appends.</param>
+    private protected virtual async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)
+    {
+        var store = await ScriptedStore.ConnectAsync(
+            TestStore.OptionsOf(Server.ConnectionString),
+            [GroupLogStore.Script, GroupAppends.Script, RedisMarks.Adopt, .. script is null ? (StoreScript[])[] : [script]], new AdmitAny(),
+            NullLogger.Instance, Cancellation);
+        var keys = new StrongKeys("test");
+        var single = new GroupLogStore(store, keys, batches || script is null ? GroupLogStore.Script : script);
+        return new(
+            store, batches ? new GroupAppends(store, single, keys, groups: 200_000, script).ExecuteAsync : single.ExecuteAsync,
+            (group, life) => store.RunAsync(RedisMarks.Adopt, [keys.Log(group)], [life], Cancellation));
+    }
 
     private static string Show(LogReply reply) =>
         $"{reply.Status} {reply.StoreIncarnation} confirmed {reply.Confirmed}@{reply.ConfirmedEpoch} "
@@ -287,10 +287,4 @@ public abstract class GroupLogConformance : StoreServerTests
 
     private static string Show(IEnumerable<LogEntry> entries) =>
         string.Join(' ', entries.Select(e => $"{e.Sequence}:{e.Operation}@{e.Epoch}/{Convert.ToHexString(e.Body.Span)}"));
-
-    private sealed class Admission : IStoreAdmission
-    {
-        public ValueTask<string?> AdmitAsync(StoreServerFacts facts, IStoreEvaluator store, CancellationToken cancellationToken) =>
-            new((string?)null);
-    }
 }

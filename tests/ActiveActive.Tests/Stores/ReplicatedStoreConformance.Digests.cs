@@ -11,7 +11,7 @@ public abstract partial class ReplicatedStoreConformance
         await using var store = await ConnectAsync();
         // More than one script looks at, and some buckets with many of them.
         var grains = Enumerable.Range(0, 100_000).Select(i => Grain($"digested/{i}")).Where(g => g.Partition == 12).Take(700).ToArray();
-        Assert.Null(await store.ReadDigestsAsync(12));
+        Assert.Equal(Uncounted(0), (await store.ReadDigestsAsync(12))?.Sum());
 
         var writing = Task.WhenAll(grains.Select(async (grain, i) =>
         {
@@ -51,7 +51,7 @@ public abstract partial class ReplicatedStoreConformance
         await using var again = await ConnectAsync();
 
         var (key, number) = Grain("restarted");
-        Assert.Null(await again.ReadDigestsAsync(number));
+        Assert.Equal(Uncounted(7), (await again.ReadDigestsAsync(number))?.Sum());
         await again.CountDigestsAsync(number);
         Assert.Equal(7, (await again.ReadDigestsAsync(number))!.Sum());
         Assert.Equal(7, (await again.ReadAsync(key)).Digest);
@@ -70,7 +70,7 @@ public abstract partial class ReplicatedStoreConformance
         await Server.StartAsync();
         await UntilConnectedAsync(() => one.ReserveLivesAsync(partition, 1));
 
-        Assert.Null(await UntilConnectedAsync(() => two.ReadDigestsAsync(partition)));
+        Assert.Equal(Uncounted(7), (await UntilConnectedAsync(() => two.ReadDigestsAsync(partition)))?.Sum());
         await one.CountDigestsAsync(partition);
 
         Assert.Equal(7, (await two.ReadDigestsAsync(partition))?.Sum());
@@ -91,4 +91,7 @@ public abstract partial class ReplicatedStoreConformance
 
         Assert.Equal(7, (await store.ReadDigestsAsync(partition))![ReplicatedKeys.BucketOf(grain)]);
     }
+
+    /// <summary>Redis may die within a commit, so it has no digests until they are counted. Other stores have the right ones.</summary>
+    private long? Uncounted(long sum) => Server.IsRedis ? null : sum;
 }

@@ -13,7 +13,7 @@ public abstract partial class ReplicatedStoreConformance
         await using var store = await ConnectAsync();
         var grain = new StoredGrain(store, "busy");
         Assert.Equal(1_000, await grain.CountAsync(0, 1_000));
-        Assert.Equal((0, 0L), (grain.LookUps, await ArchivedAsync(grain)));
+        Assert.Equal((0, 0L), (grain.LookUps, await ArchivedAsync(store, grain)));
         for (var id = 1_000; id < 1_120; id++) await grain.CountAsync(id, 1);
         await grain.CountAsync(1_120, 1_380);
 
@@ -75,12 +75,13 @@ public abstract partial class ReplicatedStoreConformance
         Assert.Equal(600, await grain.CountAsync(0, 600));
 
         await ExpireAsync(store, grain, grain.Now);
-        Assert.Equal((600, 0L), ((await store.ReadAsync(grain.Key)).Operations.Count, await ArchivedAsync(grain)));
+        Assert.Equal((600, 0L), ((await store.ReadAsync(grain.Key)).Operations.Count, await ArchivedAsync(store, grain)));
         Assert.Equal(0, await new StoredGrain(store, "expiring", activation: 2) { Now = grain.Now }.CountAsync(0, 600));
         await ExpireAsync(store, grain, grain.Now.AddMilliseconds(1));
 
-        Assert.DoesNotContain(await FieldsAsync(grain), field => field[0] == 'o');
-        Assert.False(await AskAsync(db => db.KeyExistsAsync(Keys.ArchivePages(grain.Partition))));
+        Assert.True(await store.ReadAsync(grain.Key) is { Operations: [], OperationCount: 0, Archived.Count: 0 });
+        if (Server.IsRedis) Assert.DoesNotContain(await FieldsAsync(grain), field => field[0] == 'o');
+        if (Server.IsRedis) Assert.False(await AskAsync(db => db.KeyExistsAsync(Keys.ArchivePages(grain.Partition))));
         grain.Now += 2 * OperationMemory.Retention;
         Assert.Equal(1_500, await grain.CountAsync(0, 1_500));
         Assert.Equal(0, await new StoredGrain(store, "expiring", activation: 3) { Now = grain.Now }.CountAsync(0, 1_500));
@@ -114,6 +115,7 @@ public abstract partial class ReplicatedStoreConformance
         foreach (var record in new[] { await store.ReadAsync(grain.Key), await store.ReadStateAsync(grain.Key) })
             Assert.True(record.Schema == 3 && record.State.Span.SequenceEqual(expected) && GrainHash.IsSound(grain.Key, record));
         Assert.Equal(3, (await store.ReadPendingAsync(grain.Key)).Schema);
+        if (!Server.IsRedis) return;
         // What an earlier release reads as the schema: newer than any, so that it leaves the grain alone.
         Assert.Equal($"{int.MaxValue}", (await AskAsync(db => db.HashGetAsync(grain.Key, "v"))).ToString().Split(' ')[2]);
     }
@@ -143,8 +145,41 @@ public abstract partial class ReplicatedStoreConformance
         while (grains[(writes - 1) / 50 % 2].LastWrite!.Patch is not null);
 
         Assert.InRange(writes, 201, 250);
-        Assert.Equal(["s"], (await FieldsAsync(grains[0])).Where(field => field[0] == 's'));
+        Assert.Equal(0, (await store.ReadAsync(grains[0].Key)).Patches.Count);
+        if (Server.IsRedis) Assert.Equal(["s"], (await FieldsAsync(grains[0])).Where(field => field[0] == 's'));
         Assert.Equal(grains[(writes - 1) / 50 % 2].Replica.State.Encode(), (await store.ReadAsync(grains[0].Key)).State.ToArray());
+    }
+
+    private static string NeighbourOf(string grain) => Enumerable.Range(0, int.MaxValue).Select(i => $"other/{i}")
+        .First(other => ReplicatedKeys.PartitionOf(other) == ReplicatedKeys.PartitionOf(grain));
+
+    private static async Task ExpireAsync(ReplicatedStore store, StoredGrain grain, DateTimeOffset before)
+    {
+        await store.Operations.ExpireArchiveAsync(grain.Partition, before.ToUnixTimeMilliseconds());
+        await store.Operations.ExpireRingsAsync(grain.Partition, (0, ReplicatedKeys.Buckets), before.ToUnixTimeMilliseconds());
+    }
+
+    private async Task<long> ArchivedAsync(ReplicatedStore store, StoredGrain grain) =>
+        Server.IsRedis ? await AskAsync(db => db.HashLengthAsync(Keys.Archive(grain.Partition)))
+        : await store.Data.Operations
+            .ListAsync(grain.Partition, new Dictionary<UInt128, long> { [ArchivePage.DigestOf(grain.Key)] = long.MaxValue }, default)
+            .Select(page => page.Operations.LongLength).SumAsync();
+
+    private protected async Task<string[]> FieldsAsync(StoredGrain grain) =>
+        Array.ConvertAll(await AskAsync(db => db.HashKeysAsync(grain.Key)), field => field.ToString());
+
+    private protected async Task<T> AskAsync<T>(Func<IDatabase, Task<T>> ask)
+    {
+        await using var connection = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
+        return await ask(connection.GetDatabase());
+    }
+}
+
+/// <summary>Adds what only a store needs that may die within a commit.</summary>
+public abstract class ScriptedReplicatedConformance : ReplicatedStoreConformance
+{
+    private protected ScriptedReplicatedConformance(TestStore server) : base(server)
+    {
     }
 
     /// <summary>What a store leaves that dies after a whole write's HSET.</summary>
@@ -162,25 +197,5 @@ public abstract partial class ReplicatedStoreConformance
 
         Assert.Equal(2, next.Replica.State.Value.Second.Items.Count);
         Assert.Equal(["s"], (await FieldsAsync(grain)).Where(field => field[0] == 's'));
-    }
-
-    private static string NeighbourOf(string grain) => Enumerable.Range(0, int.MaxValue).Select(i => $"other/{i}")
-        .First(other => ReplicatedKeys.PartitionOf(other) == ReplicatedKeys.PartitionOf(grain));
-
-    private static async Task ExpireAsync(ReplicatedStore store, StoredGrain grain, DateTimeOffset before)
-    {
-        await store.Operations.ExpireArchiveAsync(grain.Partition, before.ToUnixTimeMilliseconds());
-        await store.Operations.ExpireRingsAsync(grain.Partition, (0, ReplicatedKeys.Buckets), before.ToUnixTimeMilliseconds());
-    }
-
-    private Task<long> ArchivedAsync(StoredGrain grain) => AskAsync(db => db.HashLengthAsync(Keys.Archive(grain.Partition)));
-
-    private async Task<string[]> FieldsAsync(StoredGrain grain) =>
-        Array.ConvertAll(await AskAsync(db => db.HashKeysAsync(grain.Key)), field => field.ToString());
-
-    private async Task<T> AskAsync<T>(Func<IDatabase, Task<T>> ask)
-    {
-        await using var connection = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
-        return await ask(connection.GetDatabase());
     }
 }

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
-using Microsoft.Extensions.Logging.Abstractions;
 using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Stores;
@@ -131,20 +130,21 @@ public abstract class StrongBackupConformance
         await using var group = await BackedUpGroup.CreateAsync(ConnectionString, isFormatTwo: true);
         await group.WriteAsync(group.Put(0, 100));
         await group.TrimAsync();
-        await using var redis = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
-        var (keys, database) = (new StrongKeys(group.Service), redis.GetDatabase());
-        // The cell is still on its way from the copy.
-        var index = keys.Index(BackedUpGroup.Id, (await database.HashGetAsync(keys.Log(BackedUpGroup.Id), "sg"))!);
-        await database.HashSetAsync(keys.Log(BackedUpGroup.Id), "mg", "1.1");
-        await database.SortedSetRemoveAsync(index, "cell/0000");
+        SetMerging(group.Service, isMerging: true);
 
-        var file = await BackUpAsync(group, time: new OnPause(() =>
-        {
-            database.SortedSetAdd(index, "cell/0000", 0);
-            database.HashSet(keys.Log(BackedUpGroup.Id), "mg", "");
-        }));
+        var file = await BackUpAsync(group, time: new OnPause(() => SetMerging(group.Service, isMerging: false)));
 
         await RequireRestoredAsync(group, file);
+    }
+
+    /// <summary>While it is, the one cell is still on its way from the copy.</summary>
+    protected virtual void SetMerging(string service, bool isMerging)
+    {
+        using var redis = ConnectionMultiplexer.Connect($"{ConnectionString},syncTimeout=30000");
+        var (keys, database) = (new StrongKeys(service), redis.GetDatabase());
+        var index = keys.Index(BackedUpGroup.Id, database.HashGet(keys.Log(BackedUpGroup.Id), "sg")!);
+        _ = isMerging ? database.SortedSetRemove(index, "cell/0000") : database.SortedSetAdd(index, "cell/0000", 0);
+        database.HashSet(keys.Log(BackedUpGroup.Id), "mg", isMerging ? "1.1" : "");
     }
 
     private async Task<BackedUpGroup> FilledAsync(bool isFormatTwo)
@@ -163,15 +163,13 @@ public abstract class StrongBackupConformance
     private async Task<byte[]> BackUpAsync(
         BackedUpGroup group, int times = 0, Func<Task>? meanwhile = null, TimeProvider? time = null, bool isVersionTwo = false)
     {
-        await using var store = await ScriptedStore.ConnectAsync(
-            new() { ConnectionString = ConnectionString, CallTimeout = LastResort.Limit, Needed = StoreDurability.None },
-            [StrongBackup.Script], new AdmitAny(), NullLogger.Instance, Cancelled);
+        var options = TestStore.OptionsOf(ConnectionString, StoreDurability.None);
+        await using var store = await IStrongStoreProvider.Of(options).InspectAsync(options, group.Service, mayFence: false, Cancelled);
         using var stream = new WatchedStream(() => times-- > 0 ? meanwhile!() : Task.CompletedTask);
         var header = new BackupHeader { Id = "1f", ServiceId = group.Service, Site = "a", BeganAt = default, Groups = 1, Epoch = 1 };
         using var writer = await BackupWriter.CreateAsync(stream, header, Cancelled);
         if (isVersionTwo) await writer.RequireVersionTwoAsync(Cancelled);
-        await StrongBackup.SaveAsync(
-            store, group.Service, BackedUpGroup.Site, group.Arbiter, writer, time ?? TimeProvider.System, Cancelled);
+        await StrongBackup.SaveAsync(store, BackedUpGroup.Site, group.Arbiter, writer, time ?? TimeProvider.System, Cancelled);
         Assert.True(times <= 0, $"{times} of the writes were not made during the backup");
         await writer.CompleteAsync(default, Cancelled);
         return stream.ToArray();

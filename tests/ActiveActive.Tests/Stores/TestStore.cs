@@ -1,3 +1,8 @@
+using ActiveActive.Arbitration;
+using ActiveActive.PostgreSql;
+using ActiveActive.Store;
+using Microsoft.Extensions.Logging.Abstractions;
+
 namespace ActiveActive.Tests.Stores;
 
 /// <summary>A store's server that a test may end, and start again on the same data.</summary>
@@ -14,6 +19,17 @@ internal abstract class TestStore : IAsyncDisposable
 
     /// <summary>Whether it outlives a test.</summary>
     public bool IsShared { get; set; }
+
+    public bool IsRedis => OptionsOf(ConnectionString).Provider is null;
+
+    public static ScriptedStoreOptions OptionsOf(string connection, StoreDurability needed = StoreDurability.PowerLoss) =>
+        new() { ConnectionString = connection, CallTimeout = Patience, Needed = needed, Provider = PostgresProvider.For(connection) };
+
+    public static DurableStrongStore OpenStrong(ScriptedStoreOptions options, string service, StrongStoreAdmission admission) =>
+        new(IStrongStoreProvider.Of(options), options, service, admission, NullLogger.Instance);
+
+    /// <summary>Whether a kill met a transaction. That is rolled back, so only its caller can tell; on Redis the data shows it.</summary>
+    public bool WasCutShort(StoreException error) => !IsRedis && error.Outcome == CallOutcome.Unknown;
 
     public abstract Task StartAsync();
 

@@ -100,11 +100,11 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
         await using var store = await ConnectAsync();
         var many = Lives([.. Enumerable.Range(1, 50_000).Select(n => 4 * n)]);
         var known = await AddAsync(store, await AddAsync(store, null, many), Lives(1));
-        var before = await LogAsync();
+        var before = await LogAsync(store);
 
         known = await AddAsync(store, known, Lives(6, 100_002));
 
-        Assert.InRange((await LogAsync()).Except(before).Single().Value.Length(), 1, 32);
+        Assert.InRange((await LogAsync(store)).Except(before).Single().Length / 2, 1, 32);
         Assert.Equal(many.Union(Lives(1, 6, 100_002)).Encode(), known.Retired.Lives.Encode());
         Assert.Equal(known.Retired.Lives.Encode(), (await store.ReadRetiredAsync(5)).Lives.Encode());
         Assert.Equal(50_003, (await store.CountAsync([5]))[0].RetiredIntervals);
@@ -125,7 +125,7 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
         var all = Lives([.. Enumerable.Range(0, 201)]).Encode();
         Assert.Equal(all, (await store.Tombstones.Log.ReadAsync(5, early, default)).Retired.Lives.Encode());
         Assert.Equal((201L, 1), await store.ReadRetiredAsync(5) is var retired ? (retired.Version, retired.Lives.Intervals) : default);
-        Assert.InRange((await LogAsync()).Length, 1, 100);
+        Assert.InRange((await LogAsync(store)).Length, 1, 100);
     }
 
     [Fact]
@@ -140,6 +140,7 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
 
         Assert.Equal(Lives(1, 3, 5, 7).Encode(), (await store.ReadRetiredAsync(5)).Lives.Encode());
         Assert.True(known.OneValue.IsEmpty);
+        if (!Server.IsRedis) return;
         // What an earlier release would do with it.
         await using var redis = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
         ReadOnlyMemory<byte> old = await redis.GetDatabase().HashGetAsync(Keys.Partition(5), "rl");
@@ -208,11 +209,8 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
         return await store.Tombstones.Log.ReadAsync(5, known, default);
     }
 
-    private async Task<HashEntry[]> LogAsync()
-    {
-        await using var redis = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
-        return [.. (await redis.GetDatabase().HashGetAllAsync(Keys.Partition(5))).Where(field => field.Name.StartsWith("r:"))];
-    }
+    private static async Task<string[]> LogAsync(ReplicatedStore store) =>
+        [.. (await store.Data.Tombstones.ReadLivesAsync(5, 0, 1000, default)).Parts.Select(Convert.ToHexString)];
 
     private static LifeSet Lives(params int[] numbers) => LifeSet.Of(numbers.Select(n => new GrainLife(SiteId.Parse("a"), "i1", (ulong)n)));
 

@@ -1,6 +1,6 @@
 namespace ActiveActive.Tests.Stores;
 
-public sealed class VolatileReplicatedStoreTests() : ReplicatedStoreConformance(new VolatileStore());
+public sealed class VolatileReplicatedStoreTests() : ScriptedReplicatedConformance(new VolatileStore());
 
 public sealed class VolatileTombstoneStoreTests() : TombstoneStoreConformance(new VolatileStore());
 

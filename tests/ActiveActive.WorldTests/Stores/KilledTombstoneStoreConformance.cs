@@ -9,7 +9,9 @@ namespace ActiveActive.WorldTests.Stores;
 /// <summary>Requirements for a server that can die mid-script, which the in-memory one cannot.</summary>
 public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformance
 {
-    private protected KilledTombstoneStoreConformance(StoreProcess server) : base(server)
+    private volatile bool _wasCutShort;
+
+    private protected KilledTombstoneStoreConformance(TestStore server) : base(server)
     {
     }
 
@@ -26,7 +28,7 @@ public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformanc
         var highest = new ConcurrentDictionary<string, long>();
         var (random, inDoubt) = (new Random(7), 0);
         // Continue until a kill has hit a commit in flight; otherwise the test proves nothing.
-        for (var round = 0; round < 4 || inDoubt == 0; round++)
+        for (var round = 0; round < 4 || (inDoubt == 0 && !_wasCutShort); round++)
         {
             Assert.True(round < 100, "no kill met a commit that was under way: the test proves nothing");
             await using (var store = await ConnectAsync())
@@ -66,7 +68,7 @@ public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformanc
         }
     }
 
-    private static async Task LiveAsync(
+    private async Task LiveAsync(
         ReplicatedStore store, string grain, int partition, ConcurrentDictionary<string, long> highest, Action stepped, Task killing)
     {
         while (true)
@@ -85,8 +87,9 @@ public abstract class KilledTombstoneStoreConformance : TombstoneStoreConformanc
                 if (!write.Removes) highest[grain] = write.Version;
                 stepped();
             }
-            catch (StoreException)
+            catch (StoreException error)
             {
+                if (Server.WasCutShort(error)) _wasCutShort = true;
                 // It was killed, or is slower on a busy machine than a call may take: then the grain is read again.
                 if (killing.IsCompleted) return;
             }

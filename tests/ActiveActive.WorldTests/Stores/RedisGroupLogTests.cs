@@ -14,8 +14,7 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
     public async Task Trim_FirstAfterACopy_DeletesOnlyWhatIsThere()
     {
         const long Base = 300_000;
-        await using var connection = await ConnectAsync();
-        var store = new GroupLogStore(connection, new StrongKeys("test"));
+        await using var store = await ConnectAsync();
         await CreateAsync(store, new(1), new GroupLog(Life));
         await ExecuteAsync(new(1, StoreRequestKind.BeginJoin, new(1), "x") { Attempt = 1 });
         await ExecuteAsync(
@@ -74,8 +73,7 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
     {
         Assert.Equal(2, GroupLogStore.Script.Text.Split(rule).Length);
         var script = new StoreScript("mutant", GroupLogStore.Script.Text.Replace(rule, instead, StringComparison.Ordinal));
-        await using var connection = await ConnectAsync(script);
-        var store = new GroupLogStore(connection, new StrongKeys("test"), script);
+        await using var store = await ConnectAsync(script: script);
 
         for (var seed = firstSeed; seed < firstSeed + 20; seed++)
             if ((await CompareAsync(store, seed, rounds: 40)).Difference is not null) return;
@@ -99,10 +97,10 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
     {
         Assert.Equal(2, GroupAppends.Script.Text.Split(rule).Length);
         var script = new StoreScript("mutant", GroupAppends.Script.Text.Replace(rule, instead, StringComparison.Ordinal));
-        await using var connection = await ConnectAsync(script);
+        await using var store = await ConnectAsync(batches: true, script);
 
         for (var seed = 1; seed <= 20; seed++)
-            if (await CompareTogetherAsync(connection, script, seed) is not null) return;
+            if (await CompareTogetherAsync(store, seed) is not null) return;
         Assert.Fail($"nothing was noticed without '{rule}'");
     }
 }

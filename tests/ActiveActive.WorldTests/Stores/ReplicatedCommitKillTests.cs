@@ -19,9 +19,10 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
     private const int Partitions = 4;
     private const int ConflictSlots = 3;
     private readonly ConcurrentDictionary<string, Written> _grains = new();
+    private volatile bool _wasCutShort;
     private volatile string _failure = "";
 
-    private protected ReplicatedCommitKillTests(StoreProcess server) : base(server)
+    private protected ReplicatedCommitKillTests(TestStore server) : base(server)
     {
     }
 
@@ -33,7 +34,7 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
             Enumerable.Range(0, 2_000_000).Select(i => $"g{i}").Where(n => ReplicatedKeys.PartitionOf(n) < Partitions));
         long acknowledged = 0;
         // Also continue until a kill has hit a commit in flight; otherwise the test proves nothing.
-        for (var round = 0; round < Rounds || !_grains.Values.Any(g => g.InDoubt > 0); round++)
+        for (var round = 0; round < Rounds || !(_wasCutShort || _grains.Values.Any(g => g.InDoubt > 0)); round++)
         {
             Assert.True(round < 100, "no kill met a commit that was under way: the test proves nothing");
             await using (var store = await ConnectAsync(Roomy))
@@ -87,6 +88,7 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
         {
             // Usually because it was killed.
             _failure = error.Message;
+            if (Server.WasCutShort(error)) _wasCutShort = true;
         }
     }
 
@@ -115,6 +117,7 @@ public abstract class ReplicatedCommitKillTests : ReplicatedStoreTests
             dirty.UnionWith((await store.ReadDirtyAsync(partition, 1_000_000)).Select(d => d.Grain));
             index.UnionWith(await store.ListGrainsAsync(partition, "", 1_000_000));
             conflicts.UnionWith((await store.Conflicts.ListAsync(partition, null, null, null, 1_000_000)).Marks.Select(m => m.Name));
+            if (!Server.IsRedis) continue; // its digests must be right as they are
             Assert.Null(await store.ReadDigestsAsync(partition));
             await store.CountDigestsAsync(partition);
         }

@@ -1,6 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Store;
+using ActiveActive.Tests.Stores;
 using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.WorldTests.Stores;
@@ -9,10 +10,10 @@ namespace ActiveActive.WorldTests.Stores;
 internal sealed class SiteStoreUser : IAsyncDisposable
 {
     private static int _minted;
-    private readonly RedisStrongStore? _strong;
+    private readonly DurableStrongStore? _strong;
     private readonly ReplicatedStore? _replicated;
 
-    private SiteStoreUser(RedisStrongStore? strong, ReplicatedStore? replicated) => (_strong, _replicated) = (strong, replicated);
+    private SiteStoreUser(DurableStrongStore? strong, ReplicatedStore? replicated) => (_strong, _replicated) = (strong, replicated);
 
     /// <summary>Connects.</summary>
     /// <param name="isStrong">Whether it keeps strong state there, or replicated state.</param>
@@ -21,19 +22,18 @@ internal sealed class SiteStoreUser : IAsyncDisposable
     /// <param name="loggers">What it says.</param>
     /// <param name="password">For a store that asks for one.</param>
     /// <param name="patience">How long it tries; shorter where it is not to be let in.</param>
+    /// <param name="declared">What the operator says that writes survive.</param>
     public static async Task<SiteStoreUser> ConnectAsync(
         bool isStrong, string connectionString, IArbiter arbiter, ILoggerFactory loggers, string? password = null,
-        TimeSpan? patience = null)
+        TimeSpan? patience = null, StoreDurability? declared = null)
     {
-        var callTimeout = patience ?? StoreProcess.Patience;
+        var options = TestStore.OptionsOf(connectionString);
+        (options.Password, options.CallTimeout, options.Declared) = (password, patience ?? TestStore.Patience, declared);
         if (isStrong)
         {
-            var strong = new RedisStrongStoreOptions
-            {
-                ConnectionString = connectionString, Password = password,
-                CallTimeout = callTimeout
-            };
-            var store = new RedisStrongStore(strong, "test", SiteId.Parse("a"), 4, arbiter, Mint, loggers.CreateLogger<RedisStrongStore>());
+            var store = new DurableStrongStore(
+                IStrongStoreProvider.Of(options), options, "test", new(arbiter, SiteId.Parse("a"), 4, Mint),
+                loggers.CreateLogger<RedisStrongStore>());
             try
             {
                 await store.ProbeAsync("s", default);
@@ -47,12 +47,8 @@ internal sealed class SiteStoreUser : IAsyncDisposable
             return new(store, null);
         }
 
-        var options = new ReplicatedStoreOptions
-        {
-            ServiceId = "test",
-            Connection = { ConnectionString = connectionString, Password = password, CallTimeout = callTimeout }
-        };
-        return new(null, await ReplicatedStore.ConnectAsync(options, Mint, TimeProvider.System, loggers.CreateLogger<ReplicatedStore>()));
+        return new(null, await ReplicatedStore.ConnectAsync(
+            new() { ServiceId = "test", Connection = options }, Mint, TimeProvider.System, loggers.CreateLogger<ReplicatedStore>()));
     }
 
     /// <summary>Writes as soon as the store accepts it, and returns the incarnation that did.</summary>

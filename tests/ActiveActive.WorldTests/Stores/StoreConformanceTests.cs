@@ -2,14 +2,14 @@ using ActiveActive.Tests.Stores;
 
 namespace ActiveActive.WorldTests.Stores;
 
-public sealed class RedisReplicatedStoreTests() : ReplicatedStoreConformance(new RedisProcess());
+public sealed class RedisReplicatedStoreTests() : ScriptedReplicatedConformance(new RedisProcess());
 
 public sealed class GarnetReplicatedStoreTests(SharedGarnet garnet)
-    : ReplicatedStoreConformance(garnet.Server), IClassFixture<SharedGarnet>;
+    : ScriptedReplicatedConformance(garnet.Server), IClassFixture<SharedGarnet>;
 
 /// <summary>All keys of a call in one slot, as a clustered store demands.</summary>
 public sealed class RedisClusterReplicatedStoreTests(SharedRedisCluster cluster)
-    : ReplicatedStoreConformance(cluster.Server), IClassFixture<SharedRedisCluster>;
+    : ScriptedReplicatedConformance(cluster.Server), IClassFixture<SharedRedisCluster>;
 
 public sealed class RedisTombstoneStoreTests() : KilledTombstoneStoreConformance(new RedisProcess());
 

@@ -177,7 +177,7 @@ public sealed class RollingUpdateTests : IDisposable
     };
 
     /// <summary>They use the gateway of their site, and the other one after that did not answer.</summary>
-    private static LoadRun Shoppers(WorldAccess access, string site, string other) => new(
+    internal static LoadRun Shoppers(WorldAccess access, string site, string other) => new(
         new LoadOptions
         {
             Rate = 25, Shoppers = 16, Duration = TimeSpan.FromHours(1), Seed = 1, RunId = $"update-{site}",
@@ -185,7 +185,7 @@ public sealed class RollingUpdateTests : IDisposable
         },
         ClientOf(access, site, other));
 
-    private static async Task AnsweredAsync(LoadRun[] shoppers)
+    internal static async Task AnsweredAsync(LoadRun[] shoppers)
     {
         var before = shoppers.Select(Answers).ToArray();
         await Until.HoldsAsync("calls of both sites to be answered", () => Task.FromResult(
@@ -232,7 +232,7 @@ public sealed class RollingUpdateTests : IDisposable
         return world.Silos.Concat(world.Gateways).Single(p => p.Name == name);
     }
 
-    private static void Judge(LoadSummary summary)
+    internal static void Judge(LoadSummary summary)
     {
         var told = JsonSerializer.Serialize(summary);
         TestContext.Current.TestOutputHelper?.WriteLine(told);

@@ -15,7 +15,7 @@
 {{- $missing = append $missing (printf "sites.%s.sql: connection string of the site's PostgreSQL, e.g. Host=sql-%s;Database=orleans;Username=orleans;Password=$(SQL_PASSWORD)" $id $id) }}
 {{- end }}
 {{- if and (not $site.store) (or (eq $id $.Values.site) (include "activeactive.makesGroups" $)) }}
-{{- $missing = append $missing (printf "sites.%s.store: connection string of the site's Redis, e.g. store-%s:6379,password=$(STORE_PASSWORD)" $id $id) }}
+{{- $missing = append $missing (printf "sites.%s.store: connection string of the site's Redis or PostgreSQL, e.g. store-%s:6379,password=$(STORE_PASSWORD)" $id $id) }}
 {{- end }}
 {{- if not $site.hub }}
 {{- $missing = append $missing (printf "sites.%s.hub: the site's Kafka or Event Hubs, e.g. { BootstrapServers: \"hub-%s:9092\" }" $id $id) }}

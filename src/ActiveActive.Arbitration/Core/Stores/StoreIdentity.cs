@@ -23,7 +23,8 @@ public static class StoreIdentity
     {
         var another = new StoreIdentityRecord(fresh, run.RunId, IsSettled: false, run.FlushesFirst, run.ReplicationId);
         if (recorded is null || recorded.Incarnation == run.Damaged || run.Probes < recorded.Probe?.Count) return another;
-        if (run.NamesItsTimeline && recorded.ReplicationId != run.ReplicationId) return another;
+        if (recorded.RunId != run.RunId && !(recorded.ReplicationId ?? "").StartsWith(run.Continues ?? "", StringComparison.Ordinal))
+            return another;
         // Never true again while the process runs: nobody knows whether what it acknowledged meanwhile has reached the disk.
         var kept = recorded with
         {
@@ -103,8 +104,8 @@ public readonly record struct StoreRun(string RunId, bool FlushesFirst, bool IsP
     /// <summary>An incarnation known to be damaged: data this store had acknowledged was missing.</summary>
     public string? Damaged { get; init; }
 
-    /// <summary>Whether <see cref="ReplicationId"/> outlasts restarts, so that any change shows a promotion or a restore.</summary>
-    internal bool NamesItsTimeline { get; init; }
+    /// <summary>Where a history outlasts restarts: how that of an earlier run begins, unless this is a promotion or a restore.</summary>
+    internal string? Continues { get; init; }
 
     /// <summary>The store's count for <see cref="StoreIdentityRecord.Probe"/>, read after the record; null if not read.</summary>
     internal long? Probes { get; init; }

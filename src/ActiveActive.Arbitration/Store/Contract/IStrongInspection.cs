@@ -3,7 +3,9 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Strong state as backups and operators reach it, without holding a group. Calls may throw <see cref="StoreException"/>.</summary>
+/// <summary>
+/// Strong state as backups and operators reach it, without holding a group. Calls may throw <see cref="StoreException"/>.
+/// </summary>
 internal interface IStrongInspection : IAsyncDisposable
 {
     /// <summary>Whether one read may have the logs of several groups.</summary>

@@ -2,7 +2,9 @@ using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Replication;
 
-/// <summary>The archive of operations, where a grain is its <see cref="ArchivePage.DigestOf"/>. See <see cref="IReplicatedData"/>.</summary>
+/// <summary>
+/// The archive of operations, where a grain is its <see cref="ArchivePage.DigestOf"/>. See <see cref="IReplicatedData"/>.
+/// </summary>
 internal interface IOperationTable
 {
     /// <summary>Those of a grain's operations that the archive has, expired or not.</summary>

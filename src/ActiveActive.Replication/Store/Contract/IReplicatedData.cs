@@ -14,6 +14,9 @@ internal interface IReplicatedData
     /// <summary>Whether a batch may have several partitions. It is sorted by them, and has one incarnation.</summary>
     bool SpansPartitions { get; }
 
+    /// <summary>How many commits are worth having in flight, up to <see cref="WriteCounts.CommitSlots"/>.</summary>
+    int CommitsAtOnce { get; }
+
     IGrainTable Grains { get; }
 
     IShippingTables Shipping { get; }
@@ -32,8 +35,11 @@ internal interface IReplicatedData
     /// <summary>Whether the store has ever had an incarnation, and which backup is being restored to it; empty for none.</summary>
     Task<(bool IsUsed, string Restoring)> ReadUseAsync(CancellationToken cancellationToken);
 
-    /// <summary>Lets silos in after a restore.</summary>
-    Task EndRestoreAsync(CancellationToken cancellationToken);
+    /// <summary>Rises with each audit of any silo, so every few seconds while one runs.</summary>
+    Task<long> CountWritesAsync(CancellationToken cancellationToken);
+
+    /// <summary>Admits nobody but one restore from now on; with an empty one, silos.</summary>
+    Task SetRestoringAsync(string restore, CancellationToken cancellationToken);
 }
 
 /// <summary>A kind of store, as replicated state sees it.</summary>
@@ -43,7 +49,7 @@ internal interface IReplicatedStoreProvider
         (IReplicatedStoreProvider?)options.Provider ?? RedisReplicatedData.Provider;
 
     /// <param name="options">Where and how.</param>
-    /// <param name="incarnations">Settled at each admission; null for a tool that only reads.</param>
+    /// <param name="incarnations">Settled at each admission; null for a tool that writes no state.</param>
     /// <param name="time">Orders what waits for shipping, and tombstones.</param>
     /// <param name="logger">Admissions and refusals.</param>
     /// <param name="cancellationToken">Gives up.</param>

@@ -6,13 +6,16 @@ namespace ActiveActive.Replication;
 /// <summary>Replicated state in redis-server or Garnet: a hash for each grain, written by scripts.</summary>
 internal sealed class RedisReplicatedData(PartitionedStore store) : IReplicatedData
 {
-    private static readonly StoreScript Restored = PartitionedStore.Script("restore-end");
+    private static readonly StoreScript Restoring = PartitionedStore.Script("restoring-set");
 
     public static IReplicatedStoreProvider Provider { get; } = new Connector();
 
     public IStoreSession Session => store.Redis;
 
     public bool SpansPartitions => !store.IsSplit;
+
+    /// <summary>The next commit is built while the store runs one. More would only make batches smaller.</summary>
+    public int CommitsAtOnce => WriteCounts.CommitSlots;
 
     public IGrainTable Grains { get; } = new RedisGrains(store);
 
@@ -38,8 +41,12 @@ internal sealed class RedisReplicatedData(PartitionedStore store) : IReplicatedD
         return (!identity[0].IsNull, identity[1].ToString());
     }
 
-    public Task EndRestoreAsync(CancellationToken cancellationToken) =>
-        store.RunAsync(Restored, [store.Keys.Identity], [], cancellationToken);
+    public async Task<long> CountWritesAsync(CancellationToken cancellationToken) =>
+        (await store.Redis.ReadAllAsync(store.Keys.WriteCounts(0), cancellationToken).ConfigureAwait(false)).Sum(
+            count => (long)count.Value);
+
+    public Task SetRestoringAsync(string restore, CancellationToken cancellationToken) =>
+        store.RunAsync(Restoring, [store.Keys.Identity], [restore], cancellationToken);
 
     private sealed class Connector : IReplicatedStoreProvider
     {
@@ -47,12 +54,12 @@ internal sealed class RedisReplicatedData(PartitionedStore store) : IReplicatedD
             ReplicatedStoreOptions options, Incarnations? incarnations, TimeProvider time, ILogger logger,
             CancellationToken cancellationToken)
         {
-            if (incarnations is null) return ToRead(await OpenAsync([], new AdmitAny()).ConfigureAwait(false), options.ServiceId);
+            if (incarnations is null) return ToRead(await OpenAsync([Restoring], new AdmitAny()).ConfigureAwait(false), options.ServiceId);
             var keys = new ReplicatedKeys(options.ServiceId);
             var admission = new IncarnationAdmission(keys, incarnations);
             StoreScript[] all =
             [
-                Restored, .. RedisGrains.Scripts, .. RedisShipping.Scripts, .. RedisDigests.Scripts, .. RedisTombstones.Scripts,
+                Restoring, .. RedisGrains.Scripts, .. RedisShipping.Scripts, .. RedisDigests.Scripts, .. RedisTombstones.Scripts,
                 .. RedisOperations.Scripts, .. RedisNotes.Scripts,
             ];
             options.Connection.TrialKey = keys.Trial;

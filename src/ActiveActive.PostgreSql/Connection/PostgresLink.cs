@@ -1,0 +1,95 @@
+using System.Diagnostics;
+using System.Globalization;
+using ActiveActive.Store;
+using Npgsql;
+
+namespace ActiveActive.PostgreSql;
+
+/// <summary>
+/// Connections to one run of a server. A call is one transaction in one round trip, and fails on any other run. Thread-safe.
+/// </summary>
+internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema, PostgresServer server, int poolSize) : IAsyncDisposable
+{
+    /// <summary>Reads and writes get a share of the pool each. The rest is for urgent calls, and those that were given up.</summary>
+    public const int Shares = 4;
+
+    private readonly SemaphoreSlim _reads = new(poolSize / Shares);
+    private readonly SemaphoreSlim _writes = new(poolSize / Shares);
+    private readonly long _made = Stopwatch.GetTimestamp();
+    private int _running;
+
+    /// <summary>Whether calls that were given up have all connections. Behind a silent network they may keep them for long.</summary>
+    public bool IsExhausted => Volatile.Read(ref _running) >= poolSize;
+
+    public TimeSpan Age => Stopwatch.GetElapsedTime(_made);
+
+    /// <exception cref="StoreException">It did not run, or its outcome is unknown.</exception>
+    public async Task<List<T>> SendAsync<T>(Statement<T> statement, TimeSpan timeout)
+    {
+        using var deadline = new CancellationTokenSource(timeout);
+        var (share, hasTurn, running) = (statement.Writes ? _writes : _reads, false, default(Task<List<T>>));
+        try
+        {
+            if (!statement.IsUrgent) await share.WaitAsync(deadline.Token).ConfigureAwait(false);
+            hasTurn = !statement.IsUrgent;
+            running = HoldAsync(await pool.OpenConnectionAsync(deadline.Token).ConfigureAwait(false), statement, timeout);
+            return await running.WaitAsync(deadline.Token).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            running?.Ignore();
+            throw PostgresFailures.Of(
+                running is not null && error is OperationCanceledException ? new TimeoutException($"no answer within {timeout:c}") : error,
+                statement.Writes && running is not null);
+        }
+        finally
+        {
+            if (hasTurn) share.Release();
+        }
+    }
+
+    /// <summary>Calls in flight go on.</summary>
+    public ValueTask DisposeAsync() => pool.DisposeAsync();
+
+    private async Task<List<T>> HoldAsync<T>(NpgsqlConnection connection, Statement<T> statement, TimeSpan timeout)
+    {
+        Interlocked.Increment(ref _running);
+        try
+        {
+            await using (connection.ConfigureAwait(false)) return await ExecuteAsync(connection, statement, timeout).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
+    }
+
+    private async Task<List<T>> ExecuteAsync<T>(NpgsqlConnection connection, Statement<T> statement, TimeSpan timeout)
+    {
+        var patience = ((long)timeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+        await using var batch = new NpgsqlBatch(connection);
+        batch.BatchCommands.Add(Command("SELECT aa.enter($1, $2, $3)", [server.Run, server.IsDirect ? connection.ProcessID : 0, patience]));
+        batch.BatchCommands.Add(Command(statement.Text, statement.Arguments));
+        if (server.IsDirect) await batch.PrepareAsync().ConfigureAwait(false);
+        await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
+        var rows = new List<T>();
+        // To the very end: rows come before the commit, which may still fail.
+        while (await reader.NextResultAsync().ConfigureAwait(false))
+            while (await reader.ReadAsync().ConfigureAwait(false)) rows.Add(statement.Read(reader));
+        return rows;
+    }
+
+    private NpgsqlBatchCommand Command(string text, object[] arguments)
+    {
+        var command = new NpgsqlBatchCommand(schema.Qualify(text));
+        foreach (var argument in arguments) command.Parameters.Add(new NpgsqlParameter { Value = argument });
+        return command;
+    }
+}
+
+/// <summary>SQL with its arguments <c>$1</c>, <c>$2</c>…, and how to read a row of its answer.</summary>
+internal sealed record Statement<T>(string Text, object[] Arguments, Func<NpgsqlDataReader, T> Read, bool Writes)
+{
+    /// <summary>Whether it goes before housekeeping, outside the shares of the pool. Only for what is sent one at a time.</summary>
+    public bool IsUrgent { get; init; }
+}

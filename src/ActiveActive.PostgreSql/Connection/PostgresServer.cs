@@ -1,0 +1,98 @@
+using ActiveActive.Store;
+using Npgsql;
+
+namespace ActiveActive.PostgreSql;
+
+/// <summary>A server that has the schema, as it was found.</summary>
+/// <param name="Settings">How it is set up.</param>
+/// <param name="Run">Changes with every restart.</param>
+/// <param name="History">Changes with a promotion or a restore; the run if the server hides it.</param>
+/// <param name="IsDirect">Whether no pooler is in between, so that a session may keep prepared statements.</param>
+internal sealed record PostgresServer(PostgresSettings Settings, string Run, string History, bool IsDirect)
+{
+    private const int TimelineDigits = 8;
+
+    /// <summary>How the history of an earlier run begins, if this one has all that it flushed.</summary>
+    public string Continues => !Settings.FailsOverWhole ? History : History == Run ? "" : History[..^TimelineDigits];
+
+    /// <summary>Judges a server's settings, makes the schema if there is none, and names the run.</summary>
+    /// <returns>The server, or why it must not be used.</returns>
+    public static async Task<(PostgresServer? Server, string? Refusal)> FindAsync(
+        NpgsqlConnection connection, PostgresSchema schema, ScriptedStoreOptions options, CancellationToken cancellationToken)
+    {
+        // One transaction, so that a pooler keeps it on one server.
+        await using var transaction = await connection.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
+        await AskAsync("SET LOCAL idle_in_transaction_session_timeout = '10s'", row => 0).ConfigureAwait(false);
+        var settings = (await AskAsync(PostgresSettings.Query, row => PostgresSettings.Read(row, options.Declared)).ConfigureAwait(false))!;
+        if (settings.Refusal(options.Needed) is { } refusal) return (null, refusal);
+        try
+        {
+            await AskAsync("SELECT pg_advisory_xact_lock(hashtext('aa'), -1)", row => 0).ConfigureAwait(false);
+            if (!await AskAsync("SELECT FROM pg_tables WHERE schemaname = 'aa' AND tablename = 'format'", row => true)
+                .ConfigureAwait(false))
+                await AskAsync(schema.Script, row => 0).ConfigureAwait(false);
+            var version = await AskAsync("SELECT version FROM aa.format", row => row.GetInt32(0)).ConfigureAwait(false);
+            if (version != PostgresSchema.Version)
+                return (null, $"schema {schema.Name} has version {version}, and this program knows {PostgresSchema.Version}: update it.");
+            var server = await AskAsync(
+                "SELECT run, coalesce(history, run), pg_backend_pid() FROM aa.identify()",
+                row => new PostgresServer(settings, row.GetString(0), row.GetString(1), row.GetInt32(2) == connection.ProcessID))
+                .ConfigureAwait(false);
+            await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+            return (server, null);
+        }
+        catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            return (null, $"its user may not make or use schema {schema.Name} ({error.MessageText}). Grant it CREATE on the database, or "
+                + "have an administrator run what 'operator schema --for USER' prints.");
+        }
+
+        async Task<T?> AskAsync<T>(string statement, Func<NpgsqlDataReader, T> read)
+        {
+            await using var command = new NpgsqlCommand(schema.Qualify(statement), connection);
+            await using var rows = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
+            return await rows.ReadAsync(cancellationToken).ConfigureAwait(false) ? read(rows) : default;
+        }
+    }
+}
+
+/// <summary>Decides from a server's settings, and what the operator declares, what may be stored in it.</summary>
+internal sealed record PostgresSettings(
+    int Major, bool IsReadOnly, bool Flushes, string Encoding, string Isolation, StoreDurability? Declared)
+{
+    public const string Query = """
+        SELECT current_setting('server_version_num')::integer / 10000, current_setting('transaction_read_only')::boolean,
+            current_setting('fsync')::boolean, current_setting('server_encoding'), current_setting('default_transaction_isolation')
+        """;
+
+    private const int Oldest = 14;
+
+    /// <summary><c>synchronous_commit</c> does not count: where it is off or local, each of our transactions turns it on.</summary>
+    public StoreDurability Durability => Declared ?? Shown;
+
+    public bool FlushesFirst => Durability == StoreDurability.PowerLoss;
+
+    /// <summary>Whether the operator says that a standby has every acknowledged write when it takes over.</summary>
+    public bool FailsOverWhole => Declared == StoreDurability.PowerLoss;
+
+    public string DurabilityName => (Durability == Shown ? "" : "declared-") + (FlushesFirst ? "power-loss" : "process-death");
+
+    private StoreDurability Shown => Flushes ? StoreDurability.PowerLoss : StoreDurability.ProcessDeath;
+
+    public static PostgresSettings Read(NpgsqlDataReader row, StoreDurability? declared) =>
+        new(row.GetInt32(0), row.GetBoolean(1), row.GetBoolean(2), row.GetString(3), row.GetString(4), declared);
+
+    /// <returns>Null if it may be used.</returns>
+    public string? Refusal(StoreDurability needed) => this switch
+    {
+        { Major: < Oldest } => $"it is PostgreSQL {Major}: use {Oldest} or later.",
+        { IsReadOnly: true } => "it is a standby or read-only, and may lack the newest writes: connect to its primary, or promote it.",
+        { Encoding: not "UTF8" } => $"the database's encoding is {Encoding}: create it with ENCODING 'UTF8'.",
+        { Isolation: not "read committed" } => $"its default_transaction_isolation is '{Isolation}': run ALTER ROLE … SET "
+            + "default_transaction_isolation = 'read committed' for its user.",
+        _ when Durability >= needed => null,
+        { Flushes: true } => $"Store:Durability is {Declared}, and a loss of power must be survived: remove Store:Durability.",
+        _ => "its fsync is off, so acknowledged writes do not survive a loss of power. Turn it on. If it is a service that keeps them by "
+            + "other means, set Store:Durability to PowerLoss.",
+    };
+}

@@ -1,0 +1,48 @@
+using System.CommandLine;
+
+namespace ActiveActive.LocalWorld.Launch;
+
+/// <summary>The option <c>--store</c>: one kind for both sites, or <c>a=redis,b=postgres</c>.</summary>
+internal static class StoreKinds
+{
+    /// <summary>Where a site has its store, if that is PostgreSQL.</summary>
+    public const string PostgresFolder = "store-postgres";
+
+    private const string Redis = "redis";
+    private const string Postgres = "postgres";
+
+    public static Option<string> Option()
+    {
+        var option = new Option<string>("--store")
+        {
+            HelpName = $"{Redis}|{Postgres}|a={Redis},b={Postgres}",
+            Description = "Where the sites keep grain state. postgres has to be installed. Default: what the data folder has, else redis.",
+        };
+        option.Validators.Add(result =>
+        {
+            if (Read(result.GetValueOrDefault<string>()) is null)
+                result.AddError($"--store takes {Redis}, {Postgres}, or a kind for each site, as in a={Redis},b={Postgres}.");
+        });
+        return option;
+    }
+
+    /// <exception cref="WorldException">The site has its data in the other kind, and would start empty.</exception>
+    public static bool IsPostgres(WorldPlan plan, SitePlan site)
+    {
+        var kept = ((string[])[PostgresFolder, Redis, "store"]).FirstOrDefault(name => Directory.Exists(Path.Combine(site.Folder, name)));
+        if (Read(plan.Options.Store)?.GetValueOrDefault(site.Site) is not { } wanted) return kept == PostgresFolder;
+        return kept is null || (kept == PostgresFolder) == (wanted == Postgres) ? wanted == Postgres : throw new WorldException(
+            $"site {site.Site} has its state in '{Path.Combine(site.Folder, kept)}', which is not {wanted}: choose another folder with "
+            + "--data. A backup of this world can be restored into the new one.");
+    }
+
+    private static Dictionary<string, string>? Read(string? text)
+    {
+        if (text is Redis or Postgres) return WorldOptions.Sites.ToDictionary(site => site, _ => text);
+        var kinds = new Dictionary<string, string>();
+        return (text ?? "").Split(',').All(part =>
+            part.Split('=') is [var site, (Redis or Postgres) and var kind] && WorldOptions.Sites.Contains(site)
+                && kinds.TryAdd(site, kind))
+            ? kinds : null;
+    }
+}

@@ -1,0 +1,71 @@
+using System.CommandLine;
+using ActiveActive.Client.Commands;
+using ActiveActive.Client.World;
+using ActiveActive.Operator.Backup;
+using ActiveActive.Operator.Ownership;
+using ActiveActive.PostgreSql;
+using Spectre.Console;
+
+namespace ActiveActive.Operator.Stores;
+
+/// <summary><c>move-store</c> and <c>schema</c>.</summary>
+/// <param name="common">The options of every command.</param>
+/// <param name="access">Finds arbiter and stores.</param>
+/// <param name="lease">The longest that any silo has.</param>
+internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, OwnershipAccess> access, Func<ParseResult, TimeSpan> lease)
+{
+    public void AddTo(Command root)
+    {
+        root.Subcommands.Add(Move());
+        root.Subcommands.Add(Schema());
+    }
+
+    private Command Move()
+    {
+        var site = new Option<string>("--site") { Description = "the site that moves", HelpName = "SITE", Required = true };
+        var to = new Option<string?>("--to") { Description = "its new, empty store: CONNECTION, @FILE or $VARIABLE", HelpName = "STORE" };
+        var reopen = new Option<bool>("--reopen") { Description = "give a move up, and let silos into the old store again" };
+        var command = new Command(
+            "move-store", "Move a site to another store, Redis or PostgreSQL, while the other site serves. Drain it and stop its silos "
+            + "first. Rerun it after a failure.") { site, to, reopen };
+        command.SetAction(async (parsed, stop) =>
+        {
+            if (parsed.GetValue(reopen) == (parsed.GetValue(to) is not null))
+                throw new UsageException("give either --to STORE or --reopen.");
+            var (screen, found) = (common.Screen(parsed), access(parsed));
+            var (moving, old) = BackupCommands.SiteOf(parsed.GetValue(site), found.AllStores());
+            var arbiter = found.Connect(common.Timeout(parsed));
+            using var connected = arbiter as IDisposable;
+            var move = new StoreMove(moving, new(old, found.ServiceId), arbiter, lease(parsed), TimeProvider.System);
+            if (parsed.GetValue(to) is not { } target)
+            {
+                await move.ReopenAsync(stop).ConfigureAwait(false);
+                screen.Show(new { site = moving.Value }, console => console.Write(
+                    $"site {moving} may use its old store again. That lacks any site-local state that was written to the new one\n"));
+                return ClientProgram.Ok;
+            }
+
+            var (records, damaged) = await BackupCommands.TellingAsync(
+                screen, () => move.Progress, move.RunAsync(new(found.ConnectionIn(target), found.ServiceId), stop)).ConfigureAwait(false);
+            screen.Show(new { site = moving.Value, records, damaged }, console => console.Write(
+                $"{records:N0} records of site {moving} are in the new store"
+                + (damaged.Count == 0 ? "" : $", without {damaged.Count:N0} damaged states that the other site will supply")
+                + ". Set Store:ConnectionString to it, and start the silos: they get strong state from the other site\n"));
+            return ClientProgram.Ok;
+        });
+        return command;
+    }
+
+    private Command Schema()
+    {
+        var user = new Option<string?>("--for") { Description = "also grant the silos' user what it needs", HelpName = "USER" };
+        var command = new Command("schema", "Print the SQL that prepares a PostgreSQL database, for silos that may not do so.") { user };
+        command.SetAction(parsed =>
+        {
+            var schema = new PostgresSchema(access(parsed).ServiceId);
+            var (screen, script) = (common.Screen(parsed), schema.ScriptFor(parsed.GetValue(user)));
+            screen.Show(new { schema = schema.Name, script }, console => console.Profile.Out.Writer.Write(script));
+        });
+        return command;
+    }
+}

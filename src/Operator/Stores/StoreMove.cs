@@ -1,0 +1,147 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Operator.Ownership;
+using ActiveActive.Protocol.Arbiter;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Replication;
+using ActiveActive.Store;
+
+namespace ActiveActive.Operator.Stores;
+
+/// <summary>Copies what only a site's own store has into an empty one, of any kind, while the site's silos are stopped.</summary>
+/// <remarks>Strong state is not copied: the other site writes it meanwhile, and sends it when the silos start. The old store is closed to
+/// silos first, so that a move that is run again finds what it found before.</remarks>
+internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, TimeSpan lease, TimeProvider time)
+{
+    private Copier? _copier;
+
+    public string Progress => _copier is { } copier ? $"{copier.Count:N0} records" : "checking that no silo of the site runs";
+
+    /// <returns>How many records were copied, and the states that are damaged in the old store. The other site has those.</returns>
+    /// <exception cref="ConflictException">It is not safe now; nothing was changed.</exception>
+    public async Task<(long Records, IReadOnlyList<string> Damaged)> RunAsync(SiteStore to, CancellationToken cancellationToken)
+    {
+        var old = await from.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = old.Session;
+        var closed = (await old.ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring;
+        if (closed.Length > 0 ? !IsClosure(closed) : await from.IsEmptyAsync(null, cancellationToken).ConfigureAwait(false))
+            throw new ConflictException($"the store of site {site} has nothing of this service to move: check --store and --service-id.");
+        if (closed.Length == 0) closed = NewClosure();
+        var restore = closed.Replace("from-", "to-", StringComparison.Ordinal);
+        if (!await to.IsEmptyAsync(restore, cancellationToken).ConfigureAwait(false))
+            throw new ConflictException(
+                "the new store is not empty. If this move has finished, start the silos on it; otherwise empty it.");
+        var (stopped, serving) = await RequireStoppedAsync(old, cancellationToken).ConfigureAwait(false);
+        await RequireElsewhereAsync(serving, cancellationToken).ConfigureAwait(false);
+        await old.SetRestoringAsync(closed, cancellationToken).ConfigureAwait(false);
+
+        await using var replicated = await to.BeginRestoreAsync(restore, time, cancellationToken).ConfigureAwait(false);
+        await using var oldStates = await from.OpenSiteStatesAsync().ConfigureAwait(false);
+        await using var states = await to.OpenSiteStatesAsync().ConfigureAwait(false);
+        var copier = _copier = new Copier(replicated, states);
+        await oldStates.SaveAsync(copier, cancellationToken).ConfigureAwait(false);
+        await copier.FlushAsync().ConfigureAwait(false);
+        foreach (var (key, part, value) in await oldStates.ReadCheckpointsAsync().ConfigureAwait(false))
+            await states.WriteCheckpointAsync(key, part, value).ConfigureAwait(false);
+        var damaged = await ReplicatedBackup.SaveAsync(old, from.ServiceId, copier, cancellationToken).ConfigureAwait(false);
+        await replicated.CopyNotesAsync(old.Notes, cancellationToken).ConfigureAwait(false);
+        if (HasRun(stopped, await LookAsync(old, cancellationToken).ConfigureAwait(false)))
+        {
+            // What was copied is out of date, so a rerun must not go on with it.
+            await old.SetRestoringAsync(NewClosure(), cancellationToken).ConfigureAwait(false);
+            throw new ConflictException($"a silo of site {site} ran during the move: stop it, empty the new store, and move again.");
+        }
+
+        await replicated.FinishAsync(cancellationToken).ConfigureAwait(false);
+        return (copier.Count, damaged);
+    }
+
+    /// <summary>Lets silos into the old store again.</summary>
+    public async Task ReopenAsync(CancellationToken cancellationToken)
+    {
+        var old = await from.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = old.Session;
+        if (!IsClosure((await old.ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring))
+            throw new ConflictException($"no move has closed that store: name the one that site {site} moved away from with --store.");
+        await RequireStoppedAsync(old, cancellationToken).ConfigureAwait(false);
+        await old.SetRestoringAsync("", cancellationToken).ConfigureAwait(false);
+    }
+
+    private static bool IsClosure(string restoring) => restoring.StartsWith($"{Incarnations.Move}from-", StringComparison.Ordinal);
+
+    private static string NewClosure() => $"{Incarnations.Move}from-{Guid.NewGuid():N}";
+
+    private bool HasRun(Signs before, Signs now) => now.Writes != before.Writes || now.HasRenewed(site, before);
+
+    /// <returns>How the stopped site looks, and which sites have silos that run.</returns>
+    private async Task<(Signs Stopped, Func<SiteId, bool> Serving)> RequireStoppedAsync(
+        IReplicatedData old, CancellationToken cancellationToken)
+    {
+        var before = await LookAsync(old, cancellationToken).ConfigureAwait(false);
+        await Task.Delay(lease, time, cancellationToken).ConfigureAwait(false);
+        var now = await LookAsync(old, cancellationToken).ConfigureAwait(false);
+        return !HasRun(before, now) ? (now, other => now.HasRenewed(other, before))
+            : throw new ConflictException($"a silo of site {site} is running: drain the site, stop all its silos, and try again.");
+    }
+
+    /// <summary>A set may still name a store that has been moved away from, or has lost its data since.</summary>
+    private async Task RequireElsewhereAsync(Func<SiteId, bool> isServing, CancellationToken cancellationToken)
+    {
+        var groups = await new OwnershipRegister(arbiter).GroupsAsync(cancellationToken).ConfigureAwait(false);
+        if (groups.Count == 0) throw new ConflictException("the arbiter knows no groups: check --arbiter and --arbiter-prefix.");
+        var copies = new HashSet<InSyncMember>();
+        foreach (var other in groups.SelectMany(group => group.Record.InSync).Select(member => member.Site).Distinct().Where(isServing))
+            if ((await arbiter.ReadAsync([OwnershipKeys.Store(other)], cancellationToken).ConfigureAwait(false)).RequireEntries()
+                is [{ Exists: true } store])
+                copies.Add(new(other, OwnershipRecords.DecodeStore(store.Value.Span).Incarnation));
+        if (groups.Count(group => !copies.Overlaps(group.Record.InSync)) is > 0 and var alone)
+            throw new ConflictException(
+                $"no running site has all writes of {alone} groups of strong state: start both sites, wait until 'operator show' has them "
+                + $"in sync, and stop only site {site}. A single site moves by backup and restore.");
+    }
+
+    private async Task<Signs> LookAsync(IReplicatedData old, CancellationToken cancellationToken)
+    {
+        var signs = new Signs(await old.CountWritesAsync(cancellationToken).ConfigureAwait(false), []);
+        var groups = await new OwnershipRegister(arbiter).GroupsAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var each in groups.SelectMany(group => group.Record.InSync).Select(member => member.Site).Append(site).Distinct())
+        {
+            var sessions = await arbiter.ListAsync(OwnershipKeys.Session(each, ""), cancellationToken).ConfigureAwait(false);
+            signs.Sessions.UnionWith(sessions.RequireEntries().Select(session => (session.Key, session.Revision)));
+        }
+
+        return signs;
+    }
+
+    /// <summary>What running silos change. One that cannot reach the arbiter still writes to its store.</summary>
+    private sealed record Signs(long Writes, HashSet<(string Key, ArbiterRevision Revision)> Sessions)
+    {
+        public bool HasRenewed(SiteId site, Signs before) =>
+            Sessions.Except(before.Sessions).Any(
+                session => session.Key.StartsWith(OwnershipKeys.Session(site, ""), StringComparison.Ordinal));
+    }
+
+    private sealed class Copier(ReplicatedRestore replicated, ISiteRecords states) : IRecordWriter
+    {
+        private const int StatesAtOnce = 64;
+
+        private readonly List<Task> _writing = [];
+
+        public long Count { get; private set; }
+
+        public ValueTask WriteAsync(BackupRecord record, CancellationToken cancellationToken)
+        {
+            Count++;
+            if (record.Part == BackupPart.Replicated) return replicated.WriteAsync(record, cancellationToken);
+            _writing.Add(states.RestoreAsync(record));
+            return _writing.Count < StatesAtOnce ? default : FlushAsync();
+        }
+
+        public ValueTask RequireVersionTwoAsync(CancellationToken cancellationToken) => default;
+
+        public async ValueTask FlushAsync()
+        {
+            await Task.WhenAll(_writing).ConfigureAwait(false);
+            _writing.Clear();
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using ActiveActive.PostgreSql;
+using ActiveActive.Store;
+using ActiveActive.Tests.Stores;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActiveActive.WorldTests.Postgres;
+
+public sealed class PostgresGroupLogTests(SharedPostgres postgres) : GroupLogConformance(postgres.Server), IClassFixture<SharedPostgres>
+{
+    /// <summary>The comparison with the model must notice each rule of S3 that is taken out.</summary>
+    [Theory]
+    [InlineData("hold", "l.epoch < _holder.epoch", "l.epoch <> _holder.epoch")]
+    [InlineData("is_held", " AND _log.nonce = _holder.nonce", "")]
+    [InlineData("is_held", "_log.life = _holder.life AND ", "")]
+    [InlineData("append", "aa.epoch_at(l, reach) <> l.epoch", "false")]
+    [InlineData("append", "aa.contradicts(l, _append)", "false")]
+    [InlineData("append", "l.last := greatest(reach, l.committed);", "")]
+    [InlineData("append_all", " AND nonce = h.nonce", "")]
+    [InlineData("append_all", " AND NOT is_receiving", "")]
+    [InlineData("append_all", " AND last_epoch = h.epoch", "")]
+    [InlineData("begin_join", "greatest(l.attempt, 1)", "1")]
+    [InlineData("install", "NOT l.is_receiving", "false")]
+    [InlineData("install", "reach < _at_least", "false")]
+    [InlineData("read_logs", "_trim, l.trimmable,", "_trim,")]
+    public async Task Execute_RuleLeftOutOfAFunction_IsNoticed(string function, string rule, string instead)
+    {
+        await using var store = await ConnectAsync();
+        var text = (string)(await postgres.Server.ExecuteAsync($"SELECT pg_get_functiondef('aa_test.{function}'::regproc)"))!;
+        var parts = text.Split(new PostgresSchema("test").Qualify(rule));
+        Assert.Equal(2, parts.Length);
+        await postgres.Server.ExecuteAsync(string.Join(instead, parts));
+
+        for (var seed = 1; seed <= 20; seed++)
+            if (await CompareTogetherAsync(store, seed) is not null) return;
+        Assert.Fail($"nothing was noticed without '{rule}'");
+    }
+
+    private protected override async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)
+    {
+        var store = await new PostgresStore(TestStore.OptionsOf(Server.ConnectionString), "test", admission: null, NullLogger.Instance)
+            .ConnectAsync(Cancellation);
+        return new(store, new PostgresLogs(store).ExecuteAsync, (_, life) => new PostgresMarks(store).MarkAsync(life, 1));
+    }
+}
