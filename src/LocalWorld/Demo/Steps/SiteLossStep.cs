@@ -1,3 +1,4 @@
+using ActiveActive.Client.Admin;
 using ActiveActive.LocalWorld.Demo.Load;
 using ActiveActive.World;
 
@@ -35,6 +36,7 @@ internal sealed class SiteLossStep(string site, string survivor) : IDemoStep
         await using var checkout = new CheckoutLoad(step);
         await checkout.StartAsync(cancellationToken);
         await checkout.ProceedAsync(OrdersAround, cancellationToken);
+        await step.UntilAsync($"site {survivor} to be in sync", () => NotInSyncAsync(step, cancellationToken), cancellationToken);
         var began = step.Now;
         step.Tour.SiteFault = await step.World.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = DurationSeconds }, cancellationToken);
@@ -51,5 +53,20 @@ internal sealed class SiteLossStep(string site, string survivor) : IDemoStep
         var alive = world.Silos.Concat(world.Stores).Concat(world.Gateways).Where(p => p.Site == site && p.Pid is not null)
             .Select(p => p.Name).ToArray();
         StepContext.Require(alive.Length == 0, $"site {site} should be gone, and {string.Join(", ", alive)} runs");
+    }
+
+    /// <summary>An overloaded owner may go on without the other store for a while. That site then rightly refuses to take over.</summary>
+    private async Task<string?> NotInSyncAsync(StepContext step, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var groups = (await step.World.Admin.GetOwnershipAsync(cancellationToken)).Groups;
+            if (groups.Count == 0) return "no site reports ownership";
+            return groups.FirstOrDefault(g => !g.InSync.Contains(survivor)) is { } group ? $"it lacks group {group.Group}" : null;
+        }
+        catch (AdminException error)
+        {
+            return error.Message;
+        }
     }
 }
