@@ -5,7 +5,7 @@ using static ActiveActive.PostgreSql.Columns;
 namespace ActiveActive.PostgreSql;
 
 /// <inheritdoc cref="ISiteStates"/>
-internal sealed class PostgresSiteStates(PostgresStore store) : ISiteStates
+internal sealed class PostgresSiteStates(PostgresStore store) : ISiteStates, ISiteRecords
 {
     private const int NamesAtOnce = 1000;
 

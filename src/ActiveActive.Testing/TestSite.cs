@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
 using ActiveActive.Silo.Import;
@@ -26,6 +27,7 @@ public sealed class TestSite
     internal TestSite(InMemorySite memory, TwoSitesOptions options, Action<ISiloBuilder>? configure)
     {
         (_memory, _options, _configure) = (memory, options, configure);
+        memory.Server = options.Stores.TryGetValue(memory.Id.Value, out var server) ? server : null;
         _silos = new WebApplication?[options.Silos];
         _names = [.. Enumerable.Range(1, options.Silos).Select(number => $"{memory.Id}-{number}")];
     }
@@ -70,11 +72,16 @@ public sealed class TestSite
             await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Completes once its silos have seen all that run. Features such as the outbox wait for that.</summary>
+    internal async Task WhenAcquaintedAsync(CancellationToken cancellationToken)
+    {
+        foreach (var engine in _silos.OfType<WebApplication>().Select(s => s.Services.GetRequiredService<StrongStateRuntime>().Engine))
+            while (!engine.Format.IsKnown)
+                await Task.WhenAll(engine.Locator.RefreshAsync(), Task.Delay(TwoSites.Pause, cancellationToken)).ConfigureAwait(false);
+    }
+
     /// <summary>Its parts outside the silos.</summary>
     internal InMemorySite Memory => _memory;
-
-    /// <summary>How to reach its store.</summary>
-    internal string StoreConnectionString => _memory.Store.ConnectionString;
 
     /// <summary>Stops one silo gracefully and starts another under a new name, as a deployment does with its pods.</summary>
     internal async Task ReplaceSiloAsync(int silo, string name, CancellationToken cancellationToken = default)
@@ -109,11 +116,12 @@ public sealed class TestSite
     public Task KillAsync() => EndAsync(isInOrder: false, CancellationToken.None);
 
     /// <summary>Wipes its store, which continues as a new incarnation for the other site to refill.</summary>
+    /// <exception cref="InvalidOperationException">It is a real server.</exception>
     public void LoseStore()
     {
-        _memory.Store.Stop();
+        if (_memory.Server is not null)
+            throw new InvalidOperationException($"the store of site {Id} is a server from TwoSitesOptions.Stores: empty it yourself.");
         _memory.Store.Lose();
-        _memory.Store.Start();
     }
 
     private async Task EndAsync(bool isInOrder, CancellationToken cancellationToken)

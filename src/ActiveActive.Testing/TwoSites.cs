@@ -45,6 +45,8 @@ public sealed class TwoSites : IAsyncDisposable
         options ??= new TwoSitesOptions();
         if (options.Silos is < 1 or > 5)
             throw new ArgumentOutOfRangeException(nameof(options), options.Silos, "a site has 1 to 5 silos in a test.");
+        if (options.Stores.Keys.Any(site => site is not ("a" or "b")) || options.Stores.Values.Distinct().Count() < options.Stores.Count)
+            throw new ArgumentException("Stores has the keys 'a' and 'b', and each site needs a store of its own.", nameof(options));
         var sites = new TwoSites(options, configure);
         try
         {
@@ -52,6 +54,8 @@ public sealed class TwoSites : IAsyncDisposable
             await Task.WhenAll(sites.A.StartAsync(cancellationToken), sites.B.StartAsync(cancellationToken)).ConfigureAwait(false);
             await Task.WhenAll(
                     sites.A.WhenCompleteAsync(sites.B.Id, cancellationToken), sites.B.WhenCompleteAsync(sites.A.Id, cancellationToken))
+                .ConfigureAwait(false);
+            await Task.WhenAll(sites.A.WhenAcquaintedAsync(cancellationToken), sites.B.WhenAcquaintedAsync(cancellationToken))
                 .ConfigureAwait(false);
             return sites;
         }
@@ -146,6 +150,11 @@ public sealed class TwoSitesOptions
 
     /// <summary>Silo settings as in <c>docs/configuration.md</c>, e.g. <c>Replication:TombstoneAge</c>.</summary>
     public IDictionary<string, string?> Settings { get; } = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// For site <c>a</c> or <c>b</c>, the connection string of an empty Redis or PostgreSQL to use in place of the store in memory.
+    /// </summary>
+    public IDictionary<string, string> Stores { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>Receives the silos' logs; null for none.</summary>
     public ILoggerProvider? Log { get; set; }

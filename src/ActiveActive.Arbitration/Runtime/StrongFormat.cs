@@ -34,6 +34,9 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
 
     public bool IsTwo => _isTwo;
 
+    /// <summary>Whether the format no longer depends on a site that this silo has not seen yet.</summary>
+    public bool IsKnown => !IsAllowed || IsTwo || !_missesSite;
+
     /// <summary>Like <see cref="IsTwo"/>, but also true in a silo that came later and does not agree to it.</summary>
     public bool HasTwoBegun => _hasTwoBegun;
 
@@ -70,16 +73,16 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
 
     /// <summary>Looks for the other silos first, so that a new installation's first states do not meet the limits of format 1.</summary>
     public Task WhenKnownAsync() =>
-        IsAllowed && !IsTwo && _missesSite && engine.Now.SinceStart < Starting ? engine.Locator.RefreshAsync() : Task.CompletedTask;
+        !IsKnown && engine.Now.SinceStart < Starting ? engine.Locator.RefreshAsync() : Task.CompletedTask;
 
     public void OnListed(bool isAnswered)
     {
         bool isNoted;
         bool? agree;
         lock (engine.Gate) (isNoted, agree) = (engine.Machine.IsFormatTwoNoted, IsTwo ? true : engine.Machine.AllTakeFormatTwo(engine.Now));
-        _missesSite = agree is null;
         if (!isNoted && (agree != true || !IsAllowed))
         {
+            _missesSite = agree is null;
             if (!isAnswered) return;
             Volatile.Write(ref _lastSeenOne, engine.Clock.GetUtcNow().UtcTicks);
             Interlocked.Increment(ref _timesSeenOne);

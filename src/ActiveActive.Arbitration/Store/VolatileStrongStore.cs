@@ -147,6 +147,17 @@ public sealed class VolatileStrongStore : IStrongStore, ICellStore
         GroupId group, StoreHolder holder, long after, CancellationToken cancellationToken) =>
         ReadAsync<IReadOnlyList<RecordKeys>>(group, holder, found => found.Current.Keys(after, PageSize));
 
+    /// <summary>Goes on as another incarnation, whose cells are not trusted before a full copy.</summary>
+    internal void Become(string incarnation)
+    {
+        lock (_gate)
+        {
+            if (_incarnation == incarnation) return;
+            _incarnation = incarnation;
+            foreach (var (id, group) in _groups.ToArray()) _groups[id] = group.AfterLoss(incarnation, group.Log.Copy());
+        }
+    }
+
     /// <summary>Looks at all groups at one moment.</summary>
     internal T Inspect<T>(Func<IEnumerable<StoredGroup>, T> look)
     {

@@ -45,7 +45,7 @@ internal sealed class StoredKeys(IServiceProvider services, string serviceId)
         {
             MovingStorage moving => ListAsync(name, moving.Own, grain, keys, state, cancellationToken)
                 .Concat(ListSiteStoreAsync($"{grain}/", $"/{state}")),
-            StateClassStorage => ListSiteStoreAsync($"{grain}/", $"/{state}"),
+            StateClassStorage or SiteGrainStorage => ListSiteStoreAsync($"{grain}/", $"/{state}"),
             RedisGrainStorage => ListRedisAsync(Options<RedisStorageOptions>(name), $"{serviceId}/state/{grain}/", $"/{state}"),
             AdoNetGrainStorage => ListDatabaseAsync(Options<AdoNetGrainStorageOptions>(name), keys, state, cancellationToken),
             AzureBlobGrainStorage => ListBlobsAsync(Options<AzureBlobStorageOptions>(name), $"{state}-{grain}/", cancellationToken),

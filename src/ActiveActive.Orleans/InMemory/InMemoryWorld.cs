@@ -3,9 +3,11 @@ using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
 using ActiveActive.EventHubs.InMemory;
 using ActiveActive.InMemory;
+using ActiveActive.PostgreSql;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.SiteLink.InMemory;
+using ActiveActive.Store;
 using ActiveActive.Store.InMemory;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -47,10 +49,9 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     /// <param name="cancellationToken">Cancels it.</param>
     public async Task CreateGroupsAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
-        var stores = Sites.Values.ToDictionary(site => site.Id, site => new RedisStrongStore(
-            new RedisStrongStoreOptions { ConnectionString = site.Store.ConnectionString, CallTimeout = settings.Store.CommandTimeout },
-            settings.Silo.ServiceId, site.Id, settings.Strong.Groups, Arbiter,
-            () => $"{Guid.NewGuid():n}", NullLogger<RedisStrongStore>.Instance));
+        var stores = Sites.Values.ToDictionary(site => site.Id, site => DurableStrongStore.Open(
+            site.ReachStore(settings.Store.CommandTimeout), settings.Silo.ServiceId, site.Id, settings.Strong.Groups, Arbiter,
+            NullLogger.Instance));
         try
         {
             await new GroupCreation(
@@ -65,12 +66,13 @@ internal sealed class InMemoryWorld : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        foreach (var site in Sites.Values) await site.Store.DisposeAsync();
+        foreach (var site in Sites.Values) site.Store.Stop();
         Links.Network.Dispose();
         Hubs.Dispose();
         Ports.Dispose();
+        return ValueTask.CompletedTask;
     }
 }
 
@@ -81,7 +83,10 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
 
     public InMemoryWorld World => world;
 
-    public VolatileRedis Store { get; } = new();
+    public MemoryStore Store { get; } = new();
+
+    /// <summary>The connection string of a real server that is used in place of <see cref="Store"/>; null for none.</summary>
+    public string? Server { get; set; }
 
     public VolatileHub Hub { get; } = hubBytes is { } kept ? new(hubPartitions, kept) : new(hubPartitions);
 
@@ -98,8 +103,15 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
         if (silo.ClusterId.Length == 0) silo.ClusterId = $"{silo.ServiceId}-{site}";
         silo.SiloPort ??= world.Ports.Take();
         silo.GatewayPort ??= world.Ports.Take();
-        store.ConnectionString = Store.ConnectionString;
+        var reach = ReachStore(store.CommandTimeout);
+        (store.ConnectionString, store.Provider) = (reach.ConnectionString, reach.Provider);
     }
+
+    public ScriptedStoreOptions ReachStore(TimeSpan callTimeout) => new()
+    {
+        ConnectionString = Server ?? MemoryStore.ConnectionString, Provider = Server is null ? Store : PostgresProvider.For(Server),
+        CallTimeout = callTimeout,
+    };
 
     /// <summary>Configures how this site's silos reach a site's hub.</summary>
     public void Reach(SiteId hub, EventHubStreamOptions options)

@@ -76,10 +76,9 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
     private SortedDictionary<string, Type?> FindStorage()
     {
         var found = new SortedDictionary<string, Type?>(StringComparer.Ordinal);
-        var isOnRedis = !services.Any(s => s.ServiceType == typeof(Store.ISiteStates));
         foreach (var provider in services.Where(s => s.ServiceType == typeof(IGrainStorage)))
             if (provider.ServiceKey is string name && !name.StartsWith("aa.", StringComparison.Ordinal))
-                found[name] = name == StoreHosting.RedisName && !found.ContainsKey(name) && isOnRedis
+                found[name] = StoreHosting.NamesOf(settings.Store).Contains(name) && !found.ContainsKey(name)
                     ? null : ClassOf(StandIns.OriginalOf(provider, services)!);
         found[DeclaredState.ProviderOf(null)] = defaultStorage.Own is { } own ? ClassOf(own) : null;
         return found;

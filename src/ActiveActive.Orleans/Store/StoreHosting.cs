@@ -62,6 +62,9 @@ internal static class StoreHosting
         return silo;
     }
 
+    /// <summary>What grains may call the site's store besides the default. In memory it stands in for Redis, so it has its name.</summary>
+    public static string[] NamesOf(StoreOptions store) => store.Provider is null or InMemory.MemoryStore ? [RedisName] : [];
+
     private static string ServiceIdOf(IServiceProvider services) => services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
 
     private static void AddProvided(IServiceCollection silo, StoreOptions options, Func<string>? password)
@@ -78,7 +81,7 @@ internal static class StoreHosting
             services.GetRequiredService<ILogger<SiteGrainStorage>>()));
         silo.AddSingleton<ISiteNotes>(services => services.GetRequiredService<ISiteStates>());
         silo.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, EarlyConnection>();
-        foreach (var key in (string[])[DefaultStorage.SiteStore, DefaultStorage.Deleting])
+        foreach (var key in (string[])[DefaultStorage.SiteStore, DefaultStorage.Deleting, .. NamesOf(options)])
             silo.AddKeyedSingleton<IGrainStorage>(key, (services, _) => new SiteGrainStorage(
                 services.GetRequiredService<ISiteStates>(), StateClassHosting.SerializerOf(services, options, replaced: null),
                 services.GetRequiredService<IActivatorProvider>(), deletes: key == DefaultStorage.Deleting));

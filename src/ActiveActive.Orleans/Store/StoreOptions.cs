@@ -43,7 +43,11 @@ public sealed class StoreOptions
     public StoreDurability? Durability { get; set; }
 
     /// <summary>The kind of store that the connection string is for; null for Redis.</summary>
-    internal IStoreProvider? Provider => PostgresProvider.For(ConnectionString);
+    internal IStoreProvider? Provider
+    {
+        get => field ?? PostgresProvider.For(ConnectionString);
+        set;
+    }
 
     /// <exception cref="FormatException">The connection string cannot be used.</exception>
     internal StoreAddress ReadAddress()

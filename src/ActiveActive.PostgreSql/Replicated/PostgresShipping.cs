@@ -7,8 +7,6 @@ namespace ActiveActive.PostgreSql;
 /// <inheritdoc cref="IShippingTables"/>
 internal sealed class PostgresShipping(PostgresCalls store, IncarnationGuard guard) : IShippingTables
 {
-    private static readonly InboxRecord Unwritten = new("", "", 0, "", 0, 0, "", 0, 0, "");
-
     public async Task<IReadOnlyList<(string Grain, long Since)>> ReadDirtyAsync(
         int partition, int most, CancellationToken cancellationToken) => await store.ReadAsync(
         "SELECT key, waits_since FROM aa.outbox WHERE partition = $1 ORDER BY waits_since LIMIT $2", [partition, most], Timed,
@@ -33,7 +31,7 @@ internal sealed class PostgresShipping(PostgresCalls store, IncarnationGuard gua
             row => (row.GetString(0), new InboxRecord(
                 row.GetString(1), row.GetString(2), row.GetInt64(3), row.GetString(4), row.GetInt64(5), row.GetInt64(6), row.GetString(7),
                 row.GetInt64(8), row.GetInt64(9), row.GetString(10)))).ConfigureAwait(false)).ToDictionary();
-        return Array.ConvertAll(names, name => found.GetValueOrDefault(name, Unwritten));
+        return Array.ConvertAll(names, name => found.GetValueOrDefault(name, InboxRecord.Unwritten));
     }
 
     public Task<bool> AdvanceAsync(IReadOnlyList<AdvanceRequest> batch)

@@ -2,7 +2,7 @@ namespace ActiveActive.Store;
 
 /// <summary>The states that belong to one site, named <c>type/key/state</c>. On Redis, Orleans' own provider keeps them.</summary>
 /// <remarks>Thread-safe. Every method may throw <see cref="StoreException"/>.</remarks>
-internal interface ISiteStates : ISiteRecords, ISiteNotes
+internal interface ISiteStates : ISiteNotes, IAsyncDisposable
 {
     /// <returns>Null if there is no record.</returns>
     Task<SiteState?> ReadAsync(string name);

@@ -69,6 +69,6 @@ public static class Growth
 
 /// <summary>The figures at the end of a month.</summary>
 /// <param name="Census">What is stored.</param>
-/// <param name="MemoryBytes">The live heap of the process: all silos, and the in-memory stores and hubs.</param>
+/// <param name="MemoryBytes">The live heap of the process: all silos, and the in-memory hubs.</param>
 /// <param name="WriteTime">The process's processor time during the month's writes, for each of them.</param>
 public sealed record Month(Census Census, long MemoryBytes, TimeSpan WriteTime);

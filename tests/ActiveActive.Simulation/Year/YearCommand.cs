@@ -14,7 +14,7 @@ internal static class YearCommand
         var grains = Number("--grains", "Strong grains, and replicated ones, that each round creates and clears.", 64, 8, 10_000);
         var patience = Number("--patience", "Seconds that tidying may take at the end of a month.", 20, 1, 600);
         var trace = new Option<bool>("--trace") { Description = "Print what the silos log." };
-        var command = new Command("year", "A year of steady churn on the test clock: names whatever still grows.")
+        var command = new Command("year", "A year of steady churn on the test clock: names whatever still grows. Needs redis-server.")
         {
             months, rounds, grains, patience, trace
         };

@@ -10,7 +10,7 @@ using StackExchange.Redis;
 
 namespace ActiveActive.Simulation.Year;
 
-/// <summary>Months of steady churn on the test clock, in two sites in memory.</summary>
+/// <summary>Months of steady churn on the test clock, in two sites in this process, each on a redis-server.</summary>
 /// <remarks>In each site one silo runs throughout, so that its leaks show. The other is replaced in every round.</remarks>
 public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, YearOptions options)
 {
@@ -38,14 +38,17 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
     /// <param name="cancellationToken">Cancels it.</param>
     public static async Task<YearResult> RunAsync(YearOptions options, Action<Month>? onMonth, CancellationToken cancellationToken)
     {
+        await using var storeA = await DurableRedis.StartAsync();
+        await using var storeB = await DurableRedis.StartAsync();
         var world = new TwoSitesOptions
         {
             Silos = Silos, HubBytes = 32 << 10, Log = options.IsTraced ? new SiloLog() : null,
             Settings = { ["Strong:Groups"] = $"{Churn.Lasting}", ["Silo:RememberedPlaces"] = "1000" },
+            Stores = { ["a"] = storeA.ConnectionString, ["b"] = storeB.ConnectionString },
         };
         await using var sites = await TwoSites.StartAsync(KeepOwnMetrics, world, cancellationToken);
-        await using var a = await ConnectAsync(sites.A);
-        await using var b = await ConnectAsync(sites.B);
+        await using var a = await ConnectAsync(storeA);
+        await using var b = await ConnectAsync(storeB);
         return await new YearRun(sites, [a.GetDatabase(), b.GetDatabase()], options).RunAsync(onMonth, cancellationToken);
     }
 
@@ -56,8 +59,8 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
         meters.AddView(instrument => instrument.Meter.Scope is { } scope && scope != own ? MetricStreamConfiguration.Drop : null);
     });
 
-    private static Task<ConnectionMultiplexer> ConnectAsync(TestSite site) =>
-        ConnectionMultiplexer.ConnectAsync($"{site.StoreConnectionString},allowAdmin=true,asyncTimeout=60000,$SUBSCRIBE=");
+    private static Task<ConnectionMultiplexer> ConnectAsync(DurableRedis store) =>
+        ConnectionMultiplexer.ConnectAsync($"{store.ConnectionString},allowAdmin=true,asyncTimeout=60000,$SUBSCRIBE=");
 
     private async Task<YearResult> RunAsync(Action<Month>? onMonth, CancellationToken cancellationToken)
     {

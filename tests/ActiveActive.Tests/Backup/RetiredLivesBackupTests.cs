@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.Tests.Backup;
 
 /// <summary>G3: without its retired lives, a restored site would let late events bring removed data back.</summary>
-public sealed class RetiredLivesBackupTests() : ReplicatedStoreTests(new VolatileStore())
+public sealed class RetiredLivesBackupTests() : ReplicatedStoreTests(new ThrowawayRedis())
 {
     [Fact]
     public async Task Restore_OfLivesThatWereInALog_HasThemAll()

@@ -6,7 +6,7 @@ using StackExchange.Redis;
 namespace ActiveActive.Tests.Formats;
 
 /// <summary>The fields in which a partition keeps its retired lives (F24).</summary>
-public sealed class RetiredLivesFormatTests() : ReplicatedStoreTests(new VolatileStore())
+public sealed class RetiredLivesFormatTests() : ReplicatedStoreTests(new ThrowawayRedis())
 {
     [Fact]
     public async Task Log()

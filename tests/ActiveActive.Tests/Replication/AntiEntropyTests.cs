@@ -58,7 +58,7 @@ public sealed class AntiEntropyTests
     [Fact]
     public async Task State_BroughtByARepair_IsThereBeforeTheGrainAnswers()
     {
-        await using var sites = await ReplicatedSites.StartAsync();
+        await using var sites = await ReplicatedSites.StartAsync(isOnRedis: true);
         await Words(sites.A, "like").Add("word", default, Ack.Local);
         var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
         var theirs = await runtime.Store.ReadStateAsync(runtime.Keys.Grain("test.words/like", "words").ToString());

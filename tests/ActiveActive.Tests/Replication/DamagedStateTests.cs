@@ -205,6 +205,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
 
     private static async Task DamageAsync(ReplicatedSites.Site site, string key, Func<RedisKey, IDatabase, Task> damage)
     {
+        Tool.Require("redis-server", "redis-server");
         await using var redis = await ConnectionMultiplexer.ConnectAsync(site.Store.ConnectionString);
         await damage(site.Services.GetRequiredService<ReplicationRuntime>().Keys.Grain($"test.words/{key}", "words"), redis.GetDatabase());
     }
@@ -232,7 +233,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
         internal ReplicatedSites Sites { get; private set; } = null!;
 
         public async ValueTask InitializeAsync() =>
-            Sites = await ReplicatedSites.StartAsync(settings: new()
+            Sites = await ReplicatedSites.StartAsync(isOnRedis: Tool.Find("redis-server") is not null, settings: new()
             {
                 // Only the test may discover the damage: no background anti-entropy and no cache checks.
                 ["Replication:ComparePeriod"] = "1.00:00:00", ["Replication:MaxGrainsKeptRecent"] = "0",

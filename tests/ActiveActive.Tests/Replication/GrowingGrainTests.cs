@@ -16,7 +16,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
     [Fact]
     public async Task Operations_BeyondTheRing_AreKnownForADayAndThenLeaveTheStore()
     {
-        await using var sites = await ReplicatedSites.StartAsync();
+        await using var sites = await ReplicatedSites.StartAsync(isOnRedis: true);
         var (words, key) = (Words(sites.A, "busy"), KeyOf("busy"));
         for (var id = 0; id < 1_010; id++) Assert.True(await words.Add("word", OperationId.Parse($"o{id}"), Ack.Local));
         await sites.A.RestAsync("test.words/busy");
@@ -124,6 +124,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
     [InlineData("v", "no version")]
     public async Task PatchedState_DamagedAtOneSite_IsNeverShownInPartAndIsMended(string field, string? damage)
     {
+        Tool.Require("redis-server", "redis-server");
         var name = $"damaged-{field}";
         var words = Words(Sites.A, name);
         foreach (var word in new[] { new string('x', 10_000), "one", "two" })
@@ -203,7 +204,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
 
         public async ValueTask InitializeAsync()
         {
-            Sites = await ReplicatedSites.StartAsync(settings: new()
+            Sites = await ReplicatedSites.StartAsync(isOnRedis: Tool.Find("redis-server") is not null, settings: new()
             {
                 ["Replication:ComparePeriod"] = "01:00:00",
                 ["SiteLink:MaxPayloadBytes"] = $"{8 << 20}",

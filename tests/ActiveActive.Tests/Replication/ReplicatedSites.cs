@@ -49,15 +49,17 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
     /// <param name="settings">Settings of all silos.</param>
     /// <param name="hubPartitions">Partitions of each hub.</param>
     /// <param name="hasGateways">Whether somebody outside the silos finds them.</param>
+    /// <param name="isOnRedis">Whether the stores are real ones, for a test that looks into their keys.</param>
     public static async Task<ReplicatedSites> StartAsync(
         int silos = 1, Dictionary<string, string>? settings = null, int hubPartitions = ReplicationOptions.DefaultHubPartitions,
-        bool hasGateways = false)
+        bool hasGateways = false, bool isOnRedis = false)
     {
         var options = new TwoSitesOptions { Silos = silos };
         foreach (var (key, value) in settings ?? []) options.Settings[key] = value;
         var sites = new ReplicatedSites(options, hubPartitions, hasGateways);
         try
         {
+            if (isOnRedis) await Task.WhenAll(sites.A.UseRedisAsync(), sites.B.UseRedisAsync());
             await Task.WhenAll(sites.A.StartSilosAsync(), sites.B.StartSilosAsync());
             await sites.UntilNothingIsMissingAsync();
             return sites;
@@ -84,7 +86,7 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
 
         public override SiteId Id => site.Id;
 
-        public TestStore Store { get; } = new VolatileStore(site.Memory.Store);
+        public TestStore Store { get; private set; } = new InProcessStore(site.Memory.Store);
 
         /// <summary>Settings of this site alone, for silos started from now on.</summary>
         public Dictionary<string, string?> Settings => site.Settings;
@@ -105,6 +107,12 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         public override IServiceProvider Services => site.Services;
 
         public IServiceProvider ServicesOf(int silo) => site.ServicesOf(silo);
+
+        public async Task UseRedisAsync()
+        {
+            await (Store = new ThrowawayRedis()).StartAsync();
+            site.Memory.Server = Store.ConnectionString;
+        }
 
         public async Task StartSilosAsync()
         {
@@ -141,16 +149,14 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         public void HealLink() => site.Memory.World.Links.Network.Heal();
 
         public override async Task<ReplicatedStore> ReaderAsync() => _reader ??= await ReplicatedStore.ConnectAsync(
-            new ReplicatedStoreOptions
-            {
-                ServiceId = "shop", Connection = { ConnectionString = Store.ConnectionString, CallTimeout = TestStore.Patience }
-            },
+            new ReplicatedStoreOptions { ServiceId = "shop", Connection = Store.Options },
             () => Guid.NewGuid().ToString("n"), TimeProvider.System, NullLogger.Instance);
 
         public async Task EndAsync()
         {
             for (var i = 0; i < silos; i++) await site.EndSiloAsync(i, isInOrder: false);
             if (_reader is not null) await _reader.DisposeAsync();
+            await Store.DisposeAsync();
         }
     }
 }

@@ -3,17 +3,21 @@ using ActiveActive.Silo;
 using ActiveActive.Testing;
 using ActiveActive.Tests.Formats;
 using ActiveActive.Tests.Habits;
+using ActiveActive.Tests.Stores;
 using Orleans.Metadata;
 using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Sharing;
 
 /// <summary>S15: a later change to how a state is shared shows no stale or empty data in silence.</summary>
-public sealed class ChangedSharingTests
+public sealed class ChangedSharingTests : IAsyncDisposable
 {
     private static readonly GrainType OneType = GrainType.Create("test.changing");
 
+    private readonly ThrowawayRedis _old = new();
     private Type _release = typeof(AsPersistent);
+
+    public ValueTask DisposeAsync() => _old.DisposeAsync();
 
     [Theory]
     [InlineData(typeof(AsPersistent), "Add ImportFrom = \"db\"")]
@@ -121,19 +125,23 @@ public sealed class ChangedSharingTests
     /// <summary>The old database is Redis in site b, with a serializer of the application.</summary>
     private async Task<ScriptedSites> StartAsync(TestLog? log = null)
     {
+        await _old.StartAsync();
+        var address = $"{_old.ConnectionString},asyncTimeout=60000";
         var sites = await ScriptedSites.StartSharedAsync(silo =>
         {
             if (log is not null) silo.Services.AddSingleton(log.Of("silo"));
             silo.Services.Insert(0, ServiceDescriptor.Singleton<IGrainTypeProvider>(new Release(_release)));
             silo.AddRedisGrainStorage("db", redis => redis.Configure<SiloSettings>((options, settings) =>
             {
-                options.ConfigurationOptions = ActiveActive.Store.StoreConnectionString.Parse(settings.Store.ConnectionString);
+                options.ConfigurationOptions = ConfigurationOptions.Parse(address);
+                options.ConfigurationOptions.DefaultDatabase = settings.Site.Value == "b" ? 0 : 1;
                 options.GrainStorageSerializer = new Backwards();
             }));
         });
         var service = sites.B.Services.GetRequiredService<SiloSettings>().Silo.ServiceId;
+        await using var old = await ConnectionMultiplexer.ConnectAsync(address);
         foreach (var key in new[] { "written", "cleared", "untouched" })
-            await sites.B.Services.GetRequiredService<IConnectionMultiplexer>().GetDatabase().HashSetAsync(
+            await old.GetDatabase().HashSetAsync(
                 $"{service}/state/{OneType}/{key}/sheet",
                 [new("etag", "1"), new("data", new Backwards().Serialize(new Sheet { Count = 5 }).ToArray())]);
         await Grain(sites, "written").AskAsync(g => g.IncrementAsync());

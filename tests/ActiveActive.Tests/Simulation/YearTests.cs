@@ -8,6 +8,7 @@ public sealed class YearTests
     [Fact]
     public async Task Months_OfSteadyChurn_LeaveNothingThatGrows()
     {
+        Tool.Require("redis-server", "redis-server");
         var options = new YearOptions(Months: 4, Rounds: 1, Grains: 8) { TidyPatience = TimeSpan.FromMinutes(1) };
 
         var year = await YearRun.RunAsync(options, null, TestContext.Current.CancellationToken);

@@ -298,7 +298,7 @@ public abstract class CellStoreConformance : IAsyncLifetime
     private DurableStrongStore Connect(string site)
     {
         _stores.Add(TestStore.OpenStrong(
-            TestStore.OptionsOf(_server!.ConnectionString), site, new(_arbiter, SiteId.Parse(site), 4, () => $"life-{site}")));
+            _server!.Options, site, new(_arbiter, SiteId.Parse(site), 4, () => $"life-{site}")));
         return _stores[^1];
     }
 }

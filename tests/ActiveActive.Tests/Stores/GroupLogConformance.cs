@@ -264,7 +264,7 @@ public abstract class GroupLogConformance : StoreServerTests
     private protected virtual async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)
     {
         var store = await ScriptedStore.ConnectAsync(
-            TestStore.OptionsOf(Server.ConnectionString),
+            Server.Options,
             [GroupLogStore.Script, GroupAppends.Script, RedisMarks.Adopt, .. script is null ? (StoreScript[])[] : [script]], new AdmitAny(),
             NullLogger.Instance, Cancellation);
         var keys = new StrongKeys("test");

@@ -22,7 +22,7 @@ public abstract class ReplicatedStoreTests : StoreServerTests
     private protected Task<ReplicatedStore> ConnectAsync(Action<ReplicatedStoreOptions>? configure = null)
     {
         // Only the server's death may end a call, not a busy machine.
-        var options = new ReplicatedStoreOptions { ServiceId = "test", Connection = TestStore.OptionsOf(Server.ConnectionString) };
+        var options = new ReplicatedStoreOptions { ServiceId = "test", Connection = Server.Options };
         configure?.Invoke(options);
         return ReplicatedStore.ConnectAsync(
             options, () => $"incarnation-{Interlocked.Increment(ref _minted)}", TimeProvider.System, NullLogger.Instance);

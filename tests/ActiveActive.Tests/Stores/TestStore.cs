@@ -20,7 +20,11 @@ internal abstract class TestStore : IAsyncDisposable
     /// <summary>Whether it outlives a test.</summary>
     public bool IsShared { get; set; }
 
-    public bool IsRedis => OptionsOf(ConnectionString).Provider is null;
+    public virtual IStoreProvider? Provider => PostgresProvider.For(ConnectionString);
+
+    public bool IsRedis => Provider is null;
+
+    public ScriptedStoreOptions Options => new() { ConnectionString = ConnectionString, CallTimeout = Patience, Provider = Provider };
 
     public static ScriptedStoreOptions OptionsOf(string connection, StoreDurability needed = StoreDurability.PowerLoss) =>
         new() { ConnectionString = connection, CallTimeout = Patience, Needed = needed, Provider = PostgresProvider.For(connection) };

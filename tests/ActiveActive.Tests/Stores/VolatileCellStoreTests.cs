@@ -1,7 +1,7 @@
 namespace ActiveActive.Tests.Stores;
 
-/// <summary>The scripts, in the in-memory store.</summary>
-public sealed class VolatileCellStoreTests() : CellStoreConformance(new VolatileStore());
+/// <summary>The in-memory store, with its admission.</summary>
+public sealed class VolatileCellStoreTests() : CellStoreConformance(new InProcessStore());
 
 /// <summary>The model that the simulation runs.</summary>
 public sealed class StoredGroupTests() : CellStoreConformance(null);

@@ -12,7 +12,7 @@ public sealed class ProbeCountTests : IAsyncLifetime
 {
     private static readonly SiteId A = SiteId.Parse("a");
     private static readonly RedisKey Counts = new StrongKeys("test").Store;
-    private readonly VolatileStore _server = new();
+    private readonly ThrowawayRedis _server = new();
     private readonly VolatileArbiter _arbiter = new();
     private readonly List<RedisStrongStore> _silos = [];
     private ConnectionMultiplexer _connection = null!;
@@ -22,6 +22,7 @@ public sealed class ProbeCountTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        await _server.StartAsync();
         _connection = await ConnectionMultiplexer.ConnectAsync($"{_server.ConnectionString},asyncTimeout=180000,$SUBSCRIBE=");
         await PutAsync(OwnershipKeys.Session(A, "stays"), OwnershipRecords.Encode(new SessionRecord("n", 1, false)));
     }
@@ -29,7 +30,7 @@ public sealed class ProbeCountTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         foreach (var silo in _silos) await silo.DisposeAsync();
-        await _connection.DisposeAsync();
+        if (_connection is not null) await _connection.DisposeAsync();
         await _server.DisposeAsync();
     }
 

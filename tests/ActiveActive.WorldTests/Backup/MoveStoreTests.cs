@@ -116,7 +116,7 @@ public sealed class MoveStoreTests(SharedPostgres postgres) : ReplicatedStoreTes
 
     private async Task<List<object>> ContentAsync(TestStore server)
     {
-        await using var store = await ConnectAsync(options => options.Connection = TestStore.OptionsOf(server.ConnectionString));
+        await using var store = await ConnectAsync(options => options.Connection = server.Options);
         await using var states = await StoreOf(server).OpenSiteStatesAsync();
         var (grain, local) = (new StoredGrain(store, "busy", activation: 2), new Fields());
         await states.SaveAsync(local, default);

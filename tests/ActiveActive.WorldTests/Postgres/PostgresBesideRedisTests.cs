@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.WorldTests.Postgres;
 
-/// <summary>Redis' scripts judge PostgreSQL's functions: the same random calls get the same answers, and leave the same behind.</summary>
+/// <summary>Redis' scripts judge the other stores: the same random calls get the same answers, and leave the same behind.</summary>
 public sealed class PostgresBesideRedisTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     private const int Partition = 3;
@@ -23,16 +23,18 @@ public sealed class PostgresBesideRedisTests(SharedPostgres postgres) : IClassFi
     ];
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task ReplicatedState_ArbitraryCalls_AreAnsweredAlike(int seed)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    public async Task ReplicatedState_ArbitraryCalls_AreAnsweredAlike(int seed, bool isInMemory)
     {
         await using var redis = new RedisProcess();
 
-        var walks = await Task.WhenAll(WalkAsync(redis, seed), WalkAsync(postgres.Server, seed));
+        var walks = await Task.WhenAll(WalkAsync(redis, seed), WalkAsync(isInMemory ? new InProcessStore() : postgres.Server, seed));
 
         foreach (var (expected, actual) in walks[0].Zip(walks[1]))
-            Assert.True(expected == actual, $"Redis\n{expected}\nPostgreSQL\n{actual}");
+            Assert.True(expected == actual, $"Redis\n{expected}\nthe other\n{actual}");
         Assert.All(Enum.GetNames<GrainCommitStatus>(), status => Assert.Contains(walks[1], step => step.Contains($"Status = {status}")));
     }
 
@@ -42,7 +44,7 @@ public sealed class PostgresBesideRedisTests(SharedPostgres postgres) : IClassFi
         await server.RenewAsync();
         var (random, clock, steps) = (new Random(seed), new Clock(), new List<string>());
         await using var store = await ReplicatedStore.ConnectAsync(
-            new() { ServiceId = "test", Connection = TestStore.OptionsOf(server.ConnectionString), MaxDirtyGrains = 2, MaxConflicts = 3 },
+            new() { ServiceId = "test", Connection = server.Options, MaxDirtyGrains = 2, MaxConflicts = 3 },
             () => Incarnation, clock, NullLogger.Instance);
         await store.CountDigestsAsync(Partition);
         for (; clock.Now < 1_000; clock.Now++)

@@ -37,7 +37,7 @@ public sealed class PostgresGroupLogTests(SharedPostgres postgres) : GroupLogCon
 
     private protected override async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)
     {
-        var store = await new PostgresStore(TestStore.OptionsOf(Server.ConnectionString), "test", admission: null, NullLogger.Instance)
+        var store = await new PostgresStore(Server.Options, "test", admission: null, NullLogger.Instance)
             .ConnectAsync(Cancellation);
         return new(store, new PostgresLogs(store).ExecuteAsync, (_, life) => new PostgresMarks(store).MarkAsync(life, 1));
     }

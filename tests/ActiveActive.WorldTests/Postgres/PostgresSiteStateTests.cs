@@ -8,7 +8,7 @@ using Orleans.Storage;
 
 namespace ActiveActive.WorldTests.Postgres;
 
-/// <summary>Orleans' Redis provider judges site-local state on PostgreSQL.</summary>
+/// <summary>Orleans' Redis provider judges site-local state on PostgreSQL, and in memory.</summary>
 public sealed class PostgresSiteStateTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     [Fact]
@@ -19,6 +19,7 @@ public sealed class PostgresSiteStateTests(SharedPostgres postgres) : IClassFixt
         var (expected, actual) = (await WalkAsync(redis), await WalkAsync(postgres.Server));
 
         Assert.Equal(expected, actual);
+        Assert.Equal(expected, await WalkAsync(new InProcessStore()));
         Assert.Contains(actual, step => step.Contains(nameof(InconsistentStateException), StringComparison.Ordinal));
     }
 
@@ -26,7 +27,10 @@ public sealed class PostgresSiteStateTests(SharedPostgres postgres) : IClassFixt
     {
         if (server.Missing is { } reason) Assert.Skip(reason);
         await server.RenewAsync();
-        var options = new StoreOptions { ConnectionString = server.ConnectionString, CommandTimeout = TestStore.Patience };
+        var options = new StoreOptions
+        {
+            ConnectionString = server.ConnectionString, Provider = server.Provider, CommandTimeout = TestStore.Patience,
+        };
         using var host = new HostBuilder().UseOrleans(silo => silo
             .UseLocalhostClustering(FreePorts.Take(), FreePorts.Take(), serviceId: "test", clusterId: "test")
             .AddSiteStore(options).AddStateClasses(options)).Build();

@@ -31,7 +31,10 @@ internal readonly record struct InboxId(int Partition, SiteId Origin, bool IsOfH
 /// <remarks><c>Incarnation</c> is the one under which the checkpoint was made, and <c>WholeUnder</c> the last to get all state.</remarks>
 internal sealed record InboxRecord(
     string Incarnation, string Hub, long Offset, string Chains, long Asked, long Answered, string WholeUnder, long Owed, long Told,
-    string Received);
+    string Received)
+{
+    public static InboxRecord Unwritten { get; } = new("", "", 0, "", 0, 0, "", 0, 0, "");
+}
 
 /// <summary>Keeps account of state that is to be asked of another site, and of what is owed to it.</summary>
 internal enum InboxNote

@@ -3,12 +3,13 @@ using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Store;
+using ActiveActive.Tests.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Tests.Backup;
 
 /// <summary>S5, G3: archived operations and patched states in a backup.</summary>
-public sealed class VolatileBackupTests() : ReplicatedStoreTests(new VolatileStore())
+public sealed class GrownStateBackupTests() : ReplicatedStoreTests(new ThrowawayRedis())
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
