@@ -135,7 +135,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
             care.Expect(inbox.NeedsState);
             if (inbox.IsInDebt) await TellAsync(partition, peer, inbox.Owed, cancellationToken);
             if (inbox.NeedsState) await ReceiveAsync(partition, peer, care, inbox.Asked, cancellationToken);
-            else if (care.IsDue(runtime.Time)) await LookAsync(partition, peer, care, cancellationToken);
+            else if (care.IsDue(runtime.Time)) await LookAsync(partition, peer, care, inbox, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -187,7 +187,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         }
     }
 
-    private async Task LookAsync(int partition, SiteId peer, Care care, CancellationToken cancellationToken)
+    private async Task LookAsync(int partition, SiteId peer, Care care, StoredInbox inbox, CancellationToken cancellationToken)
     {
         var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Lasting);
         await RunAsync(repair, partition, peer, "lasting", cancellationToken);
@@ -195,6 +195,10 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         if (repair.Comparison.Differences > 0) LogLasting(logger, partition, peer, repair.Comparison.Differences);
         // Not awaited: it may wait long for its budget, and missing data must not wait with it.
         if (care.Scrubbing.IsCompleted) care.Scrubbing = ScrubAsync(partition, peer, care.NextInspected(), cancellationToken);
+        if (await AskShippedAsync(partition, peer, cancellationToken) is not { } shipped
+            || !care.Tail.IsOverdue(shipped, inbox.AppliedOf(shipped.Incarnation), runtime.Time.GetElapsedTime(0))) return;
+        LogOverdue(logger, partition, peer);
+        await ReceiveAsync(partition, peer, care, inbox.Asked, cancellationToken);
     }
 
     private async Task ScrubAsync(int partition, SiteId peer, int bucket, CancellationToken cancellationToken)
@@ -260,6 +264,9 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     [LoggerMessage(5, LogLevel.Warning, "partition {Partition}: a state is too large to be exchanged with {Peer}: {Reason}")]
     private static partial void LogTooLarge(ILogger logger, int partition, SiteId peer, string reason);
 
+    [LoggerMessage(6, LogLevel.Warning, "partition {Partition}: the last events of {Peer} do not arrive; its state is fetched instead")]
+    private static partial void LogOverdue(ILogger logger, int partition, SiteId peer);
+
     /// <summary>What is known of one partition and one other site.</summary>
     private sealed class Care(long began, TimeSpan firstLook)
     {
@@ -270,6 +277,8 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         private long _bytes;
 
         private int _inspected = RandomNumberGenerator.GetInt32(ReplicatedKeys.Buckets);
+
+        public AwaitedEvents Tail { get; } = new();
 
         public Task Running { get; set; } = Task.CompletedTask;
 

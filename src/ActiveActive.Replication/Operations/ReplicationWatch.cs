@@ -109,6 +109,8 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
             foreach (var (relay, count) in relays.Zip(counts))
                 if (relay.Head.Incarnation is var counted && (counted.Length == 0 || counted == count.Incarnation))
                     relay.Unconfirmed.Inherit(count.Confirmed);
+            // Another silo may have taken a partition for its own, without this one ever losing it.
+            foreach (var (relay, count) in relays.Zip(counts)) relay.DropNumbersBelow(count.Confirmed);
             (_counts, _counted) = (counts, runtime.Time.GetTimestamp());
         }
         catch (StoreException error)

@@ -18,7 +18,8 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
 
     /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
-    private readonly SettledHistory _history = new();
+    private SettledHistory _history = new();
+    private string _incarnation = "";
     private Task<DateTimeOffset?> _asking = Task.FromResult<DateTimeOffset?>(null);
 
     private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
@@ -41,7 +42,9 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
             await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
             var at = Runtime.Time.GetUtcNow();
             var counts = await Runtime.Store.Counts.ReadAsync(Partitions);
-            if (counts.All(c => c.Incarnation == Runtime.Store.Incarnation.Value || c.Incarnation.Length == 0))
+            // Ship numbers begin again with each.
+            if (_incarnation != Runtime.Store.Incarnation.Value) (_incarnation, _history) = (Runtime.Store.Incarnation.Value, new());
+            if (counts.All(c => c.Incarnation == _incarnation || c.Incarnation.Length == 0))
                 _history.Saw(at, counts.Select(c => c.OldestDirty), [.. counts.Select(c => c.Confirmed)]);
             return _history.Until(await Task.WhenAll(Runtime.Peers.Select(AppliedAsync)));
         }
@@ -64,7 +67,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     {
         var answer = new ArrayBufferWriter<byte>(sizeof(long) * Partitions.Length);
         await Runtime.Link.GetPeer(peer).CallAsync(
-            SettledHandler.Name, ProgressHandler.WriteRequest(Runtime.Store.Incarnation.Value, Partitions), answer, Patience,
+            SettledHandler.Name, ProgressHandler.WriteRequest(_incarnation, Partitions), answer, Patience,
             CancellationToken.None);
         return [.. Partitions.Select(p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]))];
     }
@@ -78,7 +81,7 @@ internal sealed class SettledHistory
 {
     private const int Looks = 32;
 
-    private readonly Queue<(DateTimeOffset Until, long[] Shipped)> _seen = new();
+    private List<(DateTimeOffset Until, long[] Shipped)> _seen = [];
 
     /// <summary>Records a snapshot.</summary>
     /// <param name="at">When it began.</param>
@@ -89,8 +92,9 @@ internal sealed class SettledHistory
         var oldest = waiting.Where(w => w > 0).DefaultIfEmpty().Min();
         // Partitions are counted one at a time, so only a later snapshot covers a write made meanwhile.
         var isClean = oldest == 0 || oldest > at.ToUnixTimeMilliseconds();
-        _seen.Enqueue((isClean ? at : DateTimeOffset.FromUnixTimeMilliseconds(oldest - 1), shipped));
-        if (_seen.Count > Looks) _seen.Dequeue();
+        // The first may be reached already. The second is the next that a site which lags far behind can reach.
+        if (_seen.Count == Looks) _seen = [.. _seen.Where((_, i) => i == 0 || i % 2 == 1)];
+        _seen.Add((isClean ? at : DateTimeOffset.FromUnixTimeMilliseconds(oldest - 1), shipped));
     }
 
     /// <summary>The time up to which everything is applied elsewhere; null if unknown.</summary>
@@ -99,6 +103,9 @@ internal sealed class SettledHistory
     {
         var reached = _seen.Where(look => applied.All(site => site.Zip(look.Shipped, (has, shipped) => has >= shipped).All(has => has)))
             .ToArray();
-        return reached.Length == 0 ? null : reached.Max(look => look.Until);
+        if (reached.Length == 0) return null;
+        var latest = reached.MaxBy(look => look.Until);
+        _seen = [latest, .. _seen.Where(look => look.Until > latest.Until)];
+        return latest.Until;
     }
 }

@@ -108,7 +108,8 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 
         await runtime.Store.Inbox.AdvanceHubCheckpointAsync(
             reached.Partition.Partition, origin, reached.Partition.Hub.Value, reached.Offset);
-        if (_reached == reached) _reached = null;
+        // While two silos read the partition, a redelivery may have set it back to the same offset, after later events.
+        if (_reached == reached && _unrecorded.Count == 0) _reached = null;
     }
 
     private static void Add(Dictionary<int, HashSet<string>> to, int partition, HashSet<string> incarnations)

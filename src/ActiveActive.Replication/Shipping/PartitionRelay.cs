@@ -103,8 +103,15 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     {
         var gained = owned && !_owned;
         if (gained) _unconfirmed.Begin();
+        if (gained) DropNumbersBelow(long.MaxValue);
         _owned = owned;
         _sweep.OnOwned(owned, Mark);
+    }
+
+    /// <inheritdoc cref="PartitionOutbox.DropNumbersBelow"/>
+    public void DropNumbersBelow(long usedElsewhere)
+    {
+        lock (_gate) _outbox.DropNumbersBelow(usedElsewhere);
     }
 
     public Task SweepAsync(CancellationToken cancellationToken) => _sweep.RunAsync(cancellationToken);

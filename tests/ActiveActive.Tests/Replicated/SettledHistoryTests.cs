@@ -30,6 +30,18 @@ public sealed class SettledHistoryTests
         Assert.Equal(Begin.AddSeconds(-3).AddMilliseconds(-1), _history.Until([[0, 0]]));
     }
 
+    [Fact]
+    public void Until_OtherSiteLagsByMoreLooksThanAreKept_StillAdvances()
+    {
+        for (var second = 1; second <= 1_000; second++)
+        {
+            _history.Saw(Begin.AddSeconds(second), [0], [second]);
+            _history.Until([[second - 100]]);
+        }
+
+        Assert.InRange(_history.Until([[900]]) ?? Begin, Begin.AddSeconds(800), Begin.AddSeconds(900));
+    }
+
     /// <summary>
     /// Two partitions take writes, ship and apply them at random: whenever an answer names a time, no write up to it is missing elsewhere.
     /// </summary>

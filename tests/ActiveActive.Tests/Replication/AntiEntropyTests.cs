@@ -74,6 +74,24 @@ public sealed class AntiEntropyTests
         Assert.True((await repair)[0] <= MergeAnswer.AlreadyApplied);
     }
 
+    /// <summary>G3: no later event shows this gap, so the other site would call the write unconfirmed for ever.</summary>
+    [Fact]
+    public async Task LastEvent_ThatIsNeverDelivered_IsConfirmedByAComparison()
+    {
+        await using var sites = await ReplicatedSites.StartAsync();
+        await Words(sites.A, "like").Add("word", default, Ack.Local);
+        var (partition, a, b) = (await PlantAsync(sites.A, "like", "last"), await sites.A.ReaderAsync(), await sites.B.ReaderAsync());
+        await a.MarkShippedAsync(partition, sites.A.Incarnation, 5_000, []);
+
+        await Until.HoldsAsync("site b to confirm it", async () =>
+        {
+            sites.B.Clock.Advance(TimeSpan.FromSeconds(5));
+            return (await b.Inbox.ReadAsync(partition, sites.A.Id)).AppliedOf(sites.A.Incarnation) == 5_000 ? null : "it has not";
+        });
+
+        Assert.Equal(["word"], await ReplicatedSites.AnswerAsync(Words(sites.B, "last").Read));
+    }
+
     /// <summary>Writes a grain's state to a site's store without shipping it, as a bug would.</summary>
     /// <returns>Its partition.</returns>
     internal static async Task<int> PlantAsync(ReplicatedSites.Site site, string like, string key)

@@ -44,6 +44,29 @@ public sealed class JoiningSiloTests
         Assert.InRange(arrived.LagP99, 0, pause.TotalMilliseconds - 1);
     }
 
+    /// <summary>The other site confirms the highest number that it has seen, so a lower one would count as applied at once.</summary>
+    [Fact]
+    public async Task Events_OfPartitionsThatReturnedToASilo_AreUnconfirmedUntilTheyAreApplied()
+    {
+        await using var sites = await JoinedAsync(s => s.A);
+        var runtime = RuntimeOf(sites.A);
+        await WriteAsync(sites.A, "second");
+        var before = await ShippedAsync();
+        await sites.A.StopSiloAsync(1);
+        await Until.TrueAsync("the first silo to have all partitions", () => runtime.Relay.Owned.Count() == ReplicatedKeys.Partitions);
+
+        await WriteAsync(sites.A, "third");
+
+        Assert.All(before.Zip(await ShippedAsync()), numbers => Assert.True(numbers.Second > numbers.First, $"{numbers}"));
+
+        async Task<long[]> ShippedAsync() =>
+        [
+            .. (await Until.AnswerAsync(
+                "all to be shipped", () => runtime.Store.Counts.ReadAsync(Enumerable.Range(0, ReplicatedKeys.Partitions)),
+                counts => counts.All(count => count.Dirty == 0))).Where(count => count.Grains > 0).Select(count => count.Confirmed),
+        ];
+    }
+
     /// <summary>Sites whose grains were all in use at the first silo of one when its second joined.</summary>
     private static async Task<ReplicatedSites> JoinedAsync(Func<ReplicatedSites, ReplicatedSites.Site> siteOf)
     {

@@ -267,18 +267,9 @@ public sealed class ReplicationOperationsTests
     }
 
     /// <summary>The report once everything is confirmed.</summary>
-    private static async Task<ReplicationReport> Settled(ReplicatedSites.Site site)
-    {
-        ReplicationReport? report = null;
-        await ReplicatedSites.UntilAsync(
-            $"everything of site {site.Id} is confirmed",
-            async () => (report = await site.Operations.GetReportAsync()).LostIfDied is
-            {
-                Total: 0, IsComplete: true,
-                ConfirmedMillisecondsAgo: null
-            });
-        return report!;
-    }
+    private static Task<ReplicationReport> Settled(ReplicatedSites.Site site) => Until.AnswerAsync(
+        $"everything of site {site.Id} to be confirmed", () => site.Operations.GetReportAsync(),
+        report => report.LostIfDied is { Total: 0, IsComplete: true, ConfirmedMillisecondsAgo: null });
 
     private static async Task<List<StateDigest>> DigestsAsync(ReplicatedSites.Site site)
     {

@@ -89,6 +89,13 @@ public sealed class PartitionOutbox
         Confirmed = Math.Max(Confirmed, confirmed);
     }
 
+    /// <summary>Gives up its numbers if another silo may have used higher ones: they would count as applied at once.</summary>
+    /// <param name="usedElsewhere">The highest that may have been used.</param>
+    internal void DropNumbersBelow(long usedElsewhere)
+    {
+        if (_last < usedElsewhere) _last = 0;
+    }
+
     /// <summary>The hub has every event of the batch.</summary>
     public void OnShipped()
     {
