@@ -18,8 +18,12 @@ services:
       Clusters__a__Membership__ConnectionString: Host=sql-a;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
       Clusters__b__Membership__ConnectionString: Host=sql-b;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
 
-  silo-a:
+  # There is none on postgres: the gateways have the password of that server here.
+  silo-without-tls-on-redis:
     extends: { file: services.yml, service: silo }
+
+  silo-a:
+    extends: { service: "silo-without-tls-on-${STORE_KIND_A:-redis}" }
     environment:
       Membership__ConnectionString: Host=sql-a;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
       Store__ConnectionString: store-a:6379,password=${STORE_PASSWORD:?set STORE_PASSWORD in .env}
@@ -48,7 +52,7 @@ services:
     volumes: ["${SECRETS_A:-secrets-a}:/secrets:ro"]
 
   silo-b:
-    extends: { file: services.yml, service: silo }
+    extends: { service: "silo-without-tls-on-${STORE_KIND_B:-redis}" }
     environment:
       Membership__ConnectionString: Host=sql-b;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
       Store__ConnectionString: store-b:6379,password=${STORE_PASSWORD:?set STORE_PASSWORD in .env}

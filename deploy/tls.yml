@@ -97,7 +97,7 @@ services:
     entrypoint: ["/bin/sh", "/start/sql"]
     volumes: ["./start:/start:ro"]
     healthcheck:
-      test: ["CMD", "psql", "-U", "gateway", "-d", "orleans", "-c", "SELECT 1"]
+      test: ["CMD", "psql", "-U", "silo", "-d", "state", "-c", "SELECT 1"]
       start_period: 2m
 
   store:
@@ -155,9 +155,13 @@ services:
     extends: { file: services.yml, service: operator }
     entrypoint: [operator, --arbiter-kind, etcd, --arbiter, "https://etcd-a:2379,https://etcd-b:2379,https://etcd-w:2379",
       --arbiter-authority, /secrets/arbiter.pem, --arbiter-certificate, /secrets/etcd.pem, --arbiter-private-key, /secrets/etcd.pem,
-      --store, "a=store-a:6379,user=operator,passwordFile=/secrets/store-a-operator.password,authorityFile=/secrets/services.pem",
-      --store, "b=store-b:6379,user=operator,passwordFile=/secrets/store-b-operator.password,authorityFile=/secrets/services.pem"]
+      --store, "a=$$a_${STORE_KIND_A:-redis}",
+      --store, "b=$$b_${STORE_KIND_B:-redis}"]
     environment:
+      a_redis: store-a:6379,user=operator,passwordFile=/secrets/store-a-operator.password,authorityFile=/secrets/services.pem
+      a_postgres: Host=sql-a;Database=state;Username=silo;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
+      b_redis: store-b:6379,user=operator,passwordFile=/secrets/store-b-operator.password,authorityFile=/secrets/services.pem
+      b_postgres: Host=sql-b;Database=state;Username=silo;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
       ACTIVEACTIVE_AUTHORITY: /secrets/services.pem
       ACTIVEACTIVE_KEY_FILE: /secrets/admin.key
     volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}operator:/secrets:ro"]
@@ -175,11 +179,20 @@ services:
     command: ["--config.file=/etc/prometheus/prometheus.tls.yml", "--storage.tsdb.retention.time=7d", "--web.external-url=http://127.0.0.1:19090"]
     volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}prometheus:/secrets:ro"]
 
-  silo-a:
+  silo-a-on-redis:
     extends: silo
     environment:
-      Membership__ConnectionString: Host=sql-a;Database=orleans;Username=silo;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
       Store__ConnectionString: store-a:6379,user=silo,passwordFile=/secrets/store-a-silo.password,authorityFile=/secrets/services.pem
+
+  silo-a-on-postgres:
+    extends: silo
+    environment:
+      Store__ConnectionString: Host=sql-a;Database=state;Username=silo;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
+
+  silo-a:
+    extends: { service: "silo-a-on-${STORE_KIND_A:-redis}" }
+    environment:
+      Membership__ConnectionString: Host=sql-a;Database=orleans;Username=silo;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
     volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}silo:/secrets:ro"]
 
   gateway-a:
@@ -218,11 +231,20 @@ services:
       ACTIVEACTIVE_GATEWAY: https://gateway-a:8080
     volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}client:/secrets:ro"]
 
-  silo-b:
+  silo-b-on-redis:
     extends: silo
     environment:
-      Membership__ConnectionString: Host=sql-b;Database=orleans;Username=silo;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
       Store__ConnectionString: store-b:6379,user=silo,passwordFile=/secrets/store-b-silo.password,authorityFile=/secrets/services.pem
+
+  silo-b-on-postgres:
+    extends: silo
+    environment:
+      Store__ConnectionString: Host=sql-b;Database=state;Username=silo;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
+
+  silo-b:
+    extends: { service: "silo-b-on-${STORE_KIND_B:-redis}" }
+    environment:
+      Membership__ConnectionString: Host=sql-b;Database=orleans;Username=silo;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
     volumes: ["${SECRETS_B:-secrets-b-}${SECRETS_B:+/}silo:/secrets:ro"]
 
   gateway-b:

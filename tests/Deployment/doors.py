@@ -49,6 +49,8 @@ DOORS = [
     ("gateway-a", f"{PSQL} 'host=sql-a user=silo {BY_CERTIFICATE}' -c 'SELECT 1'", "certificate authentication failed"),
     ("gateway-a", f"{PSQL} 'host=sql-a user=gateway {BY_CERTIFICATE}' -c 'SELECT SiloName FROM OrleansMembershipTable'", "a-1"),
     ("gateway-a", f"{PSQL} 'host=sql-a user=gateway {BY_CERTIFICATE}' -c 'DELETE FROM OrleansMembershipTable'", "permission denied"),
+    ("gateway-a", f"{PSQL} 'host=sql-b user=gateway {BY_CERTIFICATE} dbname=state' -c 'SELECT 1'", "no pg_hba.conf entry"),
+    ("gateway-a", f"{PSQL} 'host=sql-b user=silo {BY_CERTIFICATE} dbname=state' -c 'SELECT 1'", "certificate authentication failed"),
     ("gateway-a", f"{REDIS} PING", "NOAUTH"),
     ("silo-a-1", f"{AS_SILO} PING", "PONG"),
     ("silo-a-1", f"{AS_SILO} CONFIG SET appendfsync always", "NOPERM"),

@@ -99,6 +99,16 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
     }
 
     [Fact]
+    public async Task StoreKind_OfOneSite_PutsItsSilosOnPostgres()
+    {
+        var compose = await ComposeFile.ReadAsync(ComposeFile.OneMachine, ("STORE_KIND_B", "postgres"));
+        var silos = compose.Silos.Select(silo => SiloSettings.Read(Configuration(silo))).ToArray();
+
+        Assert.Equal(["b", "b", "b"], silos.Where(silo => silo.Store.Provider is not null).Select(silo => silo.Site.Value));
+        Assert.All(silos, silo => Assert.Empty(silo.Security.Warnings));
+    }
+
+    [Fact]
     public async Task PublishAddress_IsOpened_PublishesTheShopAndItsNamesAlone()
     {
         var compose = await ComposeFile.ReadAsync(ComposeFile.OneMachine, ("PUBLISH_ADDRESS", "0.0.0.0"), ("ADMIN_ADDRESS", ""));
