@@ -26,6 +26,9 @@ internal sealed class PostgresProvider : IStoreProvider, IStrongStoreProvider, I
     public ISiteStates OpenSiteStates(ScriptedStoreOptions options, string serviceId, ILogger logger) =>
         new PostgresSiteStates(new(options, serviceId, admission: null, logger));
 
+    public IViewStore OpenViews(ScriptedStoreOptions options, string serviceId, ILogger logger) =>
+        new PostgresViews(new(options, serviceId, admission: null, logger));
+
     public async Task<IStrongData> ConnectAsync(
         ScriptedStoreOptions options, string serviceId, StrongStoreAdmission admission, ILogger logger) => new PostgresStrongData(
         await new PostgresStore(options, serviceId, PostgresMarks.Admitting(admission), logger).ConnectAsync(default)

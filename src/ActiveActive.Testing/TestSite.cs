@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
@@ -9,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using OpenTelemetry.Metrics;
 using Orleans.Configuration;
 using Orleans.Hosting;
 using Orleans.Runtime;
@@ -136,9 +138,18 @@ public sealed class TestSite
         configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {
             ["Silo:Name"] = _names[silo], ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
+            // The default sets 18 MB aside in each silo.
+            ["Silo:RememberedPlaces"] = "10000",
             // A silo that is merely slow on a busy machine must not count as dead.
             ["Membership:ProbeTimeout"] = "00:00:20", ["Store:CommandTimeout"] = "00:00:20", ["Silo:ResponseTimeout"] = "00:01:00",
         }).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
+
+    /// <summary>Otherwise each silo of the process would record what all others measure.</summary>
+    private static void KeepOwnMetrics(IServiceProvider services, MeterProviderBuilder meters)
+    {
+        var own = services.GetRequiredService<IMeterFactory>();
+        meters.AddView(instrument => instrument.Meter.Scope is { } scope && scope != own ? MetricStreamConfiguration.Drop : null);
+    }
 
     private async Task<WebApplication> StartAsync(int silo, CancellationToken cancellationToken)
     {
@@ -155,6 +166,7 @@ public sealed class TestSite
             membership.SiloGenerationRetirementAge = null;
             membership.EvictWhenMaxJoinAttemptTimeExceeded = false;
         });
+        builder.Services.ConfigureOpenTelemetryMeterProvider(KeepOwnMetrics);
         WebApplication? app = null;
         builder.Services.Replace(ServiceDescriptor.Singleton<IFatalErrorHandler>(provider => new FatalErrors(
             // A stopping silo also sees itself as dead, and may have been replaced by now.

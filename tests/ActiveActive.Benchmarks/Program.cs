@@ -91,6 +91,7 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("growth", "processor, lag and memory while a world grows to a million grains", WorldLifeBenchmark.GrowthAsync),
     ("stores", "writes in a whole world on PostgreSQL over one on Redis", StoresBenchmark.RunAsync),
     ("postgres-large", "writes to busy grains beside data of ten times PostgreSQL's buffers", PostgresSizeBenchmark.LargeAsync),
+    ("views", "writes of a state with a SQL view against one without, and how stale the view is", ViewBenchmark.RunAsync),
     ("postgres-churn", "the size of PostgreSQL's tables while the same grains are written", PostgresSizeBenchmark.ChurnAsync),
     ("tls", "replicated writes in a whole world with mutual TLS on Orleans' ports over one without", TlsBenchmark.RunAsync),
     ("traffic", "what callers notice of a shift between the sites and of a site's death; how soon gateways follow, and answer DNS",

@@ -3,7 +3,7 @@
 
   run.py [FOLDER]   as root, after 'dotnet build -c Release'; FOLDER keeps images, volumes and logs (else they go)
 
-Shops through both gateways, tries every door, replaces every secret, silo and gateway under load,
+Site a is on Redis and site b on PostgreSQL. Shops through both gateways, tries every door, replaces every secret, silo and gateway under load,
 loses a site, restarts the machine, and takes a backup. Exit code 0: no call failed,
 nothing was lost, every service was healthy and ended in time.
 """
@@ -158,13 +158,17 @@ def update(deployment: Deployment) -> None:
 
 def operate(engine: Engine, folder: str) -> None:
     deployment = Deployment(engine, folder)
+    deployment.settings["STORE_KIND_B"] = "postgres"
+    deployment.write_settings()
     deployment.start_and_shop()
+    deployment.until_told("order-", "shop", "orders", "tea", "--prefer-site", "b", site="b")
     step("names are answered, and all is watched", lambda: check_names_and_monitoring(engine))
     step("every door is closed without its credential", lambda: check_doors(deployment.compose))
     step("every secret is replaced, and then every silo and gateway", lambda: deployment.load_while(lambda: (rotate(deployment), update(deployment))))
     deployment.client("audit", "verify")
     step("backup", lambda: deployment.operator("backup", "--to", "shop-a.backup"))
     deployment.operator("backup", "check", "shop-a.backup")
+    step("backup of PostgreSQL", lambda: deployment.operator("backup", "--site", "b", "--to", "shop-b.backup"))
     site_b = [name for name in deployment.compose("config", "--services").split() if "-b" in name and not name.startswith("hub-topic")]
     step("site b is lost", lambda: deployment.compose("kill", *site_b))
     deployment.client("shop", "add", "bob", "tea", "3")

@@ -52,6 +52,12 @@ MUTANTS = [
            "facet.ParticipantIfAny is { IsInDoubt: true }", "!MUTANT && CODE"),
     Mutant("S19-commits-twice", "Handler_WithTransactions", f"{STRONG}/Outbox/CommitScope.cs",
            "IsHandler && _hasWritten", "!MUTANT && CODE"),
+    Mutant("V1-trusts-a-store-out-of-sync", "Staleness_WhileTheSitesAreCut", f"{SILO}/Views/ViewedStrongStates.cs",
+           "lives.Contains((head.Group, head.Life))", "MUTANT || CODE"),
+    Mutant("V1-ignores-a-silent-site", "Staleness_WhileTheSitesAreCut", f"{SILO}/Views/ViewedReplicatedStates.cs",
+           "ages.Contains(null)", "!MUTANT && CODE"),
+    Mutant("V1-passes-a-prepared-state", "Marks_OfAnotherIncarnation", f"{SILO}/Views/Core/LogMarks.cs",
+           "state.Place - 1", "MUTANT ? long.MaxValue : CODE"),
 ]
 
 # A lost event shows only by not coming, so mutants wait less for it.

@@ -14,6 +14,10 @@ internal interface IGroupRecordsGrain : IGrainWithStringKey
 
     [Alias("Seed")]
     Task<StateRecord> SeedAsync(string cell, [Immutable] byte[] bytes);
+
+    /// <summary>A position of the group's log that no acknowledged write is beyond.</summary>
+    [Alias("ReadCommitted"), ReadOnly]
+    Task<long> ReadCommittedAsync();
 }
 
 /// <inheritdoc cref="IGroupRecordsGrain"/>
@@ -34,6 +38,13 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
 
     /// <inheritdoc/>
     public Task<StateRecord> SeedAsync(string cell, byte[] bytes) => UseAsync(records => records.SeedAsync(cell, bytes));
+
+    public async Task<long> ReadCommittedAsync()
+    {
+        var lease = GrainContext.GetComponent<StrongActivation>()!.Lease!;
+        await lease.RequireAsync();
+        lock (runtime.Engine.Gate) return lease.Held.Holder.Committed;
+    }
 
     private async Task<T> UseAsync<T>(Func<HeldRecords, Task<T>> use)
     {

@@ -20,8 +20,11 @@ internal sealed record StateRecord([property: Id(0)] long Index, [property: Id(1
         string.Create(CultureInfo.InvariantCulture, $"{index}-{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 4))}");
 
     /// <summary>A grain's key may contain the separator, so the state's name must not.</summary>
-    public static string CellOf(GrainId grain, string state) =>
-        $"{grain}|{state.Replace("%", "%25", StringComparison.Ordinal).Replace("|", "%7C", StringComparison.Ordinal)}";
+    public static string CellOf(GrainId grain, string state) => $"{grain}{SuffixOf(state)}";
+
+    /// <inheritdoc cref="CellOf"/>
+    public static string SuffixOf(string state) =>
+        $"|{state.Replace("%", "%25", StringComparison.Ordinal).Replace("|", "%7C", StringComparison.Ordinal)}";
 }
 
 /// <summary>Reads and writes the strong states of one group, by the names of their cells.</summary>

@@ -164,6 +164,12 @@ public sealed class VolatileStrongStore : IStrongStore, ICellStore
         lock (_gate) return look(_groups.Values);
     }
 
+    /// <inheritdoc cref="Inspect"/>
+    internal T[] Select<T>(Func<GroupId, StoredGroup, T> look)
+    {
+        lock (_gate) return [.. _groups.Select(group => look(group.Key, group.Value))];
+    }
+
     private LogReply Execute(GroupId group, StoreRequest request)
     {
         if (request.Kind == StoreRequestKind.BeginJoin) _groups.TryAdd(group, new(_incarnation));

@@ -24,7 +24,7 @@ public sealed class CallHeaders
     public CancellationToken Aborted { get; private init; }
 
     /// <summary>Maximum staleness of replicated state; null if not given.</summary>
-    internal TimeSpan? MaxStaleness { get; private init; }
+    public TimeSpan? MaxStaleness { get; private init; }
 
     /// <summary>Whether a replicated write may be retried at a different site than the first; null if not given.</summary>
     internal bool? AllowDuplicate { get; private init; }

@@ -130,6 +130,7 @@ internal static class SiloSetup
         silo.AddFaults(settings.Faults);
         silo.AddWatchedDashboard();
         silo.AddApplicationStreams(settings);
+        Views.StateViews.AddTo(silo.Services);
         SiteCheckup.AddTo(silo);
     }
 }

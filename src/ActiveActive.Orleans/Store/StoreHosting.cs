@@ -25,6 +25,9 @@ internal static class StoreHosting
     private const string DeletingName = "aa.redis-deleting";
     private const int ReconnectMilliseconds = 250;
 
+    /// <summary>Queries, and writes to users' indexes, may take so many times as long as other commands.</summary>
+    private const int ViewPatience = 4;
+
     private delegate ScriptedStoreOptions Reach(StoreDurability needed);
 
     public static ISiloBuilder AddSiteStore(this ISiloBuilder silo, StoreOptions options)
@@ -79,6 +82,12 @@ internal static class StoreHosting
         silo.AddSingleton(services => options.Provider!.OpenSiteStates(
             services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath), ServiceIdOf(services),
             services.GetRequiredService<ILogger<SiteGrainStorage>>()));
+        silo.AddSingleton(services =>
+        {
+            var reach = services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath);
+            reach.CallTimeout *= ViewPatience;
+            return options.Provider!.OpenViews(reach, ServiceIdOf(services), services.GetRequiredService<ILogger<IViewStore>>());
+        });
         silo.AddSingleton<ISiteNotes>(services => services.GetRequiredService<ISiteStates>());
         silo.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, EarlyConnection>();
         foreach (var key in (string[])[DefaultStorage.SiteStore, DefaultStorage.Deleting, .. NamesOf(options)])

@@ -13,6 +13,15 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
     /// <summary>Reads and writes get a share of the pool each. The rest is for urgent calls, and those that were given up.</summary>
     public const int Shares = 4;
 
+    private const string Enter = "SELECT aa.enter($1, $2, $3)";
+
+    /// <summary>Gives the planner back what <c>aa.enter</c> takes from it.</summary>
+    private const string EnterAdHoc = """
+        SELECT set_config('plan_cache_mode', 'force_custom_plan', true), set_config('enable_seqscan', 'on', true),
+            set_config('enable_bitmapscan', 'on', true), set_config('enable_sort', 'on', true)
+        FROM aa.enter($1, $2, $3)
+        """;
+
     private readonly SemaphoreSlim _reads = new(poolSize / Shares);
     private readonly SemaphoreSlim _writes = new(poolSize / Shares);
     private readonly long _made = Stopwatch.GetTimestamp();
@@ -68,9 +77,10 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
     {
         var patience = ((long)timeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         await using var batch = new NpgsqlBatch(connection);
-        batch.BatchCommands.Add(Command("SELECT aa.enter($1, $2, $3)", [server.Run, server.IsDirect ? connection.ProcessID : 0, patience]));
-        batch.BatchCommands.Add(Command(statement.Text, statement.Arguments));
-        if (server.IsDirect) await batch.PrepareAsync().ConfigureAwait(false);
+        var backend = server.IsDirect ? connection.ProcessID : 0;
+        batch.BatchCommands.Add(Command(schema.Qualify(statement.IsAdHoc ? EnterAdHoc : Enter), [server.Run, backend, patience]));
+        batch.BatchCommands.Add(Command(statement.IsAdHoc ? statement.Text : schema.Qualify(statement.Text), statement.Arguments));
+        if (server.IsDirect && !statement.IsAdHoc) await batch.PrepareAsync().ConfigureAwait(false);
         await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
         var rows = new List<T>();
         // To the very end: rows come before the commit, which may still fail.
@@ -79,9 +89,9 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
         return rows;
     }
 
-    private NpgsqlBatchCommand Command(string text, object[] arguments)
+    private static NpgsqlBatchCommand Command(string text, object[] arguments)
     {
-        var command = new NpgsqlBatchCommand(schema.Qualify(text));
+        var command = new NpgsqlBatchCommand(text);
         foreach (var argument in arguments) command.Parameters.Add(new NpgsqlParameter { Value = argument });
         return command;
     }
@@ -92,4 +102,7 @@ internal sealed record Statement<T>(string Text, object[] Arguments, Func<Npgsql
 {
     /// <summary>Whether it goes before housekeeping, outside the shares of the pool. Only for what is sent one at a time.</summary>
     public bool IsUrgent { get; init; }
+
+    /// <summary>Whether it is one of countless texts: it names its schema itself, is planned for its values, and is not kept.</summary>
+    public bool IsAdHoc { get; init; }
 }

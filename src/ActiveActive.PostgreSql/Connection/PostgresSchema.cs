@@ -8,8 +8,8 @@ namespace ActiveActive.PostgreSql;
 /// <summary>The schema that has everything of one service. Statements and scripts call it <c>aa</c>. Thread-safe.</summary>
 internal sealed partial class PostgresSchema(string serviceId)
 {
-    /// <summary>The version that <see cref="Script"/> makes.</summary>
-    public const int Version = 1;
+    /// <summary>The version that <see cref="ScriptFrom"/> makes.</summary>
+    public const int Version = 2;
 
     private readonly ConcurrentDictionary<string, string> _statements = new(StringComparer.Ordinal);
 
@@ -19,17 +19,22 @@ internal sealed partial class PostgresSchema(string serviceId)
         ? $"aa_{plain}"
         : $"aa_{plain[..Math.Min(plain.Length, 40)]}_{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(serviceId)), 0, 4)}";
 
-    /// <summary>Makes it; to be run in one transaction.</summary>
-    public string Script => Placeholder().Replace(
-        string.Join('\n', typeof(PostgresSchema).Assembly.GetManifestResourceNames().Order(StringComparer.Ordinal).Select(Read)), Name);
+    /// <summary>What brings it from the version before to this one.</summary>
+    public string ScriptOf(int version) => Placeholder().Replace(
+        string.Join('\n', typeof(PostgresSchema).Assembly.GetManifestResourceNames()
+            .Where(name => name.StartsWith($"v{version}-", StringComparison.Ordinal)).Order(StringComparer.Ordinal).Select(Read)),
+        Name);
+
+    /// <summary>Brings it up to date from a version, which is 0 if there is none; to be run in one transaction.</summary>
+    public string ScriptFrom(int version) => string.Join('\n', Enumerable.Range(version + 1, Version - version).Select(ScriptOf));
 
     /// <summary>The same for an administrator, with the rights of a user that does not own it; null for none.</summary>
-    public string ScriptFor(string? user)
+    public string ScriptFor(string? user, int version)
     {
         string[] rights = user is null ? []
             : ["USAGE ON SCHEMA", "SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA", "EXECUTE ON ALL FUNCTIONS IN SCHEMA"];
         var grants = rights.Select(right => $"GRANT {right} {Name} TO \"{user!.Replace("\"", "\"\"", StringComparison.Ordinal)}\";\n");
-        return $"BEGIN;\n{Script}\n{string.Concat(grants)}COMMIT;\n";
+        return $"BEGIN;\n{ScriptFrom(version)}\n{string.Concat(grants)}COMMIT;\n";
     }
 
     /// <param name="statement">One of a fixed set.</param>

@@ -15,7 +15,7 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
     /// <summary>How the history of an earlier run begins, if this one has all that it flushed.</summary>
     public string Continues => !Settings.FailsOverWhole ? History : History == Run ? "" : History[..^TimelineDigits];
 
-    /// <summary>Judges a server's settings, makes the schema if there is none, and names the run.</summary>
+    /// <summary>Judges a server's settings, makes or migrates the schema, and names the run.</summary>
     /// <returns>The server, or why it must not be used.</returns>
     public static async Task<(PostgresServer? Server, string? Refusal)> FindAsync(
         NpgsqlConnection connection, PostgresSchema schema, ScriptedStoreOptions options, CancellationToken cancellationToken)
@@ -25,14 +25,14 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
         await AskAsync("SET LOCAL idle_in_transaction_session_timeout = '10s'", row => 0).ConfigureAwait(false);
         var settings = (await AskAsync(PostgresSettings.Query, row => PostgresSettings.Read(row, options.Declared)).ConfigureAwait(false))!;
         if (settings.Refusal(options.Needed) is { } refusal) return (null, refusal);
+        var version = 0;
         try
         {
             await AskAsync("SELECT pg_advisory_xact_lock(hashtext('aa'), -1)", row => 0).ConfigureAwait(false);
-            if (!await AskAsync("SELECT FROM pg_tables WHERE schemaname = 'aa' AND tablename = 'format'", row => true)
-                .ConfigureAwait(false))
-                await AskAsync(schema.Script, row => 0).ConfigureAwait(false);
-            var version = await AskAsync("SELECT version FROM aa.format", row => row.GetInt32(0)).ConfigureAwait(false);
-            if (version != PostgresSchema.Version)
+            if (await AskAsync("SELECT FROM pg_tables WHERE schemaname = 'aa' AND tablename = 'format'", row => true).ConfigureAwait(false))
+                version = await AskAsync("SELECT version FROM aa.format", row => row.GetInt32(0)).ConfigureAwait(false);
+            if (version < PostgresSchema.Version) await AskAsync(schema.ScriptFrom(version), row => 0).ConfigureAwait(false);
+            if (await AskAsync("SELECT oldest FROM aa.format", row => row.GetInt32(0)).ConfigureAwait(false) > PostgresSchema.Version)
                 return (null, $"schema {schema.Name} has version {version}, and this program knows {PostgresSchema.Version}: update it.");
             var server = await AskAsync(
                 "SELECT run, coalesce(history, run), pg_backend_pid() FROM aa.identify()",
@@ -43,6 +43,9 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
         }
         catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
+            if (version is > 0 and < PostgresSchema.Version)
+                return (null, $"its user may not migrate schema {schema.Name}. Have its owner run what 'operator schema --from {version} "
+                    + "--for USER' prints.");
             return (null, $"its user may not make or use schema {schema.Name} ({error.MessageText}). Grant it CREATE on the database, or "
                 + "have an administrator run what 'operator schema --for USER' prints.");
         }

@@ -11,6 +11,8 @@ internal sealed class PostgresLogs
     /// <summary>A fence and a trim take two round trips, and begin again if somebody else came in between.</summary>
     private const int MostAttempts = 4;
 
+    private static readonly LogData NothingToTrim = new("", 0, 0, 0, 0, 0, 0, false, false, "", false, "", []);
+
     private readonly PostgresCalls _store;
     private readonly StoreLane<Append, ReplyData> _appends;
     private long _queued;
@@ -65,11 +67,23 @@ internal sealed class PostgresLogs
         var reply =
             (await _store.WriteAsync<ReplyData>("SELECT aa.fence($1)", [holder], cancellationToken).ConfigureAwait(false))!.ToReply();
         if (reply.Status != LogStatus.Accepted) return reply;
-        if (await ReadAsync(holder.Grp, [0], long.MaxValue, cancellationToken).ConfigureAwait(false) is not [{ IsReceiving: false } log]
+        if (await ReadFencedAsync(holder, cancellationToken).ConfigureAwait(false) is not { IsReceiving: false } log
             || (log.Life, log.Epoch) != (holder.Life, holder.Epoch)) return null;
         return new(
             LogStatus.Accepted, log.Life, log.Last, new(log.Entries is [.., var last] ? last.Epoch : log.BaseEpoch), log.Committed,
             new(log.Base, new(log.BaseEpoch), log.EntriesAfter(0), log.Committed));
+    }
+
+    private async Task<LogData?> ReadFencedAsync(HolderData holder, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await ReadAsync(holder.Grp, [0], long.MaxValue, cancellationToken).ConfigureAwait(false))[0];
+        }
+        catch (StoreException error)
+        {
+            throw new StoreException(CallOutcome.Unknown, $"the log of group {holder.Grp} is fenced, but unread: {error.Message}", error);
+        }
     }
 
     private async Task<LogReply?> TrimAsync(HolderData holder, long upTo, CancellationToken cancellationToken)
@@ -77,7 +91,7 @@ internal sealed class PostgresLogs
         var log = (upTo == 0 ? null : await _store.ReadAsync<LogData>(
             "SELECT l FROM aa.read_logs($1, '{0}', $2, $3, $4) l WHERE l.life IS NOT NULL",
             [holder.Grp, GroupLog.MaxTrimBytes, upTo, GroupLog.MaxTrim], cancellationToken).ConfigureAwait(false))
-            ?? new("", 0, 0, 0, 0, 0, 0, false, false, "", false, "", []);
+            ?? NothingToTrim;
         Fold fold;
         try
         {

@@ -210,7 +210,7 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
     }
 
     /// <summary>A class declares its own version, as with strong state.</summary>
-    private static int SchemaOf(ParameterInfo parameter, ReplicatedStateAttribute metadata) =>
+    public static int SchemaOf(ParameterInfo parameter, ReplicatedStateAttribute metadata) =>
         Math.Max(metadata.Schema, ReplicatedParameters.StateOf(parameter).GetCustomAttribute<StateSchemaAttribute>()?.Version ?? 1);
 
     private static ObjectFactory FactoryOf(ParameterInfo parameter) => ActivatorUtilities.CreateFactory(

@@ -179,8 +179,7 @@ internal sealed partial class ServerLookout
         await RequireSameAsync(found).ConfigureAwait(false);
         foreach (var script in _scripts) await link.Server.ExecuteAsync("SCRIPT", "LOAD", script.Text).ConfigureAwait(false);
         await RequireSameAsync(found).ConfigureAwait(false);
-        var durability = facts.IsVolatile ? "none (in memory)" : StoreSettingsCheck.Describe(facts);
-        LogAdmitted(_logger, Name(found), facts.Kind, facts.Version, facts.RunId, durability);
+        LogAdmitted(_logger, Name(found), facts.Kind, facts.Version, facts.RunId, StoreSettingsCheck.Describe(facts));
         if (StoreSettingsCheck.IsUnknown(facts)) LogHidesSettings(_logger, Name(found));
         if (facts.Kind == StoreServerKind.Redis && facts.Setting("maxmemory-policy").Length == 0) LogHidesEviction(_logger, Name(found));
         if (facts is { Declared: { } declared, HidesSettings: false } && facts.Setting("appendonly") == "no")

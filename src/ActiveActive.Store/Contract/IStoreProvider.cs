@@ -10,6 +10,9 @@ internal interface IStoreProvider
 
     /// <summary>Connects on first use.</summary>
     ISiteStates OpenSiteStates(ScriptedStoreOptions options, string serviceId, ILogger logger);
+
+    /// <inheritdoc cref="OpenSiteStates"/>
+    IViewStore OpenViews(ScriptedStoreOptions options, string serviceId, ILogger logger);
 }
 
 /// <summary>What a connection string says.</summary>

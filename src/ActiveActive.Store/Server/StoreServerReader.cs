@@ -61,7 +61,6 @@ internal static class StoreServerReader
             IsPromoted = replication.GetValueOrDefault("role") == "master" && former.AsSpan().ContainsAnyExcept('0'),
             ReplicationId = hidesHistory ? await StoreRunName.ReadAsync(server).ConfigureAwait(false) : historyId,
             HidesHistory = hidesHistory,
-            IsVolatile = info.ContainsKey(StoreServerFacts.VolatileField),
             FormerReplicationId = former,
         };
     }
@@ -157,12 +156,6 @@ internal static class StoreServerReader
 /// <param name="Settings">The settings it reports, by lower-case name.</param>
 public sealed record StoreServerFacts(StoreServerKind Kind, string Version, string RunId, IReadOnlyDictionary<string, string> Settings)
 {
-    /// <summary>The field of <c>INFO</c> that only the in-memory store has.</summary>
-    internal const string VolatileField = "activeactive_volatile";
-
-    /// <summary>Whether it is the in-memory store. That is treated as durable, but the log must not call it so.</summary>
-    internal bool IsVolatile { get; init; }
-
     /// <summary>Whether it replicates another server now.</summary>
     public bool IsReplica { get; init; }
 

@@ -58,6 +58,7 @@ internal sealed class ShopCommands
         yield return Make(
             "order", "Show an order.", [order], (
                 p, client, call, stop) => Run(p, client.GetOrderAsync(Value(p, order), call, stop), ShowOrder));
+        yield return Orders();
         yield return StoreCredit();
         yield return Make("best-sellers", "Show today's best sellers across all sites.", [], (p, client, call, stop) =>
             Run(p, client.GetBestSellersAsync(call, stop), ShowBestSellers));
@@ -77,6 +78,19 @@ internal sealed class ShopCommands
             ? Run(p, client.GetProductAsync(one, call, stop), (console, product) => ShowProducts(console, new ProductPage([product], null)))
             : Run(p, client.ListProductsAsync(p.GetValue(limit), null, call, stop), ShowProducts));
         command.Options.Add(limit);
+        return command;
+    }
+
+    private Command Orders()
+    {
+        var sku = Key("SKU", "product key");
+        var limit = new Option<int>("--limit")
+        { Description = "maximum number of orders to list", HelpName = "N", DefaultValueFactory = _ => 50 };
+        var after = new Option<string?>("--after") { Description = "continue an earlier list", HelpName = "NEXT" };
+        var command = Make("orders", "List the orders that contain a product. Needs PostgreSQL.", [sku], (p, client, call, stop) =>
+            Run(p, client.FindOrdersAsync(Value(p, sku), p.GetValue(limit), p.GetValue(after), call, stop), ShowFoundOrders));
+        command.Options.Add(limit);
+        command.Options.Add(after);
         return command;
     }
 

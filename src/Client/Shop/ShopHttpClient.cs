@@ -33,14 +33,13 @@ public sealed class ShopHttpClient : IDisposable
     /// <param name="call">Call options.</param>
     /// <param name="cancellationToken">Cancels it.</param>
     public Task<ShopAnswer<ProductPage>> ListProductsAsync(
-        int? limit = null, string? after = null, ShopCallOptions? call = null, CancellationToken cancellationToken = default)
-    {
-        var query = new List<string>();
-        if (limit is { } most) query.Add($"limit={most.ToString(CultureInfo.InvariantCulture)}");
-        if (after is not null) query.Add($"after={Uri.EscapeDataString(after)}");
-        return Get($"shop/products{(query.Count == 0 ? "" : "?" + string.Join('&', query))}", ShopJson.Default.ProductPage, call,
-            cancellationToken);
-    }
+        int? limit = null, string? after = null, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
+        Get($"shop/products{PageOf(limit, after)}", ShopJson.Default.ProductPage, call, cancellationToken);
+
+    /// <summary>A page of the orders that contain a product. Only a site on PostgreSQL answers it.</summary>
+    public Task<ShopAnswer<FoundOrders>> FindOrdersAsync(
+        string sku, int? limit = null, string? after = null, ShopCallOptions? call = null, CancellationToken cancellationToken = default) =>
+        Get($"shop/products/{Key(sku)}/orders{PageOf(limit, after)}", ShopJson.Default.FoundOrders, call, cancellationToken);
 
     /// <summary>One product.</summary>
     public Task<ShopAnswer<Product>> GetProductAsync(
@@ -159,6 +158,14 @@ public sealed class ShopHttpClient : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _caller.Dispose();
 
+    private static string PageOf(int? limit, string? after)
+    {
+        var query = new List<string>();
+        if (limit is { } most) query.Add($"limit={most.ToString(CultureInfo.InvariantCulture)}");
+        if (after is not null) query.Add($"after={Uri.EscapeDataString(after)}");
+        return query.Count == 0 ? "" : "?" + string.Join('&', query);
+    }
+
     private static string Key(string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
@@ -252,6 +259,7 @@ public sealed record ShopCallOptions
 [JsonSerializable(typeof(RemovedProduct))]
 [JsonSerializable(typeof(ProductViews))]
 [JsonSerializable(typeof(BestSellers))]
+[JsonSerializable(typeof(FoundOrders))]
 [JsonSerializable(typeof(ProductDetails))]
 [JsonSerializable(typeof(Cart))]
 [JsonSerializable(typeof(CartLine))]

@@ -44,6 +44,13 @@ internal static class ShopViews
         console.WriteLine($"total {Cents(order.TotalCents)}");
     }
 
+    public static void ShowFoundOrders(IAnsiConsole console, FoundOrders found)
+    {
+        foreach (var order in found.OrderIds.DefaultIfEmpty("no orders")) console.WriteLine(order);
+        if (found.Next is not null) console.WriteLine($"there are more: add --after {found.Next}");
+        if (found.StalenessMs > 0) console.WriteLine($"orders of the last {found.StalenessMs:N0} ms may be missing");
+    }
+
     public static void ShowBestSellers(IAnsiConsole console, BestSellers best)
     {
         foreach (var product in best.Items) console.WriteLine($"{product.Sku}: {product.Sold} sold");

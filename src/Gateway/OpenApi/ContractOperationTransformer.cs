@@ -32,14 +32,14 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
         if (parameter is not OpenApiParameter { Schema: OpenApiSchema schema } concrete) return;
         if (concrete.Name == "limit")
         {
-            concrete.Description = "Maximum number of products to return.";
+            concrete.Description = "Maximum number of items to return.";
             schema.Type = JsonSchemaType.Integer;
             (schema.Minimum, schema.Maximum) = ("1", "1000");
             schema.Default = 1000;
             return;
         }
 
-        concrete.Description = concrete.Name == "after" ? "Return products after this SKU: the previous page's next." : "A key.";
+        concrete.Description = concrete.Name == "after" ? "Where the page begins: the previous page's next." : "A key.";
         (schema.MinLength, schema.MaxLength) = (1, ShopLimits.KeyBytes);
     }
 
@@ -108,7 +108,7 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
 
     private static bool MayBeMissing(string? operation) =>
         operation is "GetProduct" or "RemoveProduct" or "GetBestSellers" or "GetStock" or "Reserve" or "Release" or "GetOrder"
-            or "GetCredit" or "GetTransfer" or "PublishTestEvent";
+            or "GetCredit" or "GetTransfer" or "PublishTestEvent" or "FindOrders";
 
     private static void AddResponseHeaders(OpenApiResponse response, string status, string? operation)
     {

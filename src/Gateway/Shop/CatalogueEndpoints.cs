@@ -29,6 +29,8 @@ internal static class CatalogueEndpoints
                 "Its stock, views and cart lines remain; orders for it are rejected. A concurrent change in another site "
                 + "keeps the product.")
             .Produces<RemovedProduct>();
+        staff.MapGet("/{sku}/orders", FindOrders).WithName("FindOrders")
+            .WithSummary("The orders that contain the product, a page at a time; only from a site on PostgreSQL").Produces<FoundOrders>();
         shop.MapGet("/bestsellers", GetBestSellers).WithTags("Catalogue").WithName("GetBestSellers")
             .WithSummary("Today's (UTC) ten best-selling products, across all sites").Produces<BestSellers>();
         products.MapGet("/{sku}/views", GetViews).WithName("GetViews").WithSummary("How often the product was viewed")
@@ -39,10 +41,7 @@ internal static class CatalogueEndpoints
 
     private static async Task<IResult> List(string? limit, string? after, CallHeaders call, IMultiClusterClient grains)
     {
-        var size = PageSize;
-        if (limit is not null
-            && !(int.TryParse(limit, NumberStyles.None, CultureInfo.InvariantCulture, out size) && size is >= 1 and <= PageSize))
-            throw new InvalidRequestException(nameof(limit), $"limit must be an integer from 1 to {PageSize}.");
+        var size = SizeOf(limit);
         if (after is not null) KeyText.Check(nameof(after), string.IsNullOrWhiteSpace(after) ? null : after);
         var listed = await grains.GetGrain<ICatalogueGrain>(ICatalogueGrain.Key).List(call.Aborted);
         var page = listed.SkipWhile(sku => after is not null && string.CompareOrdinal(sku, after) <= 0).Take(size + 1).ToArray();
@@ -54,6 +53,19 @@ internal static class CatalogueEndpoints
         // A SKU is listed before its product is written; one that was never written is not a product.
         return Results.Ok(new ProductPage([.. products.OfType<Product>()], page.Length > size ? page[size - 1] : null));
     }
+
+    private static int SizeOf(string? limit)
+    {
+        var size = PageSize;
+        if (limit is not null
+            && !(int.TryParse(limit, NumberStyles.None, CultureInfo.InvariantCulture, out size) && size is >= 1 and <= PageSize))
+            throw new InvalidRequestException(nameof(limit), $"limit must be an integer from 1 to {PageSize}.");
+        return size;
+    }
+
+    private static async Task<IResult> FindOrders(string sku, string? limit, string? after, CallHeaders call, IMultiClusterClient grains) =>
+        Results.Ok(await grains.GetGrain<IOrderSearchGrain>(PathKeys.Read(nameof(sku), sku))
+            .Find(SizeOf(limit), after, call.MaxStaleness, call.Aborted));
 
     private static async Task<IResult> Get(string sku, CallHeaders call, IMultiClusterClient grains)
     {

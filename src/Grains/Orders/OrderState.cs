@@ -17,7 +17,7 @@ namespace Shop.Grains;
 /// find some lines released and others newly available.</para>
 /// <para>Immutable.</para>
 /// </remarks>
-[StateSchema(1), Immutable]
+[StateSchema(1), Immutable, StateView("orders")]
 internal sealed record OrderState
 {
     private const int ReasonsTold = 5;

@@ -25,13 +25,15 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
         var site = new Option<string>("--site") { Description = "the site that moves", HelpName = "SITE", Required = true };
         var to = new Option<string?>("--to") { Description = "its new, empty store: CONNECTION, @FILE or $VARIABLE", HelpName = "STORE" };
         var reopen = new Option<bool>("--reopen") { Description = "give a move up, and let silos into the old store again" };
+        var drops = new Option<bool>("--drop-later-writes") { Description = "with --reopen: even if silos have run on the new store" };
         var command = new Command(
             "move-store", "Move a site to another store, Redis or PostgreSQL, while the other site serves. Drain it and stop its silos "
-            + "first. Rerun it after a failure.") { site, to, reopen };
+            + "first. Rerun it after a failure.") { site, to, reopen, drops };
         command.SetAction(async (parsed, stop) =>
         {
             if (parsed.GetValue(reopen) == (parsed.GetValue(to) is not null))
                 throw new UsageException("give either --to STORE or --reopen.");
+            if (parsed.GetValue(drops) && !parsed.GetValue(reopen)) throw new UsageException("--drop-later-writes needs --reopen.");
             var (screen, found) = (common.Screen(parsed), access(parsed));
             var (moving, old) = BackupCommands.SiteOf(parsed.GetValue(site), found.AllStores());
             var arbiter = found.Connect(common.Timeout(parsed));
@@ -39,9 +41,8 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
             var move = new StoreMove(moving, new(old, found.ServiceId), arbiter, lease(parsed), TimeProvider.System);
             if (parsed.GetValue(to) is not { } target)
             {
-                await move.ReopenAsync(stop).ConfigureAwait(false);
-                screen.Show(new { site = moving.Value }, console => console.Write(
-                    $"site {moving} may use its old store again. That lacks any site-local state that was written to the new one\n"));
+                await move.ReopenAsync(parsed.GetValue(drops), stop).ConfigureAwait(false);
+                screen.Show(new { site = moving.Value }, console => console.Write($"site {moving} may use its old store again\n"));
                 return ClientProgram.Ok;
             }
 
@@ -59,11 +60,17 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
     private Command Schema()
     {
         var user = new Option<string?>("--for") { Description = "also grant the silos' user what it needs", HelpName = "USER" };
-        var command = new Command("schema", "Print the SQL that prepares a PostgreSQL database, for silos that may not do so.") { user };
+        var from = new Option<int>("--from") { Description = "migrate a schema that has this version", HelpName = "VERSION" };
+        var command = new Command("schema", "Print the SQL that prepares a PostgreSQL database, for silos that may not do so.")
+        {
+            user, from,
+        };
         command.SetAction(parsed =>
         {
+            if (parsed.GetValue(from) is < 0 or > PostgresSchema.Version)
+                throw new UsageException($"--from takes a version from 1 to {PostgresSchema.Version}.");
             var schema = new PostgresSchema(access(parsed).ServiceId);
-            var (screen, script) = (common.Screen(parsed), schema.ScriptFor(parsed.GetValue(user)));
+            var (screen, script) = (common.Screen(parsed), schema.ScriptFor(parsed.GetValue(user), parsed.GetValue(from)));
             screen.Show(new { schema = schema.Name, script }, console => console.Profile.Out.Writer.Write(script));
         });
         return command;

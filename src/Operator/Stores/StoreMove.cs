@@ -56,13 +56,19 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
     }
 
     /// <summary>Lets silos into the old store again.</summary>
-    public async Task ReopenAsync(CancellationToken cancellationToken)
+    /// <param name="dropsLaterWrites">Whether to do so even if they have run on another store since.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task ReopenAsync(bool dropsLaterWrites, CancellationToken cancellationToken)
     {
         var old = await from.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
         await using var session = old.Session;
         if (!IsClosure((await old.ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring))
             throw new ConflictException($"no move has closed that store: name the one that site {site} moved away from with --store.");
         await RequireStoppedAsync(old, cancellationToken).ConfigureAwait(false);
+        if (!dropsLaterWrites && await HasRunElsewhereAsync(cancellationToken).ConfigureAwait(false))
+            throw new ConflictException(
+                $"site {site} has run on another store since, and the old one lacks its later site-local state and operation ids. Move "
+                + "it back into an empty store, or add --drop-later-writes.");
         await old.SetRestoringAsync("", cancellationToken).ConfigureAwait(false);
     }
 
@@ -90,14 +96,24 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
         if (groups.Count == 0) throw new ConflictException("the arbiter knows no groups: check --arbiter and --arbiter-prefix.");
         var copies = new HashSet<InSyncMember>();
         foreach (var other in groups.SelectMany(group => group.Record.InSync).Select(member => member.Site).Distinct().Where(isServing))
-            if ((await arbiter.ReadAsync([OwnershipKeys.Store(other)], cancellationToken).ConfigureAwait(false)).RequireEntries()
-                is [{ Exists: true } store])
-                copies.Add(new(other, OwnershipRecords.DecodeStore(store.Value.Span).Incarnation));
+            if (await IncarnationOfAsync(other, cancellationToken).ConfigureAwait(false) is { } life) copies.Add(new(other, life));
         if (groups.Count(group => !copies.Overlaps(group.Record.InSync)) is > 0 and var alone)
             throw new ConflictException(
                 $"no running site has all writes of {alone} groups of strong state: start both sites, wait until 'operator show' has them "
                 + $"in sync, and stop only site {site}. A single site moves by backup and restore.");
     }
+
+    /// <summary>The first silo on a new store records another incarnation.</summary>
+    private async Task<bool> HasRunElsewhereAsync(CancellationToken cancellationToken)
+    {
+        await using var old = await from.InspectStrongAsync(mayFence: false, cancellationToken).ConfigureAwait(false);
+        return (await old.ReadLogsAsync(0, [0], bytes: 1, cancellationToken).ConfigureAwait(false))[0]?.Life
+            != await IncarnationOfAsync(site, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<string?> IncarnationOfAsync(SiteId of, CancellationToken cancellationToken) =>
+        (await arbiter.ReadAsync([OwnershipKeys.Store(of)], cancellationToken).ConfigureAwait(false)).RequireEntries()
+            is [{ Exists: true } store] ? OwnershipRecords.DecodeStore(store.Value.Span).Incarnation : null;
 
     private async Task<Signs> LookAsync(IReplicatedData old, CancellationToken cancellationToken)
     {

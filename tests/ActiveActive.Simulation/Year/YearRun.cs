@@ -1,11 +1,9 @@
 using System.Diagnostics;
-using System.Diagnostics.Metrics;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using OpenTelemetry.Metrics;
 using StackExchange.Redis;
 
 namespace ActiveActive.Simulation.Year;
@@ -46,18 +44,11 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
             Settings = { ["Strong:Groups"] = $"{Churn.Lasting}", ["Silo:RememberedPlaces"] = "1000" },
             Stores = { ["a"] = storeA.ConnectionString, ["b"] = storeB.ConnectionString },
         };
-        await using var sites = await TwoSites.StartAsync(KeepOwnMetrics, world, cancellationToken);
+        await using var sites = await TwoSites.StartAsync(null, world, cancellationToken);
         await using var a = await ConnectAsync(storeA);
         await using var b = await ConnectAsync(storeB);
         return await new YearRun(sites, [a.GetDatabase(), b.GetDatabase()], options).RunAsync(onMonth, cancellationToken);
     }
-
-    /// <summary>In one process a silo would also keep the series of every other silo that ever ran, which would hide a leak.</summary>
-    private static void KeepOwnMetrics(ISiloBuilder silo) => silo.Services.ConfigureOpenTelemetryMeterProvider((services, meters) =>
-    {
-        var own = services.GetRequiredService<IMeterFactory>();
-        meters.AddView(instrument => instrument.Meter.Scope is { } scope && scope != own ? MetricStreamConfiguration.Drop : null);
-    });
 
     private static Task<ConnectionMultiplexer> ConnectAsync(DurableRedis store) =>
         ConnectionMultiplexer.ConnectAsync($"{store.ConnectionString},allowAdmin=true,asyncTimeout=60000,$SUBSCRIBE=");

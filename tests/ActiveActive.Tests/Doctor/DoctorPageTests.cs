@@ -14,7 +14,8 @@ public sealed partial class DoctorPageTests
     public void Kinds_OnThePage_AreThoseOfTheCode()
     {
         var told = string.Concat(
-            from folder in new[] { "Orleans/Checkups", "Gateway/Admin/Doctor", "Gateway/Load", "Abstractions/Diagnostics" }
+            from folder in (string[])
+                ["Orleans/Checkups", "Orleans/Views", "Gateway/Admin/Doctor", "Gateway/Load", "Abstractions/Diagnostics"]
             from file in Directory.GetFiles(Path.Combine(Repository.Root, "src", $"ActiveActive.{folder}"))
             select File.ReadAllText(file));
         // These stand for kinds that processes name themselves.

@@ -36,6 +36,7 @@ public sealed class ContractDocumentTests(ShopGateway gateway)
             ("/shop/products/{sku}", "delete", [200, 400, 403, 404, 409, 429, 500, 503, 504]),
             ("/shop/products/{sku}/views", "get", [200, 400, 429, 500, 503]),
             ("/shop/products/{sku}/views", "post", [200, 400, 403, 409, 429, 500, 503, 504]),
+            ("/shop/products/{sku}/orders", "get", [200, 400, 404, 429, 500, 503]),
             ("/shop/bestsellers", "get", [200, 400, 404, 429, 500, 503]),
             ("/shop/carts/{cart}", "get", [200, 400, 429, 500, 503]),
             ("/shop/carts/{cart}/items", "post", [200, 400, 403, 409, 429, 500, 503, 504]),

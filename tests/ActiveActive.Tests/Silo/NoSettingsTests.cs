@@ -24,7 +24,7 @@ public sealed class NoSettingsTests
         Assert.Equal(1, await grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("ann")));
         Assert.Equal(97, await grains.GetGrain<ISeats>("hall").Take(2, OperationId.Parse("ann")));
         Assert.Equal(97, await grains.GetGrain<ISeats>("hall").Take(2, OperationId.Parse("ann")));
-        Assert.Contains("durability none (in memory)", log.ToString(), StringComparison.Ordinal);
+        Assert.Contains("all state in memory until the process exits", log.ToString(), StringComparison.Ordinal);
         Assert.DoesNotMatch("(?i)power-?loss", log.ToString());
     }
 }

@@ -51,10 +51,11 @@ public sealed class PostgresProviderTests
     }
 
     /// <summary>Databases have it as it is. A change needs a new version, with a script that brings them up to it.</summary>
-    [Fact]
-    public void Schema_OfVersionOne_IsAsItWasCaptured() => Assert.Equal(
-        "846054d70fbe57dec4177238532253c5818d6ab60d46a3ec3a43e442a437245c",
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(new PostgresSchema("shop").Script))));
+    [Theory]
+    [InlineData(1, "846054d70fbe57dec4177238532253c5818d6ab60d46a3ec3a43e442a437245c")]
+    [InlineData(2, "a0e5b47f183d189447ef29eb6790817d41e8a9844f0a7b3c1eaaf7d1a712945a")]
+    public void Schema_OfEachVersion_IsAsItWasCaptured(int version, string digest) => Assert.Equal(
+        digest, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(new PostgresSchema("shop").ScriptOf(version)))));
 
     [Theory]
     [InlineData("ERROR", PostgresErrorCodes.DiskFull, CallOutcome.NotApplied)]

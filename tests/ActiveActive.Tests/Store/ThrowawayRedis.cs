@@ -9,7 +9,8 @@ internal sealed class ThrowawayRedis : TestStore
 
     public override string ConnectionString => _server!.ConnectionString;
 
-    public override string? Missing => Tool.Find("redis-server") is null ? "redis-server is not installed (apt-get install redis-server)" : null;
+    public override string? Missing => Tool.Find("redis-server") is null
+        ? "redis-server is not installed (apt-get install redis-server)" : null;
 
     public override async Task StartAsync()
     {

@@ -34,7 +34,22 @@ public sealed class MoveStoreTests(SharedPostgres postgres) : ReplicatedStoreTes
                 "move-store", (await Assert.ThrowsAsync<StoreException>(() => ContentAsync(from))).Message, StringComparison.Ordinal);
         }
 
-        await Move(Server, () => RenewAsync(B)).ReopenAsync(default);
+        await Move(Server, () => RenewAsync(B)).ReopenAsync(dropsLaterWrites: false, default);
+        Assert.Equal(expected, await ContentAsync(Server));
+    }
+
+    [Fact]
+    public async Task Reopen_AfterASiloHasRunOnTheNewStore_NeedsConsent()
+    {
+        await PrepareAsync();
+        var (move, expected) = (Move(Server, () => RenewAsync(B)), await ContentAsync(Server));
+        await move.RunAsync(StoreOf(postgres.Server), default);
+        await RunSiloAsync(postgres.Server);
+
+        var refusal = await Assert.ThrowsAsync<ConflictException>(() => move.ReopenAsync(dropsLaterWrites: false, default));
+        await move.ReopenAsync(dropsLaterWrites: true, default);
+
+        Assert.Contains("--drop-later-writes", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(expected, await ContentAsync(Server));
     }
 
@@ -88,11 +103,18 @@ public sealed class MoveStoreTests(SharedPostgres postgres) : ReplicatedStoreTes
     private async Task PutAsync(string key, ReadOnlyMemory<byte> value) => await _arbiter.CommitAsync(
         ArbiterTransaction.Empty.Put(key, (await _arbiter.ReadAsync([key], default)).Entries[0].Revision, value), default);
 
+    private async Task RunSiloAsync(TestStore server)
+    {
+        await using var strong = StoreOf(server).OpenStrong(A, groups: 1, _arbiter);
+        await strong.PrepareAsync([new(0)], default);
+    }
+
     private async Task PrepareAsync()
     {
         await postgres.Server.RenewAsync();
         await _arbiter.CommitAsync(OwnershipOperations.Create([new(0)], [new(A, "a0"), new(B, "b0")], _ => A), default);
         await RecordAsync("b0");
+        await RunSiloAsync(Server);
         await using var store = await ConnectAsync();
         var grain = new StoredGrain(store, "busy");
         await grain.AddAsync(new string('x', 10_000));

@@ -1,4 +1,5 @@
 using ActiveActive.PostgreSql;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using ActiveActive.Tests.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -33,6 +34,19 @@ public sealed class PostgresGroupLogTests(SharedPostgres postgres) : GroupLogCon
         for (var seed = 1; seed <= 20; seed++)
             if (await CompareTogetherAsync(store, seed) is not null) return;
         Assert.Fail($"nothing was noticed without '{rule}'");
+    }
+
+    [Fact]
+    public async Task Fence_WhoseLogCannotBeRead_IsNotCalledNotApplied()
+    {
+        await using var store = await ConnectAsync();
+        await CreateAsync(store, new(1), new(Life));
+        await postgres.Server.ExecuteAsync("DROP FUNCTION aa_test.read_logs");
+
+        var failure = await Assert.ThrowsAsync<StoreException>(
+            () => store.ExecuteAsync(new(1), new(1, StoreRequestKind.Fence, new(7), "n") { StoreIncarnation = Life }, Life, Cancellation));
+
+        Assert.Equal((CallOutcome.Unknown, 7L), (failure.Outcome, await postgres.Server.ExecuteAsync("SELECT epoch FROM aa_test.log")));
     }
 
     private protected override async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)

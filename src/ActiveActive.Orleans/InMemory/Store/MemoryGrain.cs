@@ -69,7 +69,8 @@ internal sealed class MemoryGrain
     }
 
     public void Renew(long now) =>
-        (Head, Pending) = (Head with { Version = Head.Version + 1, WriteName = "renewed", Life = "", Shipped = 0 }, new(default, 0, 0, now));
+        (Head, Pending) =
+            (Head with { Version = Head.Version + 1, WriteName = "renewed", Life = "", Shipped = 0 }, new(default, 0, 0, now));
 
     public void ExpireOperations(long before)
     {

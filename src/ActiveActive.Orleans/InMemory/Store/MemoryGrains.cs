@@ -12,7 +12,8 @@ internal sealed class MemoryGrains(ReplicatedCalls store, ReplicatedStoreOptions
     public Task<IReadOnlyList<GrainRecord?>> ReadVersionsAsync(IReadOnlyList<string> grains) =>
         store.ListAsync<GrainRecord?>(tables => grains.Select(grain => Read(tables, grain, GrainPart.Version)));
 
-    public Task<IReadOnlyList<string>> ListAsync(int partition, string after, string before, int most, CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<string>> ListAsync(
+        int partition, string after, string before, int most, CancellationToken cancellationToken) =>
         store.ListAsync(tables => tables.Partitions[partition].KeysBetween(after, before).Take(most), cancellationToken);
 
     public Task<(GrainCommit[] Commits, long Unlisted)?> CommitAsync(IReadOnlyList<WriteRequest> batch) =>

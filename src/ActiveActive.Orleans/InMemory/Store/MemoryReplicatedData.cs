@@ -48,7 +48,8 @@ internal sealed class ReplicatedCalls(MemorySession session, Incarnations incarn
     public Task<T> CallAsync<T>(Func<ReplicatedTables, T> call, CancellationToken cancellationToken = default) =>
         session.ReadAsync(data => call(data.Replicated), cancellationToken);
 
-    public Task<IReadOnlyList<T>> ListAsync<T>(Func<ReplicatedTables, IEnumerable<T>> list, CancellationToken cancellationToken = default) =>
+    public Task<IReadOnlyList<T>> ListAsync<T>(
+        Func<ReplicatedTables, IEnumerable<T>> list, CancellationToken cancellationToken = default) =>
         CallAsync<IReadOnlyList<T>>(tables => [.. list(tables)], cancellationToken);
 
     /// <returns>The default if the incarnation has ended (G5).</returns>

@@ -59,6 +59,9 @@ internal sealed class MemoryStore : IStoreProvider, IStrongStoreProvider, IRepli
     public ISiteStates OpenSiteStates(ScriptedStoreOptions options, string serviceId, ILogger logger) =>
         new MemorySiteStates(new(this, serviceId, admission: null));
 
+    public IViewStore OpenViews(ScriptedStoreOptions options, string serviceId, ILogger logger) =>
+        new MemoryViews(new(this, serviceId, admission: null));
+
     public async Task<IStrongData> ConnectAsync(
         ScriptedStoreOptions options, string serviceId, StrongStoreAdmission admission, ILogger logger)
     {
@@ -66,12 +69,14 @@ internal sealed class MemoryStore : IStoreProvider, IStrongStoreProvider, IRepli
         {
             using var deadline = new CancellationTokenSource(options.AdmissionTimeout);
             return await admission.AdmitAsync(
-                new StoreRun($"{run}", FlushesFirst: true, IsPromoted: false), new MemoryMarks(this, serviceId, run), deadline.Token).ConfigureAwait(false);
+                new StoreRun($"{run}", FlushesFirst: true, IsPromoted: false), new MemoryMarks(this, serviceId, run),
+                deadline.Token).ConfigureAwait(false);
         });
         return new MemoryStrongData(await session.ConnectAsync(options.Standings, logger).ConfigureAwait(false));
     }
 
-    public Task<IStrongInspection> InspectAsync(ScriptedStoreOptions options, string serviceId, bool mayFence, CancellationToken cancellationToken) =>
+    public Task<IStrongInspection> InspectAsync(
+        ScriptedStoreOptions options, string serviceId, bool mayFence, CancellationToken cancellationToken) =>
         throw new NotSupportedException("the operator's commands need a store outside the process: use Redis or PostgreSQL.");
 
     public async Task<IReplicatedData> ConnectAsync(
@@ -84,7 +89,8 @@ internal sealed class MemoryStore : IStoreProvider, IStrongStoreProvider, IRepli
         async Task<string?> AdmitAsync(int run)
         {
             var (found, refusal) = await incarnations
-                .FindAsync(asked => CallAsync<string[]?>(options.ServiceId, run, data => data.Replicated.Admit(run, asked))).ConfigureAwait(false);
+                .FindAsync(asked => CallAsync<string[]?>(options.ServiceId, run, data => data.Replicated.Admit(run, asked)))
+                    .ConfigureAwait(false);
             if (found is not null) incarnations.Settle(found);
             return refusal;
         }
@@ -94,6 +100,8 @@ internal sealed class MemoryStore : IStoreProvider, IStrongStoreProvider, IRepli
 /// <summary>All that a <see cref="MemoryStore"/> has of one service.</summary>
 internal sealed class MemoryData
 {
+    public DateTimeOffset Created { get; } = TimeProvider.System.GetUtcNow();
+
     public StrongTables Strong { get; } = new();
 
     public ReplicatedTables Replicated { get; } = new();

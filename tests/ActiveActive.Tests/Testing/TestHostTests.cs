@@ -1,7 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Testing;
 
-namespace ActiveActive.Tests.Silo;
+namespace ActiveActive.Tests.Testing;
 
 /// <summary>What tests may rely on, however busy their machine is.</summary>
 public sealed class TestHostTests

@@ -1,0 +1,49 @@
+using ActiveActive.Testing;
+using ActiveActive.Tests.Views;
+using Npgsql;
+
+namespace ActiveActive.WorldTests.Postgres;
+
+/// <summary>Views with both sites on PostgreSQL.</summary>
+public sealed class PostgresViewTests(SharedPostgres postgres) : ViewConformance, IClassFixture<SharedPostgres>
+{
+    private readonly string _databases = $"d{Guid.NewGuid():n}";
+
+    [Fact]
+    public async Task Index_ThatRejectsARow_FailsNoWriteAndHoldsBackOnlyThatRow()
+    {
+        await using var sites = await StartAsync();
+        var parcels = new Parcels<ReplicatedParcel>();
+        await parcels.AssertCurrentAsync(sites.A);
+        await SqlAsync("a", "CREATE INDEX picky ON aa_shop.replicated_rows ((1 / ((state -> 'seed')::integer - 3)))");
+
+        await parcels.PutAsync(sites.A, 3, 3);
+        var before = await SqlAsync("a", "SELECT clock_timestamp()::text");
+        await Task.WhenAll(Enumerable.Range(4, 8).Select(key => parcels.PutAsync(sites.A, key, key)));
+
+        await UntilAsync("SELECT count(*) = 8 FROM aa_shop.replicated_view");
+        await UntilAsync("SELECT trouble LIKE '%''3+a/%division by zero' FROM aa_shop.views WHERE name = 'replicated'");
+        Assert.Equal(true, await SqlAsync("a", $"SELECT current_as_of < '{before}' FROM aa_shop.views WHERE name = 'replicated'"));
+        await Assert.ThrowsAsync<PostgresException>(() => SqlAsync("a", "DELETE FROM aa_shop.replicated_view"));
+        await SqlAsync("a", "DROP INDEX aa_shop.picky");
+        await parcels.AssertCurrentAsync(sites.A);
+
+        Task UntilAsync(string holds) => Until.AnswerAsync(holds, () => SqlAsync("a", holds), answer => answer is true);
+    }
+
+    protected override async Task ChooseStoresAsync(TwoSitesOptions options)
+    {
+        if (postgres.Server.Missing is { } reason) Assert.Skip(reason);
+        foreach (var site in (string[])["a", "b"])
+        {
+            await postgres.Server.ExecuteAsync($"CREATE DATABASE {_databases}{site} OWNER tenant");
+            options.Stores[site] = $"{postgres.Server.ConnectionString};Database={_databases}{site}";
+        }
+    }
+
+    /// <summary>As after a restored snapshot: the view has its old rows.</summary>
+    protected override Task LoseWritesAsync(TestSite site) =>
+        SqlAsync(site.Id.Value, "UPDATE aa_shop.identity SET incarnation = ''; UPDATE aa_shop.mark SET life = ''");
+
+    private Task<object?> SqlAsync(string site, string statements) => postgres.Server.ExecuteAsync(statements, _databases + site);
+}
