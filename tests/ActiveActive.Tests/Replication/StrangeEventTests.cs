@@ -26,25 +26,27 @@ public sealed class StrangeEventTests
                 partition,
                 [new HubMessage(StreamId.Create(ReplicationStreams.NamespaceOf(sites.A.Id), $"{partition}"), EventEncoding.Raw, envelope)]);
         await sites.A.Grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("ann"));
-        var heldUp = 0;
+        var ends = Enumerable.Range(0, hub.Partitions).Select(partition => hub.Bounds(partition).End).ToArray();
+        var inbox = sites.B.Services.GetRequiredService<ReplicationRuntime>().Store.Inbox;
+        var (rounds, heldUp) = (0, 0);
 
-        await Until.HoldsAsync("what is behind the event is applied", async () =>
+        await Until.HoldsAsync("every partition to be read past the event", async () =>
         {
             sites.Advance(TimeSpan.FromMinutes(1));
             // A slow machine gets more time with each round.
-            using var hurry = new CancellationTokenSource(TimeSpan.FromMilliseconds(200 * (heldUp + 1)));
-            try
-            {
-                await sites.SettledAsync(hurry.Token);
-                return null;
-            }
-            catch (OperationCanceledException)
-            {
-                return $"held up {++heldUp} times";
-            }
+            using var hurry = new CancellationTokenSource(TimeSpan.FromMilliseconds(200 * ++rounds));
+            var waiting = await Until.AnswerAsync("a round", WaitingAsync, count => count == 0 || hurry.IsCancellationRequested);
+            if (waiting == hub.Partitions) heldUp++;
+            return waiting == 0 ? null : $"{waiting} wait after {rounds} minutes";
         });
 
         Assert.True(heldUp >= 9, $"it waited for {heldUp} minutes");
+        await sites.SettledAsync(TestContext.Current.CancellationToken);
         Assert.Equal(2, await sites.B.Grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("bob")));
+
+        // By the checkpoints: the sites settle earlier, over the site link.
+        async Task<int> WaitingAsync() => (await Task.WhenAll(ends.Select(async (end, partition) =>
+            await inbox.ReadHubCheckpointAsync(partition, sites.A.Id, hub.Identity.Value, TestContext.Current.CancellationToken)
+                >= end - 1))).Count(isPast => !isPast);
     }
 }
