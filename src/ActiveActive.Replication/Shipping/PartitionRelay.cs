@@ -19,7 +19,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     private readonly PartitionOutbox _outbox = new(runtime.Options.ShipBatchSize);
     private readonly UnconfirmedShipments _unconfirmed = new();
     private readonly Dictionary<string, (string Life, long Dot)> _unrecorded = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long> _toldAt = new(StringComparer.Ordinal);
+    private readonly ReportedWrites _reported = new();
 
     /// <summary>Grains that are with <see cref="Direct"/>. Their later writes wait, because these may depend on the large one.</summary>
     private readonly HashSet<string> _direct = new(StringComparer.Ordinal);
@@ -92,7 +92,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     {
         lock (_gate)
         {
-            _toldAt.TryAdd(grain, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            _reported.OnReported(grain, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds());
             _outbox.Mark(grain);
         }
 
@@ -160,30 +160,29 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         IReadOnlyList<string> grains, int room, HubRoom hub, CancellationToken cancellationToken)
     {
         var shipment = new PartitionShipment(this, hub);
-        List<(string Grain, long? ToldAt, Task<GrainRecord> Reading)>? elsewhere = null;
+        List<(string Grain, Task<GrainRecord> Reading)>? elsewhere = null;
         foreach (var grain in grains)
         {
             if (IsDirect(grain)) continue;
-            // Before the read: any mark from now on belongs to a later write.
-            var toldAt = TakeTold(grain);
+            lock (_gate) _reported.OnTaken(grain);
             var replica = runtime.Directory.Find(grain);
             if (replica?.Pending is { } pending) Add(shipment, grain, replica.Schema, pending, replica, room);
             // Otherwise it was marked again by a write that shipped with the previous one.
             else if (replica is null || !IsInHub(grain))
                 (elsewhere ??= []).Add(
-                    (grain, toldAt, runtime.Store.ReadRenewedAsync(partition, grain, runtime.Store.ReadPendingAsync, cancellationToken)));
+                    (grain, runtime.Store.ReadRenewedAsync(partition, grain, runtime.Store.ReadPendingAsync, cancellationToken)));
         }
 
         if (elsewhere is null) return shipment;
         await Task.WhenAll(elsewhere.Select(e => e.Reading));
-        foreach (var (grain, toldAt, reading) in elsewhere)
+        foreach (var (grain, reading) in elsewhere)
         {
             var record = await reading;
             if (IsInHub(grain, record.Life, record.To)) continue;
             if (IsDamaged(grain, record)) continue;
             if (record.Delta.IsEmpty) shipment.Idle.Add((grain, record.Life, record.Shipped));
             else Add(shipment, grain, record.Schema,
-                new PendingShipment(record.Life, new PendingDelta(record.Delta, record.From, record.To, SinceOf(record, toldAt))),
+                new PendingShipment(record.Life, new PendingDelta(record.Delta, record.From, record.To, SinceOf(grain, record))),
                 runtime.Directory.Find(grain), room);
         }
 
@@ -206,6 +205,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         lock (_gate)
         {
             _outbox.OnShipped();
+            _reported.OnShipped(shipment.Later);
             foreach (var (grain, life, dot) in shipment.Idle) _unrecorded[grain] = (life, dot);
             foreach (var sent in shipment.Grains) _unrecorded[sent.Grain] = (sent.Pending.Life, sent.Pending.Delta.To);
             foreach (var grain in shipment.Later) _outbox.Mark(grain);
@@ -217,7 +217,11 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     /// <summary>It may or may not be in the hub, and is requeued.</summary>
     public void OnFailed()
     {
-        lock (_gate) _outbox.OnFailed();
+        lock (_gate)
+        {
+            _outbox.OnFailed();
+            _reported.OnFailed();
+        }
     }
 
     /// <summary>Tells the store what is in the hub.</summary>
@@ -287,17 +291,10 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         if (isShipped || _owned) Mark(grain);
     }
 
-    private long? TakeTold(string grain)
+    private long SinceOf(string grain, GrainRecord record)
     {
-        lock (_gate) return _toldAt.Remove(grain, out var at) ? at : null;
+        lock (_gate) return _reported.SinceOf(grain, record, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds());
     }
-
-    /// <summary>
-    /// Time of the oldest write not yet in the hub. The grain's own silo learns late what was shipped for it, so it reports an earlier
-    /// time.
-    /// </summary>
-    private static long SinceOf(GrainRecord record, long? toldAt) =>
-        record.Shipped > record.From && toldAt > record.Since ? toldAt.Value : record.Since;
 
     private bool IsInHub(string grain)
     {

@@ -27,10 +27,15 @@ public sealed class JoiningSiloTests
         await sites.UntilIdenticalAsync();
     }
 
-    [Fact]
-    public async Task Lag_OfGrainsThatAnotherSiloShips_CountsFromTheirLatestWrites()
+    /// <param name="isFoundBySweep">Whether the shipping silo finds the writes in the store before it is told of them.</param>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lag_OfGrainsThatAnotherSiloShips_CountsFromTheirLatestWrites(bool isFoundBySweep)
     {
-        await using var sites = await JoinedAsync(s => s.A);
+        await using var sites = await JoinedAsync(s => s.A, silo => silo.AddOutgoingGrainCallFilter(call =>
+            isFoundBySweep && call is { Grain: IRelayService, MethodName: nameof(IRelayService.Mark) }
+                ? throw new TimeoutException("the mark is lost") : call.Invoke()));
         await WriteAsync(sites.A, "second");
         await sites.UntilIdenticalAsync();
         var pause = TimeSpan.FromHours(1);
@@ -68,9 +73,11 @@ public sealed class JoiningSiloTests
     }
 
     /// <summary>Sites whose grains were all in use at the first silo of one when its second joined.</summary>
-    private static async Task<ReplicatedSites> JoinedAsync(Func<ReplicatedSites, ReplicatedSites.Site> siteOf)
+    private static async Task<ReplicatedSites> JoinedAsync(
+        Func<ReplicatedSites, ReplicatedSites.Site> siteOf, Action<ISiloBuilder>? configure = null)
     {
-        var sites = await ReplicatedSites.StartAsync(silos: 2, settings: new() { ["Replication:SlowStart"] = "00:00:00" });
+        var sites = await ReplicatedSites.StartAsync(
+            silos: 2, settings: new() { ["Replication:SlowStart"] = "00:00:00" }, configure: configure);
         try
         {
             var site = siteOf(sites);

@@ -22,14 +22,14 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
     private readonly string _folder = TestFolder.Create();
     private readonly InMemoryWorld _world;
 
-    private ReplicatedSites(TwoSitesOptions options, int hubPartitions, bool hasGateways)
+    private ReplicatedSites(TwoSitesOptions options, int hubPartitions, bool hasGateways, Action<ISiloBuilder>? configure)
     {
         _world = new InMemoryWorld([SiteId.Parse("a"), SiteId.Parse("b")], TimeProvider.System, hubPartitions: hubPartitions);
         (A, B) = (SiteOf("a"), SiteOf("b"));
 
         Site SiteOf(string name)
         {
-            var site = new Site(this, new TestSite(_world.Sites[SiteId.Parse(name)], options, null), options.Silos);
+            var site = new Site(this, new TestSite(_world.Sites[SiteId.Parse(name)], options, configure), options.Silos);
             if (!hasGateways) return site;
             site.Settings["Membership:Invariant"] = "System.Data.SQLite";
             site.Settings["Membership:ConnectionString"] = site.Membership;
@@ -50,13 +50,14 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
     /// <param name="hubPartitions">Partitions of each hub.</param>
     /// <param name="hasGateways">Whether somebody outside the silos finds them.</param>
     /// <param name="isOnRedis">Whether the stores are real ones, for a test that looks into their keys.</param>
+    /// <param name="configure">Adds to every silo.</param>
     public static async Task<ReplicatedSites> StartAsync(
         int silos = 1, Dictionary<string, string>? settings = null, int hubPartitions = ReplicationOptions.DefaultHubPartitions,
-        bool hasGateways = false, bool isOnRedis = false)
+        bool hasGateways = false, bool isOnRedis = false, Action<ISiloBuilder>? configure = null)
     {
         var options = new TwoSitesOptions { Silos = silos };
         foreach (var (key, value) in settings ?? []) options.Settings[key] = value;
-        var sites = new ReplicatedSites(options, hubPartitions, hasGateways);
+        var sites = new ReplicatedSites(options, hubPartitions, hasGateways, configure);
         try
         {
             if (isOnRedis) await Task.WhenAll(sites.A.UseRedisAsync(), sites.B.UseRedisAsync());
