@@ -5,14 +5,13 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 
+[assembly: RegisterProvider("postgres", "Store", "ActiveActive", typeof(ActiveActive.PostgreSql.PostgresProvider))]
+
 namespace ActiveActive.PostgreSql;
 
 /// <summary>PostgreSQL as a site's store.</summary>
 internal sealed class PostgresProvider : IStoreProvider, IStrongStoreProvider, IReplicatedStoreProvider
 {
-    /// <returns>Null if the connection string is for another kind of store.</returns>
-    public static PostgresProvider? For(string connectionString) => PostgresConnectionString.IsOne(connectionString) ? new() : null;
-
     public StoreAddress AddressOf(string connectionString)
     {
         var read = PostgresConnectionString.Parse(connectionString);

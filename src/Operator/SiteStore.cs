@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Backup;
-using ActiveActive.PostgreSql;
 using ActiveActive.Replication;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -21,7 +20,7 @@ internal sealed class SiteStore(string connection, string serviceId)
     private ReplicatedStoreOptions Replicated => new() { ServiceId = serviceId, Connection = Options, MaxParked = int.MaxValue };
 
     private ScriptedStoreOptions Options =>
-        new() { ConnectionString = connection, CallTimeout = CallTimeout, Needed = Needed, Provider = PostgresProvider.For(connection) };
+        new() { ConnectionString = connection, CallTimeout = CallTimeout, Needed = Needed, Provider = StoreKinds.ProviderOf(connection) };
 
     public async Task<ISiteRecords> OpenSiteStatesAsync() =>
         (ISiteRecords?)Options.Provider?.OpenSiteStates(Options, serviceId, NullLogger.Instance)

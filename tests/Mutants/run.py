@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
-STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans"
+STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans.Core"
 A_TEST_FAILED = 2
 
 

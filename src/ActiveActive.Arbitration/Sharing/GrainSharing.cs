@@ -10,7 +10,7 @@ namespace ActiveActive.Arbitration;
 internal sealed record GrainSharing(GrainActivations Activations, bool SharesStorage, string Reason)
 {
     private static readonly string[] OwnAssemblies =
-        ["ActiveActive.Arbitration", "ActiveActive.Orleans", "ActiveActive.Replication", "ActiveActive.Store"];
+        ["ActiveActive.Arbitration", "ActiveActive.Orleans", "ActiveActive.Replication", "ActiveActive.Store", .. Packages.All];
 
     /// <summary>Its states that are marked <see cref="SiteLocalAttribute"/>.</summary>
     public IReadOnlyList<string> LocalStates { get; private init; } = [];

@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.RateLimiting;
+using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Operations;
@@ -74,6 +75,6 @@ internal sealed class QuotaOptions
     {
         problems.Require(PerCaller >= 0, "Callers:Quota:PerCaller", PerCaller, "a number of requests, or 0 for no quota.");
         problems.Require(PerAddress >= 0, "Callers:Quota:PerAddress", PerAddress, "a number of requests, or 0 for no quota.");
-        GatewaySettingsValidator.ValidateDuration("Callers:Quota:Period", Period, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), problems);
+        ClusterSettings.ValidateDuration("Callers:Quota:Period", Period, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), problems);
     }
 }

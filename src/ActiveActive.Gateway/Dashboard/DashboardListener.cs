@@ -1,5 +1,6 @@
 using ActiveActive.Gateway.Admin;
 using ActiveActive.Gateway.Admin.Access;
+using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Problems;
 using ActiveActive.Gateway.Requests;
@@ -33,6 +34,8 @@ internal static class DashboardListener
         app.UseHeadAsGet();
         app.UseRouting();
         app.UseOperatorAccess(owner.GetRequiredService<AdminAccess>());
+        app.Use(next => context => clusters.Lacks(settings.Sites.Home, Packages.Dashboard)
+            ? throw new NotFoundException($"this site has no dashboard: {Packages.Remedy(Packages.Dashboard)}.") : next(context));
         app.MapLazily("", dashboard => dashboard.MapOrleansDashboard("/").TellSilos());
         return app;
     }

@@ -174,8 +174,10 @@ internal static class GatewaySettingsValidator
             ("Gateway:MaxConnections", gateway.MaxConnections, 1),
         })
             problems.Require(value >= least && value <= 100_000, key, value, $"{least} to 100000.");
-        ValidateDuration("Gateway:LeaveTime", gateway.LeaveTime, TimeSpan.Zero, TimeSpan.FromMinutes(5), problems);
-        ValidateDuration("Gateway:ShutdownTimeout", gateway.ShutdownTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5), problems);
+        ClusterSettings.ValidateDuration(
+            "Gateway:LeaveTime", gateway.LeaveTime, TimeSpan.Zero, TimeSpan.FromMinutes(5), problems);
+        ClusterSettings.ValidateDuration(
+            "Gateway:ShutdownTimeout", gateway.ShutdownTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5), problems);
     }
 
     private static (Listener? Public, Listener? Admin, Listener? Dashboard) ValidateListeners(
@@ -222,10 +224,6 @@ internal static class GatewaySettingsValidator
     private static bool TryParseUrl(string text, out Uri? url) =>
         Uri.TryCreate(text, UriKind.Absolute, out url) && (url.Scheme is "http" or "https") && url.PathAndQuery == "/"
         && url.UserInfo.Length == 0;
-
-    /// <summary>Requires a duration to be within bounds.</summary>
-    public static void ValidateDuration(string key, TimeSpan value, TimeSpan least, TimeSpan most, ConfigurationProblems problems) =>
-        problems.Require(value >= least && value <= most, key, value, $"a duration from {least:c} to {most:c}.");
 }
 
 /// <summary>A gateway's certificates.</summary>

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Issuers.Core;
 using ActiveActive.Operations;
 using ActiveActive.Security;
@@ -26,9 +27,9 @@ internal sealed record TokenIssuer(
     public static TokenIssuer? Read(string section, IssuerOptions options, string audience, ConfigurationProblems problems)
     {
         var (url, authorityFile, second) = (options.Issuer, options.AuthorityFile, TimeSpan.FromSeconds(1));
-        GatewaySettingsValidator.ValidateDuration($"{section}:KeyRefresh", options.KeyRefresh, second, TimeSpan.FromDays(1), problems);
-        GatewaySettingsValidator.ValidateDuration($"{section}:IssuerTimeout", options.IssuerTimeout, second, 60 * second, problems);
-        GatewaySettingsValidator.ValidateDuration($"{section}:ClockSkew", options.ClockSkew, TimeSpan.Zero, LargestClockSkew, problems);
+        ClusterSettings.ValidateDuration($"{section}:KeyRefresh", options.KeyRefresh, second, TimeSpan.FromDays(1), problems);
+        ClusterSettings.ValidateDuration($"{section}:IssuerTimeout", options.IssuerTimeout, second, 60 * second, problems);
+        ClusterSettings.ValidateDuration($"{section}:ClockSkew", options.ClockSkew, TimeSpan.Zero, LargestClockSkew, problems);
         if (url.Length == 0)
         {
             problems.Require(

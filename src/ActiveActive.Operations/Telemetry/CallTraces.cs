@@ -18,7 +18,7 @@ internal static class CallTraces
     private static readonly string[] OwnLibraries =
     [
         "ActiveActive.Abstractions", "ActiveActive.Arbitration", "ActiveActive.EventHubs", "ActiveActive.Orleans",
-        "ActiveActive.Replication", "ActiveActive.Transactions",
+        "ActiveActive.Replication", "ActiveActive.Transactions", Packages.Drills,
     ];
 
     private static readonly ConcurrentDictionary<Type, bool> AreBackground = new();

@@ -21,8 +21,6 @@ internal static partial class PostgresConnectionString
         ("TCP Keepalive Time", 10), ("TCP Keepalive Interval", 2),
     ];
 
-    public static bool IsOne(string text) => Beginning().IsMatch(text);
-
     /// <exception cref="FormatException">It cannot be used; the message completes a sentence about it.</exception>
     public static NpgsqlConnectionStringBuilder Parse(string text)
     {
@@ -72,10 +70,6 @@ internal static partial class PostgresConnectionString
 
         return read;
     }
-
-    /// <summary>Redis' syntax begins with a host, not with a keyword, so nothing in its password can pass for one.</summary>
-    [GeneratedRegex(@"^\s*(postgres(ql)?://|([a-z ]+=[^;]*;\s*)*(host|server)\s*=)", RegexOptions.IgnoreCase)]
-    private static partial Regex Beginning();
 
     [GeneratedRegex(
         @"^\w+://((?<Username>[^:@/?#]*)(:(?<Password>[^@/?#]*))?@)?(?<Host>(([\w.%-]+|\[[\w:]+\])(:\d+)?(,|(?=[/?]|$)))*)"

@@ -2,7 +2,7 @@ namespace ActiveActive.Store;
 
 /// <summary>The states that belong to one site, named <c>type/key/state</c>. On Redis, Orleans' own provider keeps them.</summary>
 /// <remarks>Thread-safe. Every method may throw <see cref="StoreException"/>.</remarks>
-internal interface ISiteStates : ISiteNotes, IAsyncDisposable
+internal interface ISiteStates : ISiteKeys, ISiteNotes, IAsyncDisposable
 {
     /// <returns>Null if there is no record.</returns>
     Task<SiteState?> ReadAsync(string name);
@@ -10,7 +10,11 @@ internal interface ISiteStates : ISiteNotes, IAsyncDisposable
     /// <summary>Replaces a record, or deletes it for null.</summary>
     /// <returns>False if its ETag is not the expected one, which is empty for no record.</returns>
     Task<bool> ReplaceAsync(string name, string expectedETag, SiteState? state);
+}
 
+/// <summary>The names of those states.</summary>
+internal interface ISiteKeys
+{
     /// <summary>The names that begin and end so, in any order.</summary>
     IAsyncEnumerable<string> ListAsync(string beginning, string end);
 }

@@ -22,6 +22,10 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         return Task.FromResult<IReadOnlyList<ProcessSpec>>([]);
     }
 
+    /// <summary>Whether a program is built on the core without the package for Event Hubs, and would refuse the setting.</summary>
+    private static bool LacksStreams(string program) => Path.GetDirectoryName(program) is { Length: > 0 } folder
+        && File.Exists($"{folder}/ActiveActive.Orleans.dll") && !File.Exists($"{folder}/Orleans.Streaming.EventHubs.dll");
+
     private ProcessSpec Plan(WorldPlan plan, SitePlan site, int number, string program)
     {
         var name = $"{site.Site}-{number}";
@@ -50,7 +54,7 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
             ["Faults__Enabled"] = "true",
         };
         settings["Replication__KeyFile"] = plan.Folder.ReplicationKeyFile;
-        settings["Streams__Hub"] = HubRole.ApplicationHub;
+        if (!LacksStreams(program)) settings["Streams__Hub"] = HubRole.ApplicationHub;
         settings["Streams__Partitions"] = HubRole.ApplicationPartitions.ToString(CultureInfo.InvariantCulture);
         foreach (var hub in plan.Sites)
         {

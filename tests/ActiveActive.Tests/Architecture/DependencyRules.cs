@@ -15,6 +15,9 @@ internal static class DependencyRules
         ("ActiveActive.Arbitration", "ActiveActive.Traffic", "data layers do not know who routes to them"),
         ("ActiveActive.Traffic", "ActiveActive.Replication", "traffic routes by what it is told, not by how data is kept"),
         ("ActiveActive.Traffic", "ActiveActive.Arbitration", "traffic routes by what it is told, not by how data is kept"),
+        ("ActiveActive.Orleans.Core", "ActiveActive.Drills", "a silo needs no drills to serve"),
+        ("ActiveActive.Client.Web", "ActiveActive.Drills", "a front end needs no drills to serve"),
+        ("ActiveActive.Orleans.Core", "ActiveActive.PostgreSql", "the application chooses its store"),
         ("Gateway", "Grains", "callers know interfaces only"),
         ("Client", "Grains", "callers know interfaces only"),
     ];

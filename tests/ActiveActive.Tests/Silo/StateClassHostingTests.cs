@@ -19,7 +19,7 @@ public sealed class StateClassHostingTests(PrivateRedis redis) : IClassFixture<P
         builder.Logging.ClearProviders();
         builder.UseOrleans(
             silo => silo.UseLocalhostClustering(ports[0], ports[1], serviceId: "test", clusterId: "test").AddSiteStore(options)
-            .AddStateClasses(options));
+            .AddStateClasses(options).ConfigureServices(services => RedisPackage.AddTo(services, options)));
         await using var app = builder.Build();
         await ((IHost)app).StartAsync(TestContext.Current.CancellationToken).WaitAsync(LastResort.Limit);
         var grains = app.Services.GetRequiredService<IGrainFactory>();

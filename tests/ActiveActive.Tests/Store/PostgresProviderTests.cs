@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using ActiveActive.PostgreSql;
+using ActiveActive.Store;
 using Npgsql;
 
 namespace ActiveActive.Tests.Store;
@@ -12,14 +13,14 @@ public sealed class PostgresProviderTests
     [InlineData("postgres:6379,password=x;host=y")]
     [InlineData("redis://:host=x@postgres")]
     [InlineData("host")]
-    public void ConnectionString_OfRedis_StaysRedis(string text) => Assert.Null(PostgresProvider.For(text));
+    public void ConnectionString_OfRedis_StaysRedis(string text) => Assert.Null(StoreKinds.ProviderOf(text));
 
     [Theory]
     [InlineData("Password='a,b/c';Username=u;Server=one:1,two:2;Database=d;SSL Mode=VerifyFull;Maximum Pool Size=8")]
     [InlineData("postgresql://u:a,b%2Fc@one:1,two:2/d?sslmode=verify-full&MaxPoolSize=8")]
     public void ConnectionString_InEitherForm_MeansTheSame(string text)
     {
-        var (address, read) = (PostgresProvider.For(text)!.AddressOf(text), PostgresConnectionString.Parse(text));
+        var (address, read) = (StoreKinds.ProviderOf(text)!.AddressOf(text), PostgresConnectionString.Parse(text));
 
         Assert.True(address is { Hosts: ["one:1", "two:2"], HasPassword: true, UsesTls: true });
         Assert.Equal(("u", "a,b/c", "d", 8, "primary"),
@@ -37,7 +38,7 @@ public sealed class PostgresProviderTests
     [InlineData("postgres://u:a@secret@db")]
     [InlineData("postgres://u:secret@/d")]
     public void ConnectionString_Unusable_IsRefusedWithoutQuotingIt(string text) => Assert.DoesNotContain(
-        "secret", Assert.Throws<FormatException>(() => PostgresProvider.For(text)!.AddressOf(text)).Message, StringComparison.Ordinal);
+        "secret", Assert.Throws<FormatException>(() => StoreKinds.ProviderOf(text)!.AddressOf(text)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void Schema_OfAnyServiceId_IsPlainAndItsOwn()

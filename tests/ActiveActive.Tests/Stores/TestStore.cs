@@ -1,5 +1,4 @@
 using ActiveActive.Arbitration;
-using ActiveActive.PostgreSql;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -20,14 +19,14 @@ internal abstract class TestStore : IAsyncDisposable
     /// <summary>Whether it outlives a test.</summary>
     public bool IsShared { get; set; }
 
-    public virtual IStoreProvider? Provider => PostgresProvider.For(ConnectionString);
+    public virtual IStoreProvider? Provider => StoreKinds.ProviderOf(ConnectionString);
 
     public bool IsRedis => Provider is null;
 
     public ScriptedStoreOptions Options => new() { ConnectionString = ConnectionString, CallTimeout = Patience, Provider = Provider };
 
     public static ScriptedStoreOptions OptionsOf(string connection, StoreDurability needed = StoreDurability.PowerLoss) =>
-        new() { ConnectionString = connection, CallTimeout = Patience, Needed = needed, Provider = PostgresProvider.For(connection) };
+        new() { ConnectionString = connection, CallTimeout = Patience, Needed = needed, Provider = StoreKinds.ProviderOf(connection) };
 
     public static DurableStrongStore OpenStrong(ScriptedStoreOptions options, string service, StrongStoreAdmission admission) =>
         new(IStrongStoreProvider.Of(options), options, service, admission, NullLogger.Instance);

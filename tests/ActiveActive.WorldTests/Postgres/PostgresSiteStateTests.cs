@@ -33,7 +33,7 @@ public sealed class PostgresSiteStateTests(SharedPostgres postgres) : IClassFixt
         };
         using var host = new HostBuilder().UseOrleans(silo => silo
             .UseLocalhostClustering(FreePorts.Take(), FreePorts.Take(), serviceId: "test", clusterId: "test")
-            .AddSiteStore(options).AddStateClasses(options)).Build();
+            .AddSiteStore(options).AddStateClasses(options).ConfigureServices(services => RedisPackage.AddTo(services, options))).Build();
         await host.StartAsync();
         var (random, steps) = (new Random(1), new List<string>());
         foreach (var grain in Enumerable.Range(0, 40).Select(i => GrainId.Create("t", $"\0'{new string('k', 100 * i)}")))
@@ -56,7 +56,8 @@ public sealed class PostgresSiteStateTests(SharedPostgres postgres) : IClassFixt
         }
 
         steps.AddRange(
-            await new StoredKeys(host.Services, "test").ListSiteStoreAsync("t/", "/s").Select(key => key.Key).Order().ToListAsync());
+            await ActivatorUtilities.CreateInstance<StoredKeys>(host.Services)
+                .ListSiteStoreAsync("t/", "/s").Select(key => key.Key).Order().ToListAsync());
         await host.StopAsync();
         return steps;
     }

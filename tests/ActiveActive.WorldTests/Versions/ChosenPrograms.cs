@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Reflection.Emit;
 using System.Text.Json.Nodes;
 using ActiveActive.Tests.Architecture;
 using ActiveActive.WorldTests.Harness;
@@ -93,6 +94,16 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
         {
             if (File.Exists(Path.Combine(folder, file.Name))) continue;
             file.CopyTo(Path.Combine(folder, file.Name));
+            own[file.Name] = new JsonObject();
+        }
+
+        // So with ours. What they have was in other assemblies then, so empty ones stand in.
+        foreach (var file in new DirectoryInfo(LauncherProcess.Built(application)).GetFiles("ActiveActive.*.dll"))
+        {
+            if (File.Exists(Path.Combine(folder, file.Name))) continue;
+            var empty = new PersistedAssemblyBuilder(new(Path.GetFileNameWithoutExtension(file.Name)), typeof(object).Assembly);
+            empty.DefineDynamicModule(file.Name);
+            empty.Save(Path.Combine(folder, file.Name));
             own[file.Name] = new JsonObject();
         }
 

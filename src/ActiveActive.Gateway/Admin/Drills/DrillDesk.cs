@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActiveActive.Drills.Reports;
 using ActiveActive.Gateway.Admin.Audit;
 using ActiveActive.Gateway.Admin.Traffic;
+using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Traffic;
 
@@ -86,6 +87,8 @@ internal sealed partial class DrillDesk(
     {
         var (plan, made) = await CheckAsync(asked, stop);
         if (Elsewhere(plan, made, asked.IsPractice) is { } reason) throw new ConflictException(reason);
+        if (settings.Sites.All.Any(site => clusters.Lacks(site, Packages.Drills)))
+            throw new ConflictException($"the silos lack the grains that a drill calls: {Packages.Remedy(Packages.Drills)}.");
         if (!asked.IsForced && await hands.MissingAsync(stop) is { } missing)
             throw new ConflictException($"the installation is already degraded: {missing}. Fix that first, or start the drill with force.");
         var run = new DrillRun

@@ -1,0 +1,70 @@
+using ActiveActive.EventHubs;
+using ActiveActive.Silo;
+using ActiveActive.Silo.Streams;
+using ActiveActive.Store;
+using Azure.Messaging.EventHubs;
+using Azure.Messaging.EventHubs.Consumer;
+using Orleans.Configuration;
+using Orleans.Streams;
+
+[assembly: RegisterProvider("ActiveActive.AzureEventHubs", "Package", "ActiveActive", typeof(EventHubsPackage))]
+
+namespace ActiveActive.Silo;
+
+/// <summary>Adds the providers of <c>Streams:Hub</c>, and lets the application's own be shared.</summary>
+internal sealed class EventHubsPackage : ISiloPackage
+{
+    private static readonly EventHubsRetryOptions Once = new() { MaximumRetries = 0 };
+
+    public void AddTo(ISiloBuilder silo, SiloSettings settings)
+    {
+        silo.Services.AddSingleton<IHubStreams>(new OrleansHubStreams(silo.Services));
+        if (settings.Streams.Hub.Length == 0 || settings.Memory is not null) return;
+        foreach (var (site, hub) in settings.Replication.Hubs)
+            AddProvider(silo, site, settings, hub, ReplicationHosting.FollowPassword(site, hub));
+    }
+
+    private static void AddProvider(ISiloBuilder silo, string site, SiloSettings settings, HubSection hub, Func<string>? password)
+    {
+        var (name, section) = (StreamsHosting.NameOf(site), settings.Streams);
+        silo.Services.AddOptions<EventHubOptions>(name).Configure(options => Reach(options, section, hub, password));
+        // By default it would start from now and miss the events waiting in the hub.
+        silo.Services.AddOptions<EventHubReceiverOptions>(name).Configure(options => options.StartFromNow = false);
+        silo.Services.AddKeyedSingleton<IStreamQueueCheckpointerFactory>(name, (services, _) => new StoreCheckpoints(
+            services.GetRequiredService<ISiteNotes>(), $"{{{settings.Silo.ServiceId}:streams}}/{name}/{section.Hub}",
+            async () => (await AskAsync(section, hub, password, new EventHubsRetryOptions(), CancellationToken.None)).CreatedOn));
+        silo.AddPersistentStreams(name, Create, StreamsHosting.Configure);
+
+        ApplicationHub Create(IServiceProvider services, string _) => ApplicationHub.Create(services, name, new HubPartitions(
+            site, section, async stop => (await AskAsync(section, hub, password, Once, stop)).PartitionIds.Length,
+            services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<HubPartitions>>()));
+    }
+
+    private static void Reach(EventHubOptions options, StreamsSection section, HubSection hub, Func<string>? password)
+    {
+        options.ConnectionOptions = new EventHubConnectionOptions(); // Connect has them
+        options.ConfigureEventHubConnection(_ => Connect(section, hub, password), section.Hub, section.ConsumerGroup);
+    }
+
+    private static EventHubConnection Connect(StreamsSection section, HubSection hub, Func<string>? password)
+    {
+        var reach = new EventHubStreamOptions();
+        HubReach.Apply(hub, password, reach);
+        var how = new EventHubConnectionOptions
+        {
+            TransportType = reach.UseWebSockets ? EventHubsTransportType.AmqpWebSockets : EventHubsTransportType.AmqpTcp,
+            Proxy = reach.Proxy,
+        };
+        return reach.ConnectionString is { } text ? new EventHubConnection(text, section.Hub, how)
+            : new EventHubConnection(reach.Namespace, section.Hub, reach.Credential, how);
+    }
+
+    private static async Task<EventHubProperties> AskAsync(
+        StreamsSection section, HubSection hub, Func<string>? password, EventHubsRetryOptions retries, CancellationToken cancellationToken)
+    {
+        await using var connection = Connect(section, hub, password);
+        await using var client = new EventHubConsumerClient(
+            section.ConsumerGroup, connection, new EventHubConsumerClientOptions { RetryOptions = retries });
+        return await client.GetEventHubPropertiesAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,29 @@
+using ActiveActive.Operations;
+using ActiveActive.Silo;
+using Orleans.Dashboard;
+using Orleans.Providers;
+
+[assembly: RegisterProvider("ActiveActive.Dashboard", "Package", "ActiveActive", typeof(DashboardPackage))]
+
+namespace ActiveActive.Silo;
+
+/// <summary>Adds the Orleans dashboard. This silo's metrics are collected only while it is viewed.</summary>
+internal sealed class DashboardPackage : ISiloPackage
+{
+    public void AddTo(ISiloBuilder silo, SiloSettings settings)
+    {
+        var others = silo.Services.Count;
+        silo.AddDashboard();
+        // The collector is the first lifecycle participant; its type is not public. The other one counts calls, and already does so on
+        // demand.
+        var collector = silo.Services.Skip(others).First(service => service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>));
+        silo.Services.Remove(collector);
+        var audience = new DashboardAudience();
+        silo.Services.AddKeyedSingleton<IControllable>(DashboardAudience.Name, audience);
+        silo.Services.AddHostedService(services =>
+            ActivatorUtilities.CreateInstance<DashboardCollector>(
+                services, audience, () => (ILifecycleParticipant<ISiloLifecycle>)collector.ImplementationFactory!(services)));
+        silo.Services.AddSingleton(new OperatorsPage(
+            pages => pages.MapLazily("/dashboard", dashboard => dashboard.MapOrleansDashboard("/dashboard").TellSilos())));
+    }
+}

@@ -1,0 +1,71 @@
+using ActiveActive.Operations;
+using ActiveActive.SiteLink;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace ActiveActive.Silo;
+
+/// <summary>
+/// The silo's own endpoints: health, metrics, dashboard and faults on <c>Silo:OperationsUrl</c>, and the site link on its own listener.
+/// They have a separate route table, so the application's routes and policies can neither expose nor block them.
+/// </summary>
+/// <param name="settings">The addresses, and whether faults are enabled.</param>
+/// <param name="key">The key for dashboard and faults; null blocks them.</param>
+/// <param name="more">Further pages of the host that require the key.</param>
+internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnumerable<OperatorsPage> more) : IStartupFilter
+{
+    private static readonly object Mark = new();
+
+    /// <summary>Opens the listener.</summary>
+    public static void Listen(KestrelServerOptions kestrel, SiloSettings settings)
+    {
+        kestrel.AddServerHeader = false;
+        if (settings.OperationsUrl.Host == "localhost") kestrel.ListenLocalhost(settings.OperationsUrl.Port, SetUp);
+        else kestrel.Listen(settings.OperationsAddress, settings.OperationsUrl.Port, SetUp);
+
+        void SetUp(ListenOptions listen)
+        {
+            listen.Use(next => connection =>
+            {
+                connection.Items[Mark] = Mark;
+                return next(connection);
+            });
+            if (settings.OperationsUrl.Scheme == Uri.UriSchemeHttps) TlsSettings.Secure(listen, settings.Security.Own!);
+        }
+    }
+
+    /// <inheritdoc/>
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+    {
+        app.Use(application =>
+        {
+            var pages = new ApplicationBuilder(app.ApplicationServices);
+            pages.UseRouting();
+            pages.Use(page => context =>
+                context.GetEndpoint() is null ? application(context) : UntracedRequests.ServeAsync(context, page));
+            pages.UseOperationsKey(key);
+            pages.UseEndpoints(Map);
+            var served = pages.Build();
+            return context => IsOurs(context) ? served(context) : application(context);
+        });
+        next(app);
+    };
+
+    private static bool IsOurs(HttpContext context) =>
+        context.Features.Get<IConnectionItemsFeature>()?.Items.ContainsKey(Mark) == true || LinkListener.IsLinkConnection(context);
+
+    private void Map(IEndpointRouteBuilder endpoints)
+    {
+        var pages = endpoints.MapGroup(string.Empty).ExcludeFromDescription();
+        pages.MapOperations();
+        pages.MapFaults(settings.Faults);
+        foreach (var page in more) page.Map(pages);
+        // The link has its own listener and stronger authentication; the key is not for peers.
+        pages.MapGroup(string.Empty).AllowWithoutKey().MapSiteLink();
+    }
+}
+
+/// <summary>A host's page that requires the key.</summary>
+/// <param name="Map">Maps it.</param>
+internal sealed record OperatorsPage(Action<IEndpointRouteBuilder> Map);

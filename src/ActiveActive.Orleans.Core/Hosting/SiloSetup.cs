@@ -1,0 +1,163 @@
+using System.Net;
+using ActiveActive.Arbitration;
+using ActiveActive.Operations;
+using ActiveActive.Silo.Import;
+using ActiveActive.Silo.InMemory;
+using ActiveActive.Silo.Journals;
+using ActiveActive.Silo.Streams;
+using ActiveActive.SiteLink;
+using ActiveActive.SiteLink.InMemory;
+using ActiveActive.Transactions;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Configuration;
+
+namespace ActiveActive.Silo;
+
+/// <summary>Adds a silo's components to an application.</summary>
+internal static class SiloSetup
+{
+    /// <returns>The key for dashboard and faults; null if there is none.</returns>
+    public static OperationsKey? AddSilo(this WebApplicationBuilder builder, SiloSettings settings, TimeProvider time)
+    {
+        var (services, key) = (builder.Services, ReadKey(settings.Silo));
+        if (key is not null)
+            PlainTextRule.RefusePlaceholder(
+                "Silo:OperationsKeyFile", settings.Silo.OperationsKeyFile, key, IPAddress.IsLoopback(settings.OperationsAddress));
+        settings.Security.AddTo(services);
+        builder.WebHost.ConfigureKestrel(kestrel => SiloPages.Listen(kestrel, settings));
+        services.Configure<HostOptions>(o => o.ShutdownTimeout = settings.Silo.ShutdownTimeout);
+        services.AddSingleton(time);
+        services.AddSingleton(settings);
+        services.AddSingleton<ISiteIdentity>(new SiteIdentity(settings.Site));
+        services.AddTraces(builder.Configuration).AddOperations("silo", settings.Silo.Name);
+        services.AddArbiter(settings.Arbiter, settings.Memory);
+        QuietLogs.AddTo(services);
+        VisibleLogs.AddTo(services);
+        services.AddSingleton<SiloStart>().AddHostedService(provider => provider.GetRequiredService<SiloStart>());
+        services.AddSingleton<IStartupFilter>(provider => new SiloPages(settings, key, provider.GetServices<OperatorsPage>()));
+        AddSiteLink(builder, settings);
+        if (settings.Memory is { } memory) AddLinkInMemory(services, settings, memory);
+        var packages = SiloPackages.Load();
+        builder.UseOrleans(silo =>
+        {
+            Configure(silo, settings, packages);
+            if (OperationsTelemetry.AreTraced(builder.Configuration)) silo.AddActivityPropagation();
+        });
+        // Last, because the application may register more. A third-party container is filled by then, so also now.
+        Cover(services);
+        builder.Host.ConfigureContainer<object>((_, _) => Cover(services));
+        return key;
+    }
+
+    /// <summary>Applies the application's silo configuration.</summary>
+    public static void Extend(this WebApplicationBuilder builder, Action<ISiloBuilder>? configure)
+    {
+        if (configure is null) return;
+        builder.UseOrleans(configure);
+        Cover(builder.Services);
+        StrongTransactionAgent.Install(builder.Services); // an application that had transactions before says UseTransactions()
+        StartupTasks.Postpone(builder.Services);
+    }
+
+    /// <summary>Adapts what has been registered with Orleans so far. Safe to call again.</summary>
+    private static void Cover(IServiceCollection services)
+    {
+        CallTraces.Restrict(services);
+        StandIns.Install(services);
+        StandInReminders.Install(services);
+        StandInJournals.Install(services);
+        StandInQueues.Install(services);
+        SharedBroadcasts.Install(services);
+    }
+
+    private static OperationsKey? ReadKey(SiloOptions options)
+    {
+        if (options.OperationsKeyFile.Length == 0) return null;
+        try
+        {
+            return OperationsKeyFile.FollowOrCreate(options.OperationsKeyFile);
+        }
+        catch (Exception error) when (error is FormatException or IOException or UnauthorizedAccessException)
+        {
+            throw new ConfigurationException(
+                "Silo:OperationsKeyFile", options.OperationsKeyFile, $"{error.Message} Specify a file that this process can read.");
+        }
+    }
+
+    private static void AddSiteLink(WebApplicationBuilder builder, SiloSettings settings)
+    {
+        var section = builder.Configuration.GetSection("SiteLink");
+        builder.Services.AddSiteLink(section, link =>
+        {
+            (link.Site, link.Name, link.ServiceId) = (settings.Silo.Site, settings.Silo.Name, settings.Silo.ServiceId);
+            link.FaultsEnabled = settings.Faults.Enabled;
+            // If all silos of this site stop, a peer finds no other and stays until disconnected. Leave time for the rest of shutdown.
+            if (string.IsNullOrWhiteSpace(section[nameof(link.DrainTimeout)])) link.DrainTimeout = settings.Silo.ShutdownTimeout / 5;
+        });
+    }
+
+    /// <summary>Replaces the real link, with its listener and certificates.</summary>
+    private static void AddLinkInMemory(IServiceCollection services, SiloSettings settings, InMemorySite memory)
+    {
+        services.AddSingleton(provider => new VolatileLink(
+            settings.Site, settings.Silo.Name, memory.Others, memory.World.Links, provider.GetRequiredService<HandlerRegistry>(),
+            provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<VolatileLink>>()));
+        services.AddHostedService(provider => provider.GetRequiredService<VolatileLink>());
+        services.Replace(ServiceDescriptor.Singleton<ISiteLink>(provider => provider.GetRequiredService<VolatileLink>()));
+    }
+
+    private static void Configure(ISiloBuilder silo, SiloSettings settings, ISiloPackage[] packages)
+    {
+        var options = settings.Silo;
+        silo.Configure<ClusterOptions>(o => (o.ServiceId, o.ClusterId) = (options.ServiceId, options.ClusterId));
+        silo.Configure<Orleans.Configuration.SiloOptions>(o => o.SiloName = options.Name);
+        silo.ConfigureEndpoints(settings.Address, options.SiloPort!.Value, options.GatewayPort!.Value, listenOnAnyHostAddress: false);
+        silo.Configure<EndpointOptions>(o =>
+        {
+            o.SiloListeningEndpoint = new IPEndPoint(settings.ListenAddress, options.SiloPort!.Value);
+            o.GatewayListeningEndpoint = new IPEndPoint(settings.ListenAddress, options.GatewayPort!.Value);
+        });
+        silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = options.RememberedPlaces);
+        silo.Configure<SiloMessagingOptions>(o => o.ResponseTimeout = o.SystemResponseTimeout = options.ResponseTimeout);
+        // Gateways probe their connections through 32 stateless Orleans grains; by default each checks for idle workers twice a second.
+        silo.Configure<StatelessWorkerOptions>(o => o.IdleWorkersInspectionPeriod = TimeSpan.FromSeconds(10));
+        silo.UseSiteMembership(settings.Membership, settings.Memory);
+        silo.AddSiteStore(settings.Store).AddStateClasses(settings.Store);
+        silo.AddReplication(settings);
+        silo.AddStrong(settings).AddSharing(settings.Sharing);
+        silo.AddImport();
+        silo.AddFaults(settings.Faults);
+        SiloPackages.AddTo(silo, settings, packages);
+        silo.AddStreamsInMemory(settings);
+        Views.StateViews.AddTo(silo.Services);
+        SiteCheckup.AddTo(silo);
+    }
+}
+
+/// <summary>The site this silo was configured for.</summary>
+internal sealed class SiteIdentity(SiteId site) : ISiteIdentity
+{
+    public SiteId Site => site;
+}
+
+/// <summary>Log levels that keep a silo's log readable. The application's own settings take precedence.</summary>
+internal static class QuietLogs
+{
+    private static readonly Dictionary<string, LogLevel> Levels = new()
+    {
+        ["Orleans"] = LogLevel.Warning,
+        ["Orleans.Runtime.MembershipService"] = LogLevel.Information,
+        ["Orleans.Runtime.Watchdog"] = LogLevel.Error,
+        // These errors are also thrown, with a message that names the remedy.
+        ["Orleans.Persistence.RedisGrainStorage"] = LogLevel.None,
+        ["ActiveActive.Silo.GuardedGrainStorage"] = LogLevel.None,
+        ["Microsoft.Extensions.Diagnostics.HealthChecks"] = LogLevel.None,
+        ["Polly"] = LogLevel.Warning,
+    };
+
+    /// <summary>Inserts them first: of two rules for a category, the later one wins.</summary>
+    public static void AddTo(IServiceCollection services) => services.Configure<LoggerFilterOptions>(options =>
+    {
+        foreach (var (category, level) in Levels) options.Rules.Insert(0, new LoggerFilterRule(null, category, level, null));
+    });
+}

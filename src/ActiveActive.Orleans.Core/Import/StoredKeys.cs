@@ -1,0 +1,39 @@
+using ActiveActive.Store;
+using Orleans.Storage;
+
+namespace ActiveActive.Silo.Import;
+
+/// <summary>Lists the grains that have state in a storage.</summary>
+internal sealed class StoredKeys(ISiteKeys site, IEnumerable<IKeyLister> listers)
+{
+    /// <exception cref="InvalidRequestException">This storage cannot list its keys.</exception>
+    public IAsyncEnumerable<StoredKey> ListAsync(IGrainStorage storage, WantedKeys wanted, CancellationToken cancellationToken) =>
+        storage switch
+        {
+            MovingStorage moving =>
+                ListAsync(moving.Own, wanted, cancellationToken).Concat(ListSiteStoreAsync($"{wanted.Grain}/", $"/{wanted.State}")),
+            StateClassStorage or SiteGrainStorage => ListSiteStoreAsync($"{wanted.Grain}/", $"/{wanted.State}"),
+            _ => listers.Select(lister => lister.ListAsync(storage, wanted, cancellationToken)).FirstOrDefault(keys => keys is not null)
+                ?? throw Silent($"the storage '{wanted.Storage}' is a {storage.GetType().Name}, which{Lacking(storage)}"),
+        };
+
+    /// <summary>What stands between two parts of <c>type/key/state</c>, for each such record in the site's store.</summary>
+    public IAsyncEnumerable<StoredKey> ListSiteStoreAsync(string before, string after) =>
+        site.ListAsync(before, after).Select(name => new StoredKey(name[before.Length..^after.Length]));
+
+    /// <inheritdoc cref="IKeyLister.DatabaseOf"/>
+    public object? DatabaseOf(IGrainStorage? storage, string name) => listers
+        .Select(lister => lister.DatabaseOf((storage as MovingStorage)?.Own ?? storage, name)).FirstOrDefault(place => place is not null);
+
+    public static InvalidRequestException Silent(string storage) =>
+        new("storage", $"{storage} cannot list its grains: list them with --keys FILE, one key per line.");
+
+    private static string Lacking(IGrainStorage storage) =>
+        storage.GetType().Assembly.GetName().Name is "Orleans.Persistence.AdoNet" or "Orleans.Persistence.AzureStorage"
+        && !SiloPackages.Has(Packages.Import) ? $" without the package {Packages.Import}" : "";
+}
+
+/// <summary>Key of a grain that has state in a storage.</summary>
+/// <param name="Key">The key, as Orleans writes it.</param>
+/// <param name="IsSure">Whether the storage keeps the key unaltered.</param>
+internal sealed record StoredKey(string Key, bool IsSure = true);

@@ -1,0 +1,86 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Replication;
+using Orleans.BroadcastChannel;
+using Orleans.Services;
+using Orleans.Storage;
+using Orleans.Streams;
+using Orleans.Timers;
+using Orleans.Transactions.Abstractions;
+
+namespace ActiveActive.Silo;
+
+/// <summary>What the application has registered with Orleans. Nothing is created to find out: a provider may connect when it is.</summary>
+/// <remarks>The features of packages that we do not reference are recognised by the names of their types.</remarks>
+internal sealed class Registrations(IServiceCollection services, DefaultStorage defaultStorage, SiloSettings settings)
+{
+    /// <summary>The namespace of Orleans' durable jobs, and their name in settings.</summary>
+    public const string Jobs = "Orleans.DurableJobs";
+
+    /// <summary>The same for its durable collections.</summary>
+    public const string Collections = "Orleans.Journaling";
+
+    /// <summary>The name of reminders in settings.</summary>
+    public const string Reminders = "Orleans.Reminders";
+
+    /// <summary>Each storage provider's class, or only its interface. Null for the site's store.</summary>
+    public IReadOnlyDictionary<string, Type?> Storage => field ??= FindStorage();
+
+    public IEnumerable<string> TransactionalStorage => services.Where(s => s.ServiceType == typeof(ITransactionalStateStorageFactory))
+        .Select(s => DeclaredState.ProviderOf(s.ServiceKey as string));
+
+    public IEnumerable<string> Streams => NamesOf(typeof(IStreamProvider).FullName!)
+        .Except(settings.Peers.Select(ReplicationStreams.ReaderName))
+        .Except(settings.Replication.Hubs.Keys.Select(site => ReplicationStreams.ReaderName(SiteId.Parse(site))))
+        .Except([ReplicationStreams.WriterName]);
+
+    public IEnumerable<string> Channels => NamesOf(typeof(IBroadcastChannelProvider).FullName!);
+
+    /// <summary>Stream providers and broadcast channels, as settings name them.</summary>
+    public IEnumerable<string> EventNames => [.. Streams.Select(name => $"stream:{name}"), .. Channels.Select(name => $"broadcast:{name}")];
+
+    public IEnumerable<Type> GrainServices =>
+        services.Where(s => s.ServiceType == typeof(IGrainService)).Select(ClassOf).Where(c => !GrainSharing.IsOfRuntime(c)).Distinct();
+
+    public bool HasReminderService => services.Any(s => s.ServiceType == typeof(IReminderTable));
+
+    /// <summary>Whether grains set their reminders through something that is neither Orleans' nor ours.</summary>
+    public bool HasOwnReminderRegistry =>
+        services.LastOrDefault(s => s.ServiceType == typeof(IReminderRegistry) && !s.IsKeyedService) is { } registry
+        && !GrainSharing.IsOfRuntime(registry.ImplementationFactory?.Method.DeclaringType ?? ClassOf(registry));
+
+    public bool HasJobs => services.Any(s => s.ServiceType.Namespace == Jobs);
+
+    /// <summary>What <c>Sharing:SiteLocal</c> may have besides grain classes.</summary>
+    /// <remarks>Providers have a prefix: one that is named like a namespace would otherwise split all grains in it.</remarks>
+    public IEnumerable<string> LocalNames =>
+    [
+        .. Storage.Keys.Select(name => $"storage:{name}"), .. EventNames,
+        .. GrainServices.SelectMany(GrainSharing.NamesOf), Jobs, Collections, Reminders,
+    ];
+
+    /// <summary>Orleans registers closures: that of a provider is generic over its class, that of a grain service holds it.</summary>
+    private static Type ClassOf(ServiceDescriptor service)
+    {
+        var (type, instance, factory) = service.IsKeyedService
+            ? (service.KeyedImplementationType, service.KeyedImplementationInstance, (Delegate?)service.KeyedImplementationFactory)
+            : (service.ImplementationType, service.ImplementationInstance, service.ImplementationFactory);
+        if (factory is null) return type ?? instance!.GetType();
+        if (factory.Target?.GetType() is not { } closure || !GrainSharing.IsOrleans(closure.Assembly)) return factory.Method.ReturnType;
+        return closure.GenericTypeArguments.Concat(closure.GetFields().Select(held => held.GetValue(factory.Target)).OfType<Type>())
+            .FirstOrDefault(service.ServiceType.IsAssignableFrom, factory.Method.ReturnType);
+    }
+
+    private IEnumerable<string> NamesOf(string service) => services.Where(s => s.IsKeyedService && s.ServiceType.FullName == service)
+        .Select(s => s.ServiceKey).OfType<string>().Distinct().Order(StringComparer.Ordinal);
+
+    private SortedDictionary<string, Type?> FindStorage()
+    {
+        var found = new SortedDictionary<string, Type?>(StringComparer.Ordinal);
+        foreach (var provider in services.Where(s => s.ServiceType == typeof(IGrainStorage)))
+            if (provider.ServiceKey is string name && !name.StartsWith("aa.", StringComparison.Ordinal))
+                found[name] = settings.Store.Hosting.StorageNames.Contains(name) && !found.ContainsKey(name)
+                    ? null : ClassOf(StandIns.OriginalOf(provider, services)!);
+        found[DeclaredState.ProviderOf(null)] = defaultStorage.Own is { } own ? ClassOf(own) : null;
+        return found;
+    }
+}
