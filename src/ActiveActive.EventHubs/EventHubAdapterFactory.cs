@@ -44,6 +44,7 @@ internal sealed class EventHubAdapterFactory : IQueueAdapterFactory, IQueueAdapt
         _metrics = new EventHubMetrics(name, meters);
         Health = new HubHealth(name, options, _metrics, time, logger);
         _transport = options.Memory is { } hub ? hub.Connect(options.WayToMemory, options, _metrics, time)
+            : options.Provider is { } provider ? new MeteredTransport(provider.Open(options, time, logger), _metrics, time)
             : RenewingTransport.Around(options, Connect, logger);
 
         IHubTransport Connect() => options.Protocol == HubProtocol.Amqp

@@ -10,7 +10,7 @@ using Npgsql;
 namespace ActiveActive.PostgreSql;
 
 /// <summary>PostgreSQL as a site's store.</summary>
-internal sealed class PostgresProvider : IStoreProvider, IStrongStoreProvider, IReplicatedStoreProvider
+internal sealed class PostgresProvider : IStoreProvider, IStrongStoreProvider, IReplicatedStoreProvider, IViewStoreProvider
 {
     public StoreAddress AddressOf(string connectionString)
     {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Reflection;
 using System.Security.Cryptography;
 using System.Text;
@@ -18,6 +19,7 @@ namespace ActiveActive.Store;
 /// <para>Thread-safe. A call is sent once, unless it is known not to have run. Retrying is up to the caller, who knows whether the call is
 /// idempotent.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ScriptedStore : IAsyncDisposable, IStoreSession
 {
     /// <summary>A call may hit a closed connection, and then a server whose scripts were flushed.</summary>
@@ -293,6 +295,7 @@ public sealed class ScriptedStore : IAsyncDisposable, IStoreSession
 }
 
 /// <summary>A Lua script of the store, called by its digest only. Immutable; make one per script and keep it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreScript
 {
     /// <summary>Creates a script.</summary>

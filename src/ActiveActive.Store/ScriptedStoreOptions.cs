@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using StackExchange.Redis;
 
 namespace ActiveActive.Store;
@@ -15,7 +17,8 @@ public sealed class ScriptedStoreOptions
     public string? Password { get; set; }
 
     /// <summary>Replaces <see cref="Password"/>; called for each new connection.</summary>
-    internal Func<string>? CurrentPassword { get; set; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public Func<string>? CurrentPassword { get; set; }
 
     /// <summary>Longest wait for an answer. A call that exceeds it has an unknown outcome. Default 2 s; 50 ms to 60 s.</summary>
     /// <remarks>Shorter reports a slow store sooner; too short turns slow flushes into unknown outcomes.</remarks>
@@ -28,10 +31,12 @@ public sealed class ScriptedStoreOptions
     public StoreDurability Needed { get; set; } = StoreDurability.PowerLoss;
 
     /// <summary>What the operator says that acknowledged writes survive, where the server does not show it; null for nothing.</summary>
-    internal StoreDurability? Declared { get; set; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public StoreDurability? Declared { get; set; }
 
     /// <summary>Where to report whether the store accepts writes; null for tools, which find out themselves.</summary>
-    internal StoreStandings? Standings { get; set; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public StoreStandings? Standings { get; set; }
 
     /// <summary>The kind of store that the connection string is for; null for Redis.</summary>
     internal IStoreProvider? Provider { get; set; }
@@ -44,6 +49,7 @@ public sealed class ScriptedStoreOptions
 /// Decides whether a newly connected or restarted server may be written to. This is where possible data loss is detected:
 /// <see cref="StoreServerFacts.RunId"/> is compared with the recorded one, and a new incarnation is minted if necessary.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreAdmission
 {
     /// <summary>
@@ -73,6 +79,7 @@ internal interface IStoreAudit
 }
 
 /// <summary>Runs scripts by their text during admission, when none is loaded yet.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreEvaluator
 {
     /// <summary>Runs a script.</summary>

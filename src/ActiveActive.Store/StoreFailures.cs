@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Net.Sockets;
 using StackExchange.Redis;
 
 namespace ActiveActive.Store;
 
 /// <summary>Derives a store call's outcome from how it failed. Pure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreFailures
 {
     /// <summary>

@@ -34,7 +34,7 @@ internal sealed class OwnershipCommands
     private readonly Option<string?> _kind = new(
         "--arbiter-kind")
     {
-        Description = "etcd, or embedded with the key of --key-file (default: the local world's, else etcd)",
+        Description = "etcd, embedded with the key of --key-file, or a provider's name (default: the local world's, else etcd)",
         HelpName = "KIND", Recursive = true
     };
     private readonly Option<string?> _prefix = new(
@@ -63,6 +63,8 @@ internal sealed class OwnershipCommands
         Description = "a site's store, SITE=CONNECTION, SITE=@FILE or SITE=$VARIABLE; one per site (default: the local world's)",
         HelpName = "SITE=CONNECTION", Recursive = true, DefaultValueFactory = _ => []
     };
+    private readonly Option<string[]> _providers = new("--provider")
+    { Description = "assembly with a provider of another kind of store or arbiter", HelpName = "FILE", Recursive = true };
     private readonly Option<string> _service = new(
         "--service-id")
     {
@@ -73,16 +75,12 @@ internal sealed class OwnershipCommands
         "--lease", "longest lease any silo is configured with", ("100ms", "10m"), $"{new GivenTime(new LeaseTimings().Duration)}")
         .ForSubcommands();
 
-    public OwnershipCommands(CommonOptions common)
-    {
-        _common = common;
-        _kind.AcceptOnlyFromAmong("etcd", "embedded");
-    }
+    public OwnershipCommands(CommonOptions common) => _common = common;
 
     public void AddTo(Command root)
     {
         foreach (var option in new Option[] { _arbiter, _kind, _prefix, _authority, _certificate, _privateKey, _user, _password, _stores,
-            _service, _lease }) root.Options.Add(option);
+            _providers, _service, _lease }) root.Options.Add(option);
         foreach (var command in new[] { Show(), Create(), TakeOver(), Repair() }) root.Subcommands.Add(command);
         new BackupCommands(_common, Access).AddTo(root);
         new StoreCommands(_common, Access, parsed => parsed.Time(_lease)).AddTo(root);
@@ -282,6 +280,7 @@ internal sealed class OwnershipCommands
     private OwnershipAccess Access(ParseResult parsed) => new()
     {
         Arbiter = parsed.GetValue(_arbiter)?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [],
+        Providers = parsed.GetValue(_providers) ?? [],
         ArbiterKind = parsed.GetValue(_kind),
         Stores = parsed.GetValue(_stores) ?? [],
         Environment = _common.Environment,

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Moves in as docs/getting-started.md tells its reader to, outside the checkout, and runs every command of the page as it is printed there. The pages on tests and Aspire follow.
 
-  run.py [--packed FOLDER] [tool|packages|sources]...   as root; all three when not said
+  run.py [--packed FOLDER] [tool|packages|sources|lean]...   as root; all when not said
 
 'tool' starts the shop with the installed tool. 'packages' takes the project from a folder of packages, 'sources' from a git submodule.
+'lean' publishes silos without the bundle, as docs/packages.md says, prints their sizes and runs them.
 The packages are what 'dotnet pack -c Release' makes of a clean clone of HEAD, or what it has made in FOLDER. Nothing else will do: with
 '--no-build', other files are packed. The commands run in a network of their own, so that the ports on the page are free.
 Exit code 0: everything was built, and every call answered what the page says.
@@ -19,6 +20,8 @@ import tempfile
 import time
 import zipfile
 from pathlib import Path
+
+import lean
 
 PROJECT = Path(__file__).resolve().parents[2]
 REFERENCE = re.compile(r"dotnet add reference \.\./ActiveActive\.Orleans/src/(\S+)/\S+\.csproj")
@@ -305,6 +308,11 @@ def with_packages(reader: Reader, feed: Path) -> None:
     try_app_host(reader, lambda code: re.sub(r'<ProjectReference Include="[^"]*/ActiveActive.Aspire.csproj"[^>]*/>', package, code))
 
 
+def with_lean_packages(reader: Reader, feed: Path) -> None:
+    install(reader, feed)
+    lean.check(reader, PROJECT, say)
+
+
 def with_sources(reader: Reader, _: Path) -> None:
     folder = reader.folder
     reader.run(f"git init -q . && git -c protocol.file.allow=always submodule add -q file://{PROJECT} ActiveActive.Orleans")
@@ -317,7 +325,7 @@ def with_sources(reader: Reader, _: Path) -> None:
 def main() -> None:
     # A shell has what it starts in the background ignore Ctrl-C, and the programs that are ended by it here would inherit that.
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    ways = {"tool": with_tool, "packages": with_packages, "sources": with_sources}
+    ways = {"tool": with_tool, "packages": with_packages, "sources": with_sources, "lean": with_lean_packages}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--packed", type=Path, metavar="FOLDER")
     parser.add_argument("ways", nargs="*")

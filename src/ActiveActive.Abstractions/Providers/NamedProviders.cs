@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using Orleans.Serialization.Internal;
 
@@ -10,8 +11,11 @@ namespace ActiveActive;
 internal static class NamedProviders
 {
     /// <summary>Ours are loaded by name, because a program that is built without Orleans' generator does not mention them.</summary>
-    private static readonly Assembly[] Referenced =
+    private static readonly ConcurrentBag<Assembly> Referenced =
         [.. Packages.All.Select(TryLoad).OfType<Assembly>(), .. ReferencedAssemblyProvider.GetRelevantAssemblies()];
+
+    /// <summary>For a tool, which is not built with the application's providers.</summary>
+    public static void Add(Assembly assembly) => Referenced.Add(assembly);
 
     public static IEnumerable<string> NamesOf(string kind) =>
         Of(kind).Select(provider => provider.Name).Distinct().Order(StringComparer.Ordinal);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
@@ -12,6 +13,7 @@ namespace ActiveActive.Arbitration;
 /// <para>The store is in every group's in-sync set before and after that read, and no set changed in between. So it had every write
 /// acknowledged until then (S2).</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StrongBackup
 {
     private const int FirstBytesOfLook = 4 << 20;

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using ActiveActive.Protocol.Ownership;
@@ -12,9 +14,10 @@ namespace ActiveActive.Arbitration;
 /// <para>A reading in format 2 starts with a beginning, which voids all earlier records of the group. Then come cells and batches of
 /// results, then every entry after the beginning's position, then the end.</para>
 /// </remarks>
-internal static class StrongRecords
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public static class StrongRecords
 {
-    public static BackupRecord Beginning(int group, long place) => Nameless(group, place, [new("b", default)]);
+    internal static BackupRecord Beginning(int group, long place) => Nameless(group, place, [new("b", default)]);
 
     public static BackupRecord Cell(int group, StoredCell cell) => new(
         BackupPart.Strong, group, cell.Name,
@@ -27,10 +30,10 @@ internal static class StrongRecords
     public static BackupRecord Batch(int group, long place, IEnumerable<(byte[] Key, byte[] Value)> records) =>
         Nameless(group, place, records.Select(record => new BackupField("r", (byte[])[.. record.Key, .. record.Value])));
 
-    public static BackupRecord Entry(int group, LogEntry entry) => Nameless(group, entry.Sequence, [new("e", entry.Body)]);
+    internal static BackupRecord Entry(int group, LogEntry entry) => Nameless(group, entry.Sequence, [new("e", entry.Body)]);
 
     /// <summary>An entry in format 1 holds the whole resulting state, so it is written as another copy of its cell.</summary>
-    public static BackupRecord CellAfter(int group, LogEntry entry)
+    internal static BackupRecord CellAfter(int group, LogEntry entry)
     {
         var body = CommitBody.Decode(entry.Body);
         return new(
@@ -38,10 +41,10 @@ internal static class StrongRecords
             [Place(entry.Sequence), new("s", body.State), .. body.Results.Select(r => new BackupField($"o{r.Operation}", r.Record))]);
     }
 
-    public static BackupRecord End(int group, long place) => Nameless(group, place, []);
+    internal static BackupRecord End(int group, long place) => Nameless(group, place, []);
 
     /// <exception cref="FormatException">It is none of these.</exception>
-    public static StrongRecordKind KindOf(BackupRecord record) => record.Name.Length > 0 ? StrongRecordKind.Cell : record.Fields switch
+    internal static StrongRecordKind KindOf(BackupRecord record) => record.Name.Length > 0 ? StrongRecordKind.Cell : record.Fields switch
     {
         [_] => StrongRecordKind.End,
         [_, { Name: "b" }] => StrongRecordKind.Beginning,
@@ -50,12 +53,12 @@ internal static class StrongRecords
         _ => throw new FormatException("a record is of no known kind."),
     };
 
-    public static long PlaceOf(BackupRecord record) =>
+    internal static long PlaceOf(BackupRecord record) =>
         long.Parse((record.Find("p") ?? default).Span, NumberStyles.None, CultureInfo.InvariantCulture);
 
-    public static StoredCell CellOf(BackupRecord record) => CellOf(record.Name, record.Fields.Select(f => (f.Name, f.Value)));
+    internal static StoredCell CellOf(BackupRecord record) => CellOf(record.Name, record.Fields.Select(f => (f.Name, f.Value)));
 
-    public static StoredCell CellOf(string name, IEnumerable<(string Name, ReadOnlyMemory<byte> Value)> fields)
+    internal static StoredCell CellOf(string name, IEnumerable<(string Name, ReadOnlyMemory<byte> Value)> fields)
     {
         var (cell, count) = (StoredCell.None(name), 0);
         List<KeyValuePair<OperationId, ReadOnlyMemory<byte>>> results = [];
@@ -73,13 +76,13 @@ internal static class StrongRecords
         return cell with { Results = results, Patches = [.. chain] };
     }
 
-    public static string PatchField(int number) => string.Create(CultureInfo.InvariantCulture, $"d{number}");
+    internal static string PatchField(int number) => string.Create(CultureInfo.InvariantCulture, $"d{number}");
 
-    public static bool IsGrave(BackupRecord cell) => !cell.Fields.Any(field =>
+    internal static bool IsGrave(BackupRecord cell) => !cell.Fields.Any(field =>
         field.Name.StartsWith('o') || (field.Name == "s" && !field.Value.IsEmpty)
         || (field.Name == "n" && field.Value.Span is not [(byte)'0']));
 
-    public static RecordBatch BatchOf(BackupRecord record) => new(
+    internal static RecordBatch BatchOf(BackupRecord record) => new(
         PlaceOf(record),
         [
             .. record.Fields.Skip(1).Select(field => field.Value.Length < StoredRecord.KeyBytes
@@ -87,7 +90,7 @@ internal static class StrongRecords
                 : StoredRecord.Read(BinaryPrimitives.ReadUInt128LittleEndian(field.Value.Span), field.Value[StoredRecord.KeyBytes..])),
         ]);
 
-    public static CommitBody BodyOf(BackupRecord record) => CommitBody.Decode(record.Fields[1].Value);
+    internal static CommitBody BodyOf(BackupRecord record) => CommitBody.Decode(record.Fields[1].Value);
 
     private static BackupRecord Nameless(int group, long place, IEnumerable<BackupField> fields) =>
         new(BackupPart.Strong, group, "", [Place(place), .. fields]);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
@@ -11,6 +12,7 @@ namespace ActiveActive.Arbitration;
 /// <para>Epochs start a million above the backup's, so neither we nor external systems mistake later writes of the original history for
 /// this one's. An interrupted restore can be rerun. Not thread-safe.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StrongRestore
 {
     private const int EpochsAhead = 1_000_000;

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
@@ -20,7 +22,8 @@ namespace ActiveActive.Arbitration;
 /// record; number of forgotten, each length and id; length and state. Lengths are 16 bits, those of records and of the state 32. Format 2
 /// adds the term after the format; a byte before the state, 1 for a patch; and at the end the number of <see cref="Records"/>, each key,
 /// length and value.</remarks>
-internal sealed record CommitBody(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record CommitBody(
     string Cell, IReadOnlyList<StoredResult> Results, IReadOnlyList<OperationId> Forgotten, ReadOnlyMemory<byte> State)
 {
     private const int TermBytes = 12;
@@ -36,10 +39,10 @@ internal sealed record CommitBody(
     /// <summary>Results to keep outside the cell.</summary>
     public IReadOnlyList<StoredRecord> Records { get; init; } = [];
 
-    public static string TermOf(Epoch epoch, string nonce) => XxHash3
+    internal static string TermOf(Epoch epoch, string nonce) => XxHash3
         .HashToUInt64(Encoding.UTF8.GetBytes(nonce), epoch.Value).ToString("x16", CultureInfo.InvariantCulture)[..TermBytes];
 
-    public byte[] Encode()
+    internal byte[] Encode()
     {
         var writer = new ArrayBufferWriter<byte>(State.Length + 256);
         writer.Write([Term is null ? (byte)1 : (byte)2]);
@@ -113,11 +116,12 @@ internal sealed record CommitBody(
 /// <param name="Operation">Whose.</param>
 /// <param name="Record">When it was committed, in milliseconds of Unix time by the holder's clock (8 bytes, little-endian), and the encoded
 /// result.</param>
-internal readonly record struct StoredResult(OperationId Operation, ReadOnlyMemory<byte> Record)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct StoredResult(OperationId Operation, ReadOnlyMemory<byte> Record)
 {
     private const int Header = 8;
 
-    public static StoredResult Create(OperationId operation, DateTimeOffset at, ReadOnlySpan<byte> result)
+    internal static StoredResult Create(OperationId operation, DateTimeOffset at, ReadOnlySpan<byte> result)
     {
         var record = new byte[Header + result.Length];
         BinaryPrimitives.WriteInt64LittleEndian(record, at.ToUnixTimeMilliseconds());
@@ -125,14 +129,14 @@ internal readonly record struct StoredResult(OperationId Operation, ReadOnlyMemo
         return new(operation, record);
     }
 
-    public long At =>
+    internal long At =>
         Record.Length < Header
         ? throw new FormatException("a result's record is too short.") : BinaryPrimitives.ReadInt64LittleEndian(Record.Span);
 
     /// <summary>Its size, counted in results of up to 1 KiB.</summary>
-    public int Room => 1 + (Math.Max(0, Result.Length - 1) >> 10);
+    internal int Room => 1 + (Math.Max(0, Result.Length - 1) >> 10);
 
-    public ReadOnlyMemory<byte> Result => Record[Header..];
+    internal ReadOnlyMemory<byte> Result => Record[Header..];
 }
 
 /// <summary>One grain's state as stored outside the log.</summary>
@@ -147,13 +151,15 @@ public sealed record StoredCell(
     public static StoredCell None(string name) => new(name, 0, default, []);
 
     /// <summary>Changes since <see cref="State"/>, oldest first. Stores keep them apart, so that a small change writes little.</summary>
-    internal IReadOnlyList<ReadOnlyMemory<byte>> Patches { get; init; } = [];
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlyList<ReadOnlyMemory<byte>> Patches { get; init; } = [];
 
     /// <summary>The stored patches that <see cref="State"/> contains already.</summary>
     internal PatchChain Chain { get; init; }
 
     /// <summary>Whether it is a further part of a copied cell, without the state.</summary>
-    internal bool HasOnlyResults { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public bool HasOnlyResults { get; init; }
 
     internal bool IsDeleted => State.IsEmpty && Patches.Count == 0 && !HasOnlyResults;
 
@@ -168,6 +174,7 @@ public sealed record StoredCell(
 
     /// <summary>The cell with its patches applied.</summary>
     /// <exception cref="FormatException">They do not fit its state.</exception>
-    internal StoredCell Whole() => Patches.Count == 0 ? this
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public StoredCell Whole() => Patches.Count == 0 ? this
         : this with { State = BytePatch.Apply(State, Patches), Patches = [], Chain = new(Chain.Cost + PatchChain.Of(Patches).Cost) };
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
@@ -12,7 +14,8 @@ internal interface ICellStore : ICellReader
 }
 
 /// <summary>The reads of an <see cref="ICellStore"/>.</summary>
-internal interface ICellReader
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface ICellReader
 {
     /// <summary>Says how the group stands, and changes nothing.</summary>
     Task<CellStanding?> DescribeAsync(GroupId group, StoreHolder holder, CancellationToken cancellationToken);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
@@ -58,9 +59,11 @@ public interface IStrongStore
 /// <param name="Incarnation">The target store incarnation.</param>
 /// <param name="Epoch">Its epoch.</param>
 /// <param name="Nonce">Its nonce.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreHolder(string Incarnation, Epoch Epoch, string Nonce);
 
 /// <summary>Some cells of a group.</summary>
 /// <param name="Cells">The cells.</param>
 /// <param name="Next">Where the next page begins; null after the last.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CellPage(IReadOnlyList<StoredCell> Cells, long? Next);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 
@@ -8,7 +10,8 @@ namespace ActiveActive.Arbitration;
 /// incarnation is recorded, then written to every group's log so requests for the old one are refused, then marked in the store, and
 /// finally recorded as settled. If the silo dies midway, the next one finishes.
 /// </summary>
-internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int groups, Func<string> mint)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int groups, Func<string> mint)
 {
     private const int MaxAttempts = 8;
 
@@ -16,20 +19,20 @@ internal sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int gr
     private volatile string? _damaged;
     private volatile bool _hasForgotten;
 
-    public int Groups => groups;
+    internal int Groups => groups;
 
     /// <summary>Last settled incarnation.</summary>
-    public string Current => _current ?? throw new InvalidOperationException("the store has not been admitted yet");
+    internal string Current => _current ?? throw new InvalidOperationException("the store has not been admitted yet");
 
     /// <summary>Whether the last attempt failed for lack of an arbiter, which is no fault of the store.</summary>
     public bool IsArbiterSilent { get; private set; }
 
     /// <summary>Forces the store into a new incarnation: it has lost acknowledged data.</summary>
-    public void Condemn(string life) => _damaged = life;
+    internal void Condemn(string life) => _damaged = life;
 
     /// <summary>Records at the arbiter what the store has acknowledged, for silos that start later and know nothing.</summary>
     /// <returns>Whether that is done, or needless because the incarnation has ended.</returns>
-    public async Task<bool> RecordAsync(string life, AcknowledgedProbe probe, CancellationToken cancellationToken)
+    internal async Task<bool> RecordAsync(string life, AcknowledgedProbe probe, CancellationToken cancellationToken)
     {
         var read = await arbiter.ReadAsync([OwnershipKeys.Store(site)], cancellationToken).ConfigureAwait(false);
         if (!read.IsAvailable || !read.Entries[0].Exists) return false;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
@@ -68,7 +70,8 @@ internal static class EventEnvelope
 }
 
 /// <summary>How a payload is to be read. The values are part of the stored format.</summary>
-internal enum EventEncoding : byte
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public enum EventEncoding : byte
 {
     /// <summary>The application's own bytes: read as <c>byte[]</c> or <c>ReadOnlyMemory&lt;byte&gt;</c>.</summary>
     Raw = 0,
@@ -82,7 +85,8 @@ internal enum EventEncoding : byte
 
 /// <summary>One event as the hub stores it.</summary>
 [GenerateSerializer, Immutable, Alias("aa.HubEvent")]
-internal readonly record struct HubEvent(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct HubEvent(
     [property: Id(0)] long Offset, [property: Id(1)] EventEncoding Encoding, [property: Id(2)] byte[] Payload);
 
 /// <summary>

@@ -55,7 +55,7 @@ internal sealed class VolatileHub
     /// <param name="metrics">Its metrics.</param>
     /// <param name="time">The clock.</param>
     public IHubTransport Connect(VolatileNetwork? way, EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time) =>
-        new VolatileTransport(this, way, options, metrics, time);
+        new MeteredTransport(new VolatileTransport(this, way, options), metrics, time);
 
     /// <summary>Stores events.</summary>
     /// <exception cref="HubUnavailableException">It is down.</exception>

@@ -6,31 +6,27 @@ using ActiveActive.InMemory;
 namespace ActiveActive.EventHubs.InMemory;
 
 /// <summary>The transport to an in-process hub.</summary>
-internal sealed class VolatileTransport(
-    VolatileHub hub, VolatileNetwork? way, EventHubStreamOptions options, EventHubMetrics metrics, TimeProvider time) : IHubTransport
+internal sealed class VolatileTransport(VolatileHub hub, VolatileNetwork? way, EventHubStreamOptions options) : IHubTransport
 {
     public Task<int> AskPartitionCountAsync(bool isPatient, CancellationToken cancellationToken) => Task.FromResult(hub.Partitions);
 
-    public IHubSender CreateSender() => new Sender(hub, metrics, time);
+    public IHubSender CreateSender() => new Sender(hub);
 
     public IHubReader CreateReader() => new Reader(hub, way, options);
 
     public override string ToString() => $"{options.Hub} in memory";
 
-    private sealed class Sender(VolatileHub hub, EventHubMetrics metrics, TimeProvider time) : IHubSender
+    private sealed class Sender(VolatileHub hub) : IHubSender
     {
         public Task SendAsync(int partition, IReadOnlyList<HubMessage> messages)
         {
-            var began = time.GetTimestamp();
             try
             {
                 hub.Append(partition, messages);
-                metrics.Produced(messages.Count, messages.Sum(m => (long)m.Payload.Length), time.GetElapsedTime(began));
                 return Task.CompletedTask;
             }
             catch (HubUnavailableException away)
             {
-                metrics.ProduceFailed(away.Outcome, messages.Count);
                 return Task.FromException(away);
             }
         }

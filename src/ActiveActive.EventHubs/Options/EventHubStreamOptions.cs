@@ -168,6 +168,9 @@ public sealed class EventHubStreamOptions
     /// <summary>How often the partitions that are read are asked for their ends.</summary>
     internal TimeSpan LogEndPeriod { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Reaches the hub in place of Kafka's client; null for none.</summary>
+    internal Transport.IHubProvider? Provider { get; set; }
+
     /// <summary>The in-process hub; null for a remote one.</summary>
     internal VolatileHub? Memory { get; set; }
 

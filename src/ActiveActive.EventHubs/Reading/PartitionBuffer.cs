@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.EventHubs.Events;
 
 namespace ActiveActive.EventHubs.Reading;
@@ -6,7 +8,8 @@ namespace ActiveActive.EventHubs.Reading;
 /// Buffers events between the client's thread and the partition's receiver. Bounded: when full, it asks for the partition to be paused;
 /// when half drained, to be resumed from <see cref="Next"/>.
 /// </summary>
-internal sealed class PartitionBuffer(long start, int maxBytes)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class PartitionBuffer(long start, int maxBytes)
 {
     private readonly Lock _gate = new();
     private readonly Queue<(StreamId Stream, HubEvent Event)> _events = new();
@@ -29,7 +32,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
     }
 
     /// <summary>Whether the hub has delivered events, or said that it has none, and nothing has failed since.</summary>
-    public bool IsWorking
+    internal bool IsWorking
     {
         get
         {
@@ -39,7 +42,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
     }
 
     /// <summary>How far the log has been fetched: <see cref="Next"/>, or its end if that was reached.</summary>
-    public long Position
+    internal long Position
     {
         get
         {
@@ -75,17 +78,17 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
     /// Adds an event; <see cref="Publish"/> notifies the reader. Returns <see cref="IsFull"/>. Events that arrive while it is full are
     /// refetched.
     /// </summary>
-    public bool Add(StreamId stream, HubEvent single)
+    public bool Add(StreamId stream, HubEvent item)
     {
         lock (_gate)
         {
-            if (_fault is not null || _full || single.Offset < _next)
+            if (_fault is not null || _full || item.Offset < _next)
                 return _full;
             LastStream = stream;
             _isAnswered = true;
-            _events.Enqueue((stream, single));
-            _next = single.Offset + 1;
-            _bytes += single.Payload.Length;
+            _events.Enqueue((stream, item));
+            _next = item.Offset + 1;
+            _bytes += item.Payload.Length;
             return _full = _bytes >= maxBytes;
         }
     }
@@ -116,7 +119,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
     }
 
     /// <summary>Takes events up to the given bounds, at least one if available. Reports whether to resume the partition.</summary>
-    public List<(StreamId Stream, HubEvent Event)> Take(int maxTakenBytes, out bool resume)
+    internal List<(StreamId Stream, HubEvent Event)> Take(int maxTakenBytes, out bool resume)
     {
         var taken = new List<(StreamId, HubEvent)>();
         lock (_gate)
@@ -137,7 +140,7 @@ internal sealed class PartitionBuffer(long start, int maxBytes)
     }
 
     /// <summary>Completes when there is something to take or the buffer failed.</summary>
-    public Task WhenReadable()
+    internal Task WhenReadable()
     {
         lock (_gate)
         {

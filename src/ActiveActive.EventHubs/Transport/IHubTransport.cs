@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.EventHubs.Events;
 using ActiveActive.EventHubs.Reading;
 
@@ -6,7 +8,8 @@ namespace ActiveActive.EventHubs.Transport;
 /// <summary>
 /// The protocol-specific part of hub access. Everything else (streams, checkpoints, delivery, gaps) is shared by all protocols.
 /// </summary>
-internal interface IHubTransport
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IHubTransport
 {
     /// <summary>Queries the hub's partition count and checks that it can be read as configured.</summary>
     /// <param name="isPatient">Whether to wait for a hub that cannot be reached yet.</param>
@@ -24,7 +27,8 @@ internal interface IHubTransport
 }
 
 /// <summary>Writes events. Thread-safe.</summary>
-internal interface IHubSender : IDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IHubSender : IDisposable
 {
     /// <summary>Sends events to one partition, in order; completes when the hub has them all.</summary>
     /// <exception cref="OverloadedException">The send queue is full; no event was sent.</exception>
@@ -34,7 +38,8 @@ internal interface IHubSender : IDisposable
 }
 
 /// <summary>Reads the partitions that this silo owns. Thread-safe.</summary>
-internal interface IHubReader : IDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IHubReader : IDisposable
 {
     /// <summary>The hub's current incarnation.</summary>
     /// <exception cref="Exception">The hub is unreachable, does not exist, or has a different partition count.</exception>
@@ -55,12 +60,14 @@ internal interface IHubReader : IDisposable
 }
 
 /// <summary>An event on its way to a hub.</summary>
-internal readonly record struct HubMessage(StreamId Stream, EventEncoding Encoding, byte[] Payload);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct HubMessage(StreamId Stream, EventEncoding Encoding, byte[] Payload);
 
 /// <summary>The bounds of a partition's log.</summary>
 /// <param name="Start">First offset in it.</param>
 /// <param name="End">Offset the next event will get.</param>
-internal readonly record struct LogBounds(long Start, long End);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct LogBounds(long Start, long End);
 
 /// <summary>
 /// Runs librdkafka calls that block until the hub responds or they time out. Each gets its own thread: an unreachable hub must not starve

@@ -21,6 +21,17 @@ internal static class ArbiterHosting
             return services.AddSingleton<IArbiter>(s => new EmbeddedArbiter(embedded, s.GetRequiredService<TimeProvider>()));
         }
 
+        if (NamedProviders.Create<IArbiterProvider>(IArbiterProvider.Kind, options.Kind) is { } provider)
+        {
+            var connection = Fill(new ArbiterConnection
+            {
+                Endpoints = Endpoints(options), KeyPrefix = options.KeyPrefix, UserName = options.UserName,
+                CurrentPassword = PasswordFile.Follow("Arbiter:PasswordFile", options.PasswordFile, "the arbiter"),
+            }, options);
+            return services.AddSingleton(
+                s => provider.Open(connection, s.GetRequiredService<TimeProvider>(), s.GetRequiredService<ILogger<IArbiter>>()));
+        }
+
         var etcd = Fill(
             new EtcdArbiterOptions { Endpoints = Endpoints(options), KeyPrefix = options.KeyPrefix, KeepHistory = options.KeepHistory },
             options);

@@ -16,7 +16,7 @@ public sealed class ArbiterOptions
     /// <summary>An in-process arbiter. Cannot be configured.</summary>
     internal const string InMemory = "memory";
 
-    /// <summary><see cref="Etcd"/>, <see cref="Embedded"/>, or empty: this silo has no arbiter.</summary>
+    /// <summary><see cref="Etcd"/>, <see cref="Embedded"/>, the name of a provider, or empty: this silo has no arbiter.</summary>
     [Description("etcd, embedded (the small Raft arbiter of src/LocalArbiter), or empty: no arbiter")]
     public string Kind { get; set; } = "";
 
@@ -84,8 +84,9 @@ internal static class ArbiterOptionsValidator
             return;
         }
 
-        if (!problems.Require(options.Kind is ArbiterOptions.Etcd or ArbiterOptions.Embedded, "Arbiter:Kind", options.Kind,
-                $"one of {ArbiterOptions.Etcd}, {ArbiterOptions.Embedded}; or unset for a silo without an arbiter."))
+        string[] kinds = [ArbiterOptions.Etcd, ArbiterOptions.Embedded, .. NamedProviders.NamesOf(Arbitration.IArbiterProvider.Kind)];
+        if (!problems.Require(kinds.Contains(options.Kind), "Arbiter:Kind", options.Kind,
+                $"one of {string.Join(", ", kinds)}; or unset for a silo without an arbiter."))
             return;
         ValidateEndpoints(options, problems);
         SiloSettings.ValidateDuration(

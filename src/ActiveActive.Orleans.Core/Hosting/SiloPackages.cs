@@ -37,8 +37,8 @@ internal sealed class SiloPackages(IServiceCollection services) : IConfiguration
     {
         problems.Require(streams.Hub.Length == 0 || Has(Packages.AzureEventHubs), "Streams:Hub", streams.Hub,
             $"{Packages.Remedy(Packages.AzureEventHubs)}, or leave this out.");
-        foreach (var (site, hub) in replication.Hubs)
-            problems.Require(!replication.Enabled || hub.IsAmqp || Has(Packages.Kafka), $"Replication:Hubs:{site}:Protocol", "Kafka",
+        foreach (var (site, _) in replication.Hubs.Where(hub => hub.Value is { IsAmqp: false, Kind: "" }))
+            problems.Require(!replication.Enabled || Has(Packages.Kafka), $"Replication:Hubs:{site}:Protocol", "Kafka",
                 $"{Packages.Remedy(Packages.Kafka)}, or reach Azure Event Hubs with Amqp.");
     }
 

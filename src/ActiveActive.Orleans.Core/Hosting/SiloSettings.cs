@@ -78,6 +78,7 @@ public sealed record SiloSettings(
         new OptionHelp("Replication:Hubs:{site}:Partitions", "8", "partition count: 64, 32, 16, 8, 4, 2 or 1"),
         new OptionHelp("Replication:Hubs:{site}:Protocol", "",
             "Amqp (Azure Event Hubs' native protocol; the default with a Namespace) or Kafka"),
+        new OptionHelp("Replication:Hubs:{site}:Kind", "", "name of a provider for another kind of hub"),
         new OptionHelp("Replication:Hubs:{site}:UseWebSockets", "false", "with Amqp: connects through port 443"),
         new OptionHelp("Replication:Hubs:{site}:Proxy", "", "with WebSockets: http://host:port of the proxy; default: the system proxy"),
         new OptionHelp("Replication:Hubs:{site}:ConsumerGroup", "$Default", "with Amqp: this site's consumer group"),

@@ -14,7 +14,7 @@ internal static class HubReach
     /// <param name="hub">The options to fill in.</param>
     public static void Apply(HubSection section, Func<string>? password, EventHubStreamOptions hub)
     {
-        hub.Hub = section.Hub;
+        (hub.Hub, hub.Provider) = (section.Hub, section.Provider);
         hub.PartitionCount = section.Partitions;
         (hub.UseWebSockets, hub.ConsumerGroup) = (section.UseWebSockets, section.ConsumerGroup);
         hub.Proxy = HubProxy.TryParse(section.Proxy, out var proxy) ? new WebProxy(proxy) : null;

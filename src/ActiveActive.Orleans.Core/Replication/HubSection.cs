@@ -1,5 +1,6 @@
 using System.Net;
 using ActiveActive.EventHubs;
+using ActiveActive.EventHubs.Transport;
 using ActiveActive.Operations;
 using ActiveActive.Replication;
 using Confluent.Kafka;
@@ -46,6 +47,9 @@ public sealed class HubSection
     /// </summary>
     public HubProtocol? Protocol { get; set; }
 
+    /// <summary>The name of a provider that reaches <see cref="BootstrapServers"/> in a protocol of its own; empty for none.</summary>
+    public string Kind { get; set; } = "";
+
     /// <summary>With AMQP: connects through port 443.</summary>
     public bool UseWebSockets { get; set; }
 
@@ -84,6 +88,8 @@ public sealed class HubSection
     /// <summary>Whether AMQP is used.</summary>
     internal bool IsAmqp => (Protocol ?? (Namespace.Length > 0 ? HubProtocol.Amqp : HubProtocol.Kafka)) == HubProtocol.Amqp;
 
+    internal IHubProvider? Provider => Kind.Length == 0 ? null : NamedProviders.Create<IHubProvider>(IHubProvider.Kind, Kind);
+
     private string? HubOfConnectionString()
     {
         try
@@ -119,6 +125,8 @@ internal static class HubSectionValidator
         if (hub.Namespace.Length > 0) ValidateNamespace(key, hub, problems);
         else if (hub.ConnectionString.Length > 0) ValidateConnectionString(key, hub, problems);
         else ValidateServers(key, hub, problems);
+        problems.Require(hub is { Kind: "" } or { Provider: not null, Namespace: "", ConnectionString: "" }, $"{key}:Kind", hub.Kind,
+            "the name of a hub provider that the application has, with BootstrapServers. Leave it out for Kafka and Azure Event Hubs.");
         problems.Require(!hub.IsAmqp || hub.ConnectionString.Length > 0 || hub.Namespace.Length > 0, $"{key}:Protocol", hub.Protocol,
             $"is for Azure Event Hubs: set {key}:Namespace or :ConnectionString, or leave :Protocol out for Kafka.");
         problems.Require(hub.IsAmqp || !hub.UseWebSockets, $"{key}:UseWebSockets", hub.UseWebSockets,

@@ -39,12 +39,13 @@ internal sealed class ProvidedStore(IStoreProvider provider) : IStoreHosting
         silo.Services.AddSingleton(services => provider.OpenSiteStates(
             services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath), ServiceIdOf(services),
             services.GetRequiredService<ILogger<SiteGrainStorage>>()));
-        silo.Services.AddSingleton(services =>
-        {
-            var reach = services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath);
-            reach.CallTimeout *= ViewPatience;
-            return provider.OpenViews(reach, ServiceIdOf(services), services.GetRequiredService<ILogger<IViewStore>>());
-        });
+        if (provider is IViewStoreProvider views)
+            silo.Services.AddSingleton(services =>
+            {
+                var reach = services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath);
+                reach.CallTimeout *= ViewPatience;
+                return views.OpenViews(reach, ServiceIdOf(services), services.GetRequiredService<ILogger<IViewStore>>());
+            });
         silo.Services.AddSingleton<ISiteKeys>(services => services.GetRequiredService<ISiteStates>());
         silo.Services.AddSingleton<ISiteNotes>(services => services.GetRequiredService<ISiteStates>());
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, EarlyConnection>();

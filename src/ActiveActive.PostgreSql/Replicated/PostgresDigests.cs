@@ -21,7 +21,7 @@ internal sealed class PostgresDigests(PostgresCalls store, ReplicatedKeys keys) 
     {
         byte[][] starts = [.. Enumerable.Range(first, end - first + 1).Select(bucket => Utf8(keys.BucketStart(partition, bucket)))];
         var answer = await store.WriteAsync<int[]>(
-            "SELECT aa.count_digests($1, $2, $3, $4)", [partition, first, starts, DigestStore.CountedAtOnce], cancellationToken)
+            "SELECT aa.count_digests($1, $2, $3, $4)", [partition, first, starts, IDigestTable.CountedAtOnce], cancellationToken)
             .ConfigureAwait(false);
         return (answer![0], answer[1]);
     }

@@ -43,7 +43,7 @@ internal sealed class PostgresOperations(PostgresCalls store, IncarnationGuard g
 
         Task<List<OperationSlot>> PageAsync(UInt128 grain, long mark, UInt128 after) => store.ReadAsync(
             "SELECT operation, fingerprint, at FROM aa.archive WHERE grain = $1 AND operation > $2 AND mark <= $3 ORDER BY 1 LIMIT $4",
-            [ToUuid(grain), ToUuid(after), mark, ArchivePage.MostOperations], Read, cancellationToken);
+            [ToUuid(grain), ToUuid(after), mark, IOperationTable.PageSize], Read, cancellationToken);
     }
 
     public async Task ExpireArchiveAsync(int partition, long before, CancellationToken cancellationToken)

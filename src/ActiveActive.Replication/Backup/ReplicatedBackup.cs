@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
@@ -11,6 +12,7 @@ namespace ActiveActive.Replication;
 /// <para>Pending deltas and the grain life of this site's writes are left out. A restored store begins new lives (G5), and the other site
 /// is filled by comparison. A state is copied whole, however it is stored.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReplicatedBackup
 {
     /// <summary>Backup names of a partition's retired lives and parked events. No grain has such a name.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
@@ -12,6 +13,7 @@ namespace ActiveActive.Replication;
 /// <para>The store refuses silos from the start until <see cref="FinishAsync"/>. An interrupted restore can be rerun from the same backup.
 /// Not thread-safe.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicatedRestore : IAsyncDisposable
 {
     /// <summary>A server limits the fields a script can write at once; a grain may remember many more operations.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using ActiveActive.Protocol.Replication;
@@ -81,7 +83,8 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
 /// <param name="At">When it was recorded, in ms of Unix time.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Name">Slot and grain, as <see cref="ConflictMarks.NameOf"/> writes them.</param>
-internal readonly record struct ConflictMark(long At, int Partition, string Name) : IComparable<ConflictMark>
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct ConflictMark(long At, int Partition, string Name) : IComparable<ConflictMark>
 {
     /// <summary>Newest first; ties by partition, then in the store's reverse sorted-set order.</summary>
     public int CompareTo(ConflictMark other)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using ActiveActive.Protocol.Replication;
@@ -10,6 +11,7 @@ namespace ActiveActive.Replication;
 /// The bytes of an event: format, key id, fields, delta, and an HMAC-SHA256 over all of them and the hub's name (X1). No type names (X2).
 /// </summary>
 /// <remarks>Little endian; texts as UTF-8 with a 16-bit length. Thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
 {
     /// <summary>First byte of every envelope.</summary>
@@ -168,6 +170,7 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
 }
 
 /// <summary>Outcome of reading an event.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EnvelopeStatus
 {
     /// <summary>It was read and is authentic.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace ActiveActive.Replication;
 
@@ -7,6 +8,7 @@ namespace ActiveActive.Replication;
 /// once. Each keeps its signature, so it can be parked and replayed alone. Format: the byte 2, then each envelope prefixed with its 32-bit
 /// little-endian length. A single envelope is sent as is.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EnvelopePack
 {
     /// <summary>First byte of every pack; an envelope begins with <see cref="EnvelopeCodec.Format"/>.</summary>

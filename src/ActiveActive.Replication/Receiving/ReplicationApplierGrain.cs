@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using ActiveActive.Crdts;
 using ActiveActive.EventHubs;
@@ -307,6 +308,7 @@ internal sealed class ApplyBatch
 /// to; nobody calls it.
 /// </summary>
 [Alias("aa.IReplicationApplier")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplicationApplier : IGrainWithStringKey;
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.ComponentModel;
 using ActiveActive.EventHubs;
 using Orleans.Streams;
 
@@ -8,6 +9,7 @@ namespace ActiveActive.Replication;
 /// The streams replication uses: one per partition of each site's hub, in the namespace <c>replication/{origin}</c>, with the partition's
 /// number as key.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicationStreams : IStreamNamespacePredicate
 {
     private const string Prefix = "replication/";

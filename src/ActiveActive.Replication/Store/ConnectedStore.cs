@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using ActiveActive.Store;
 
@@ -43,7 +45,8 @@ internal sealed class ConnectedStore(IReplicatedData data, Incarnations incarnat
 }
 
 /// <summary>A read within a partition. It names no incarnation: the answer says which one it is from.</summary>
-internal readonly record struct ReadRequest<TKey>(int Partition, TKey Key) : IStoreRequest
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct ReadRequest<TKey>(int Partition, TKey Key) : IStoreRequest
 {
     public string Incarnation => "";
     public int Grains => 1;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
@@ -151,6 +153,7 @@ internal sealed class InboxStore
 /// <param name="IsWhole">True if the full state was received at least once under this incarnation.</param>
 /// <param name="Owed">How often events were applied that the other site may have lost after it had asked for state.</param>
 /// <param name="Told">How many of these it has been told to ask again for.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredInbox(InboxCheckpoint? Checkpoint, long Asked, long Answered, bool IsWhole, long Owed, long Told)
 {
     /// <summary>What the other site had shipped when its whole state was last received. It is here even if no event brought it.</summary>
@@ -171,7 +174,8 @@ public sealed record StoredInbox(InboxCheckpoint? Checkpoint, long Asked, long A
 }
 
 /// <summary>How far a partition of another site's hub is applied.</summary>
-internal readonly record struct AdvanceRequest(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct AdvanceRequest(
     InboxId Inbox, string Incarnation, string Hub, long Offset, string Chains, IReadOnlyCollection<string> ShippedUnder)
     : IStoreRequest
 {

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -8,7 +10,8 @@ namespace ActiveActive.Replication;
 /// <param name="mint">Generates a new incarnation's name.</param>
 /// <param name="restored">The backup being restored, if this is the restorer: nobody else is admitted meanwhile.</param>
 /// <param name="logger">One line for each incarnation that is found to have lost data.</param>
-internal sealed partial class Incarnations(Func<string> mint, string restored = "", ILogger? logger = null)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed partial class Incarnations(Func<string> mint, string restored = "", ILogger? logger = null)
 {
     /// <summary>Begins the name of the restore that both stores of a move are marked with.</summary>
     public const string Move = "move-";
@@ -111,4 +114,5 @@ internal sealed partial class Incarnations(Func<string> mint, string restored = 
 /// <param name="Fresh">The name of a new incarnation, if one is needed.</param>
 /// <param name="Damaged">An incarnation of which something is known to be missing; empty for none.</param>
 /// <param name="Restored">The backup that the caller restores; empty for a silo.</param>
-internal sealed record IncarnationQuestion(string Fresh, string Damaged, string Restored);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record IncarnationQuestion(string Fresh, string Damaged, string Restored);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
@@ -53,7 +55,8 @@ internal sealed class OutboxStore
 }
 
 /// <summary>How far some grains of a partition are shipped.</summary>
-internal readonly record struct ShippedRequest(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct ShippedRequest(
     int Partition, string Incarnation, long Confirmed, IReadOnlyList<(string Grain, string Life, long Dot)> Marks) : IStoreRequest
 {
     public int Grains => Marks.Count;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
@@ -30,6 +31,7 @@ internal sealed class PartitionCounter(ConnectedStore store)
 /// <param name="Parked">Events that are parked.</param>
 /// <param name="Incarnation">Incarnation of the store the partition is under.</param>
 /// <param name="Confirmed">Last ship number recorded as being in the hub.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PartitionCounts(
     int Partition, long Grains, long Dirty, long OldestDirty, long Parked, string Incarnation, long Confirmed)
 {

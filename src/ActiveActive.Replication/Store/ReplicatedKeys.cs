@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using StackExchange.Redis;
@@ -6,6 +7,7 @@ namespace ActiveActive.Replication;
 
 /// <summary>Names of everything replicated state keeps in a site's store. All keys of a partition share one hash tag.</summary>
 /// <param name="ServiceId">Constant for the life of the data.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicatedKeys(string ServiceId)
 {
     /// <summary>Number of partitions: fixed for the life of the data, because names, hub partitions and digests depend on it.</summary>

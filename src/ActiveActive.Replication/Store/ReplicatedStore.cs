@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using ActiveActive.Protocol.Replication;
@@ -12,6 +13,7 @@ namespace ActiveActive.Replication;
 /// </summary>
 /// <remarks>This class connects, and reads and writes grains. Everything else stored has its own class, exposed as a property. Thread-safe.
 /// Nothing is retried here: a <see cref="StoreException"/> says what is known.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ReplicatedStore : IAsyncDisposable
 {
     /// <summary>Versions that one script reads.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
@@ -93,4 +95,5 @@ internal sealed class RetiredLivesLog(ITombstoneTable table)
 /// <param name="LastPart">The end of the log.</param>
 /// <param name="Weight">What was added since the log was last compacted.</param>
 /// <param name="OneValue">The lives that are stored in format 1; empty for none.</param>
-internal sealed record StoredLives(RetiredLives Retired, string Incarnation, long LastPart, long Weight, ReadOnlyMemory<byte> OneValue);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record StoredLives(RetiredLives Retired, string Incarnation, long LastPart, long Weight, ReadOnlyMemory<byte> OneValue);

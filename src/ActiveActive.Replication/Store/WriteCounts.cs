@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Replication;
 
 /// <summary>
@@ -10,7 +13,8 @@ namespace ActiveActive.Replication;
 /// <para>Where a script cannot span partitions, each partition has a hash of counts. Otherwise partition 0 has the only one.</para>
 /// </remarks>
 /// <param name="incarnation">The incarnation that acknowledged.</param>
-internal sealed class WriteCounts(string incarnation)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class WriteCounts(string incarnation)
 {
     /// <summary>Bounds the fields that silos leave behind. Two silos with one number may miss a loss, but never imagine one.</summary>
     public const int Writers = 4_096;
@@ -24,7 +28,7 @@ internal sealed class WriteCounts(string incarnation)
     private readonly long[] _acknowledged = new long[ReplicatedKeys.Partitions * Slots];
     private readonly bool[] _isTaken = new bool[ReplicatedKeys.Partitions * Slots];
 
-    public string Incarnation => incarnation;
+    internal string Incarnation => incarnation;
 
     /// <summary>Takes a slot for a write.</summary>
     /// <returns>The slot whose count it raises, and what the store must have in each.</returns>
@@ -56,7 +60,7 @@ internal sealed class WriteCounts(string incarnation)
 
     /// <summary>Whether a store has every count that was acknowledged before this call.</summary>
     /// <param name="read">Reads this silo's counts in a partition.</param>
-    public async Task<bool> AreInAsync(Func<int, Task<long[]>> read)
+    internal async Task<bool> AreInAsync(Func<int, Task<long[]>> read)
     {
         long[] acknowledged;
         lock (_gate) acknowledged = [.. _acknowledged];

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
@@ -10,6 +11,7 @@ namespace ActiveActive.Replication;
 /// <param name="Lives">The encoded lives.</param>
 /// <param name="Version">The grain's version.</param>
 [GenerateSerializer, Immutable, Alias("aa.BuriedGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BuriedGrain([property: Id(0)] BurialOutcome Outcome, [property: Id(1)] byte[] Lives, [property: Id(2)] long Version)
 {
     /// <summary>Encodes it.</summary>

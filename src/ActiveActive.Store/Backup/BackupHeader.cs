@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActiveActive.Store;
 
 /// <summary>Metadata at the start of a backup.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupHeader
 {
     /// <summary>The backup's unique id.</summary>
@@ -25,6 +27,7 @@ public sealed record BackupHeader
 }
 
 /// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupSummary
 {
     /// <summary>When it ended: nothing written later is in it.</summary>
@@ -46,6 +49,7 @@ internal sealed partial class BackupJson : JsonSerializerContext;
 /// <param name="Section">Partition or group; 0 where there is none.</param>
 /// <param name="Name">Name within the section.</param>
 /// <param name="Fields">Fields and their values.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupRecord(BackupPart Part, int Section, string Name, IReadOnlyList<BackupField> Fields)
 {
     /// <summary>The value of a field; null when there is none.</summary>
@@ -60,9 +64,11 @@ public sealed record BackupRecord(BackupPart Part, int Section, string Name, IRe
 /// <summary>A field of a record.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Value">Its value.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BackupField(string Name, ReadOnlyMemory<byte> Value);
 
 /// <summary>The kinds of state in a backup. The numbers are part of the format.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum BackupPart
 {
     /// <summary>None; no record has it.</summary>

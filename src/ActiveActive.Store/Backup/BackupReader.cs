@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
@@ -8,6 +9,7 @@ namespace ActiveActive.Store;
 
 /// <summary>Reads a backup block by block. No data is returned before its checksum is verified.</summary>
 /// <remarks>A backup is known to be complete only at its end: read it through once before using it. Not thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackupReader : IDisposable
 {
     private readonly Stream _stream;

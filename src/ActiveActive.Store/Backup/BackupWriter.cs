@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text.Json;
@@ -7,6 +9,7 @@ using System.Text.Json;
 namespace ActiveActive.Store;
 
 /// <summary>Writes a backup block by block, so memory use does not grow with its size. Not thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackupWriter : IDisposable, IRecordWriter
 {
     private const int Quality = 1;
@@ -132,7 +135,8 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
 }
 
 /// <summary>Takes the records that are read from a store.</summary>
-internal interface IRecordWriter
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IRecordWriter
 {
     ValueTask WriteAsync(BackupRecord record, CancellationToken cancellationToken);
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using StackExchange.Redis;
@@ -5,6 +6,7 @@ using StackExchange.Redis;
 namespace ActiveActive.Store;
 
 /// <summary>Parses a store's connection string. Its exceptions never quote the input: any part may be a secret.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreConnectionString
 {
     private const int DefaultPort = 6379;

@@ -1,8 +1,12 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Store;
 
 /// <summary>The states that belong to one site, named <c>type/key/state</c>. On Redis, Orleans' own provider keeps them.</summary>
 /// <remarks>Thread-safe. Every method may throw <see cref="StoreException"/>.</remarks>
-internal interface ISiteStates : ISiteKeys, ISiteNotes, IAsyncDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface ISiteStates : ISiteKeys, ISiteNotes, IAsyncDisposable
 {
     /// <returns>Null if there is no record.</returns>
     Task<SiteState?> ReadAsync(string name);
@@ -13,7 +17,8 @@ internal interface ISiteStates : ISiteKeys, ISiteNotes, IAsyncDisposable
 }
 
 /// <summary>The names of those states.</summary>
-internal interface ISiteKeys
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface ISiteKeys
 {
     /// <summary>The names that begin and end so, in any order.</summary>
     IAsyncEnumerable<string> ListAsync(string beginning, string end);
@@ -21,10 +26,12 @@ internal interface ISiteKeys
 
 /// <param name="ETag">Changes with every write.</param>
 /// <param name="Data">Empty for a state that was cleared.</param>
-internal sealed record SiteState(string ETag, ReadOnlyMemory<byte> Data);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record SiteState(string ETag, ReadOnlyMemory<byte> Data);
 
 /// <summary>Those states as a backup has them, with the fields <c>etag</c> and <c>data</c>.</summary>
-internal interface ISiteRecords : IAsyncDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface ISiteRecords : IAsyncDisposable
 {
     /// <summary>Copies every state that exists throughout, possibly twice; the later copy wins.</summary>
     Task SaveAsync(IRecordWriter backup, CancellationToken cancellationToken);
@@ -38,7 +45,8 @@ internal interface ISiteRecords : IAsyncDisposable
 }
 
 /// <summary>Small values that the silos of a site share, and can find out again.</summary>
-internal interface ISiteNotes
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface ISiteNotes
 {
     /// <summary>For messages; it has no secret.</summary>
     string Address { get; }

@@ -1,17 +1,25 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Store;
 
 /// <summary>A kind of store other than Redis. It is also a provider of strong and of replicated state, as their libraries define.</summary>
-internal interface IStoreProvider
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IStoreProvider
 {
     /// <exception cref="FormatException">It cannot be used. The message completes a sentence about it, and quotes none of it.</exception>
     StoreAddress AddressOf(string connectionString);
 
     /// <summary>Connects on first use.</summary>
     ISiteStates OpenSiteStates(ScriptedStoreOptions options, string serviceId, ILogger logger);
+}
 
-    /// <inheritdoc cref="OpenSiteStates"/>
+/// <summary>A kind of store that also keeps views. On any other they are refused.</summary>
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IViewStoreProvider
+{
+    /// <inheritdoc cref="IStoreProvider.OpenSiteStates"/>
     IViewStore OpenViews(ScriptedStoreOptions options, string serviceId, ILogger logger);
 }
 
@@ -20,11 +28,13 @@ internal interface IStoreProvider
 /// <param name="HasPassword">Whether it has one, or names its file.</param>
 /// <param name="UsesTls">Whether connections are encrypted, and the server is verified.</param>
 /// <param name="TlsRemedy">How to ask for that.</param>
-internal sealed record StoreAddress(IReadOnlyList<string> Hosts, bool HasPassword, bool UsesTls, string TlsRemedy);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record StoreAddress(IReadOnlyList<string> Hosts, bool HasPassword, bool UsesTls, string TlsRemedy);
 
 /// <summary>The cause of a <see cref="StoreException"/> where the server has answered, in a type that every silo can load.</summary>
 [GenerateSerializer, Alias("aa.StoreRejection")]
-internal sealed class StoreRejectionException(string code, string message, StoreTrouble trouble) : Exception(message)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class StoreRejectionException(string code, string message, StoreTrouble trouble) : Exception(message)
 {
     [NonSerialized]
     private readonly StoreTrouble? _trouble = trouble;

@@ -1,8 +1,12 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Store;
 
 /// <summary>A process's use of a store. No call reaches a server that has not been admitted since it started.</summary>
 /// <remarks>Thread-safe. Every method throws <see cref="StoreException"/> if the server cannot be reached or is refused.</remarks>
-internal interface IStoreSession : IAsyncDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IStoreSession : IAsyncDisposable
 {
     /// <summary>The server that was admitted last.</summary>
     AdmittedServer Admitted { get; }
@@ -23,4 +27,5 @@ internal interface IStoreSession : IAsyncDisposable
 /// <param name="DurabilityName">The same as reports name it: also whether it is only declared, or unknown.</param>
 /// <param name="MayBePromoted">Whether it may have taken the place of a server that had more.</param>
 /// <param name="Refusal">Why its present settings would not be admitted; null if they would.</param>
-internal sealed record AdmittedServer(string Run, StoreDurability Durability, string DurabilityName, bool MayBePromoted, string? Refusal);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record AdmittedServer(string Run, StoreDurability Durability, string DurabilityName, bool MayBePromoted, string? Refusal);

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 
 namespace ActiveActive.Store;
 
 /// <summary>The views in a site's store.</summary>
-internal interface IViewStore : IAsyncDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IViewStore : IAsyncDisposable
 {
     /// <summary>Whether only queries can see its views, so that each query brings its own up to date.</summary>
     bool IsKeptOnDemand { get; }
@@ -14,7 +17,8 @@ internal interface IViewStore : IAsyncDisposable
 /// <summary>One view: its rows, and which states have changed since their row was written.</summary>
 /// <remarks>One silo at a time keeps it, in rounds. Every call may throw <see cref="StoreException"/>, as a write does once another round
 /// has begun. Queries are thread-safe. Times are by the store's clock.</remarks>
-internal interface IViewTable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IViewTable
 {
     /// <summary>Makes the view if there is none. If it is new or has another shape, every state counts as changed.</summary>
     /// <returns>Null while another silo keeps it.</returns>
@@ -45,10 +49,12 @@ internal interface IViewTable
 /// <param name="Name">Needs no quotes in SQL.</param>
 /// <param name="Source">The states that it shows.</param>
 /// <param name="Shape">A word for each thing that its rows say, such as a member with its type.</param>
-internal sealed record ViewDefinition(string Name, ViewSource Source, string[] Shape);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ViewDefinition(string Name, ViewSource Source, string[] Shape);
 
 /// <summary>The cells or replicated states whose names have a prefix after so many bytes, then a grain's key, then a suffix.</summary>
-internal sealed record ViewSource(bool IsStrong, int Skipped, string Prefix, string Suffix)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ViewSource(bool IsStrong, int Skipped, string Prefix, string Suffix)
 {
     /// <returns>Null for the name of another state.</returns>
     public string? KeyIn(string name) =>
@@ -57,17 +63,20 @@ internal sealed record ViewSource(bool IsStrong, int Skipped, string Prefix, str
             ? rest[Prefix.Length..^Suffix.Length] : null;
 }
 
-internal sealed record ViewRound(string Id, DateTimeOffset BeganAt);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ViewRound(string Id, DateTimeOffset BeganAt);
 
 /// <param name="Group">The group.</param>
 /// <param name="Life">The store's incarnation.</param>
 /// <param name="Shown">Entries up to here are in the rows or the changes; -1 while a copy replaces the cells.</param>
 /// <param name="Last">The last entry.</param>
 /// <param name="IsLastInDoubt">Whether an earlier holder left that uncommitted, so that it may never be.</param>
-internal sealed record GroupHead(int Group, string Life, long Shown, long Last, bool IsLastInDoubt);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record GroupHead(int Group, string Life, long Shown, long Last, bool IsLastInDoubt);
 
 /// <summary>A state as the store has it, which is empty if it is gone. Its id is the first half of its name's SHA-256.</summary>
-internal sealed record ChangedState(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ChangedState(
     Guid Id, string Name, int Group, long Version, ReadOnlyMemory<byte> State, IReadOnlyList<ReadOnlyMemory<byte>> Patches)
 {
     /// <summary>Tells this change from a later one.</summary>
@@ -84,10 +93,12 @@ internal sealed record ChangedState(
 /// <param name="Key">The grain's, as the application writes it.</param>
 /// <param name="Json">Null to have no row.</param>
 /// <param name="IsFinal">False if the state is to count as changed still.</param>
-internal sealed record ViewRow(ChangedState Of, string Key, string? Json, bool IsFinal);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ViewRow(ChangedState Of, string Key, string? Json, bool IsFinal);
 
 /// <param name="Now">When it was read.</param>
 /// <param name="AsOf">Null until the view has been complete once.</param>
 /// <param name="Shape">What all of its rows say.</param>
 /// <param name="Trouble">What held its last round back.</param>
-internal sealed record ViewStanding(DateTimeOffset Now, DateTimeOffset? AsOf, IReadOnlyCollection<string> Shape, string? Trouble);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ViewStanding(DateTimeOffset Now, DateTimeOffset? AsOf, IReadOnlyCollection<string> Shape, string? Trouble);

@@ -1,10 +1,13 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 using System.Text.Json.Nodes;
 
 namespace ActiveActive.Store;
 
 /// <summary>A condition on the JSON of a state. A path that leads nowhere leads to null.</summary>
-internal abstract record ViewFilter
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public abstract record ViewFilter
 {
     public sealed record Always(bool Holds) : ViewFilter;
 

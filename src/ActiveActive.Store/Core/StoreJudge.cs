@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Store;
 
 /// <summary>
@@ -112,7 +115,8 @@ internal enum StoreFault
 /// <summary>Describes what is wrong with a store, and the remedy. Pure.</summary>
 /// <param name="What">The end of a sentence that begins with the store.</param>
 /// <param name="Remedy">What to do.</param>
-internal sealed record StoreTrouble(string What, string Remedy)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record StoreTrouble(string What, string Remedy)
 {
     private static readonly (string Word, StoreTrouble Trouble)[] Known =
     [
@@ -142,7 +146,7 @@ internal sealed record StoreTrouble(string What, string Remedy)
 
     /// <summary>For a store that refuses writes.</summary>
     /// <param name="answer">Its error reply, from the first word.</param>
-    public static StoreTrouble Refusal(string answer)
+    internal static StoreTrouble Refusal(string answer)
     {
         foreach (var (word, trouble) in Known)
             if (answer.StartsWith(word, StringComparison.Ordinal)) return trouble;

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -6,12 +8,13 @@ using Orleans.Concurrency;
 namespace ActiveActive.Store;
 
 /// <summary>Health of the stores this silo writes to: usually one, over several connections. Thread-safe.</summary>
-internal sealed class StoreStandings(TimeProvider time)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class StoreStandings(TimeProvider time)
 {
     private readonly ConcurrentDictionary<StoreWatch, bool> _watches = new();
 
     /// <summary>The worst of them; null before the first connection.</summary>
-    public StoreStanding? Worst => _watches.Keys.Select(watch => watch.Standing).OrderBy(standing => standing.Trouble is null)
+    internal StoreStanding? Worst => _watches.Keys.Select(watch => watch.Standing).OrderBy(standing => standing.Trouble is null)
         .ThenBy(standing => standing.IsReturning).ThenByDescending(standing => standing.Lasting).FirstOrDefault();
 
     /// <summary>Begins to watch one.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using StackExchange.Redis;
 
@@ -8,7 +10,8 @@ namespace ActiveActive.Store;
 /// inconclusive, or there are no writes, a trial is sent along the normal write path.
 /// </summary>
 /// <remarks>Thread-safe. Costs two increments per write.</remarks>
-internal sealed partial class StoreWatch : IAsyncDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed partial class StoreWatch : IAsyncDisposable
 {
     /// <summary>Time between two looks.</summary>
     public static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
@@ -37,7 +40,7 @@ internal sealed partial class StoreWatch : IAsyncDisposable
     }
 
     /// <summary>The store's health.</summary>
-    public StoreStanding Standing
+    internal StoreStanding Standing
     {
         get
         {

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 
 namespace ActiveActive.Store;
@@ -11,7 +13,8 @@ namespace ActiveActive.Store;
 /// <param name="atOnce">Scripts in flight at once; at least 1.</param>
 /// <param name="batchSizes">Records the grain count of each batch; may be null.</param>
 /// <remarks>Thread-safe. Requests are sent in call order, except that each script is sorted by partition.</remarks>
-internal sealed class StoreLane<TRequest, TAnswer>(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class StoreLane<TRequest, TAnswer>(
     Func<IReadOnlyList<TRequest>, Task<IReadOnlyList<TAnswer>>> run, StoreLaneBounds bounds, int atOnce, Histogram<int>? batchSizes = null)
     where TRequest : struct, IStoreRequest
 {
@@ -101,10 +104,12 @@ internal sealed class StoreLane<TRequest, TAnswer>(
 /// <param name="BatchBytes">Maximum bytes per script, unless a single request has more.</param>
 /// <param name="QueueLength">Maximum queued requests per partition.</param>
 /// <param name="Partitions">Number of partitions.</param>
-internal readonly record struct StoreLaneBounds(int BatchSize, int BatchBytes, int QueueLength, int Partitions);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct StoreLaneBounds(int BatchSize, int BatchBytes, int QueueLength, int Partitions);
 
 /// <summary>A store request that can be batched with others of its kind.</summary>
-internal interface IStoreRequest
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IStoreRequest
 {
     /// <summary>The partition of its state.</summary>
     int Partition { get; }

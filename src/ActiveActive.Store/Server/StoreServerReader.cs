@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using StackExchange.Redis;
 
@@ -154,6 +155,7 @@ internal static class StoreServerReader
 /// <param name="Version">Its own version.</param>
 /// <param name="RunId">Regenerated on every process start: a different value means a restart or another server.</param>
 /// <param name="Settings">The settings it reports, by lower-case name.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreServerFacts(StoreServerKind Kind, string Version, string RunId, IReadOnlyDictionary<string, string> Settings)
 {
     /// <summary>Whether it replicates another server now.</summary>
@@ -212,6 +214,7 @@ public sealed record StoreServerFacts(StoreServerKind Kind, string Version, stri
 }
 
 /// <summary>The store's implementation. Determines how durability is checked.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StoreServerKind
 {
     /// <summary>redis-server, or a compatible server.</summary>

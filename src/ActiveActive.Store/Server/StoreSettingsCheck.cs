@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace ActiveActive.Store;
 
 /// <summary>Decides from a server's version and settings what may be stored in it. Pure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreSettingsCheck
 {
     /// <summary>

@@ -1,5 +1,8 @@
+using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
+using ActiveActive.Store;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operator.Ownership;
 
@@ -9,7 +12,10 @@ internal sealed class OwnershipAccess
     /// <summary>Addresses of the arbiter's members.</summary>
     public IReadOnlyList<string> Arbiter { get; init; } = [];
 
-    /// <summary><c>etcd</c> or <c>embedded</c>.</summary>
+    /// <summary>Assemblies with providers of stores and arbiters.</summary>
+    public IReadOnlyList<string> Providers { get; init; } = [];
+
+    /// <summary><c>etcd</c>, <c>embedded</c>, or the name of a provider.</summary>
     public string? ArbiterKind { get; init; }
 
     /// <summary><c>SITE=CONNECTION</c>; or <c>SITE=@FILE</c> or <c>SITE=$VARIABLE</c>, which hold the connection string.</summary>
@@ -40,6 +46,10 @@ internal sealed class OwnershipAccess
     /// <exception cref="UsageException">Not found, or misconfigured.</exception>
     public IArbiter Connect(TimeSpan timeout)
     {
+        LoadProviders();
+        var provider = ArbiterKind is null or "etcd" or "embedded" ? null
+            : NamedProviders.Create<IArbiterProvider>(IArbiterProvider.Kind, ArbiterKind) ?? throw new UsageException(
+                $"'{ArbiterKind}' (--arbiter-kind) is neither etcd nor embedded: name the assembly of its provider with --provider FILE.");
         var world = Arbiter.Count > 0 ? null : World.TryReadWorld();
         Uri[] endpoints = [.. (world?.Arbiters.Select(m => m.Endpoint) ?? Arbiter).Select(text =>
             Uri.TryCreate(text, UriKind.Absolute, out var url)
@@ -50,6 +60,12 @@ internal sealed class OwnershipAccess
         var isEtcd = (ArbiterKind ?? (world is null || world.Arbiters[0].Kind == "etcd" ? "etcd" : "embedded")) == "etcd";
         try
         {
+            if (provider is not null)
+                return provider.Open(Fill(new ArbiterConnection
+                {
+                    Endpoints = endpoints, KeyPrefix = KeyPrefix, UserName = User.Name ?? "",
+                    CurrentPassword = Read(User.PasswordFile) is { } password ? () => password : null,
+                }, timeout), TimeProvider.System, NullLogger.Instance);
             return isEtcd
                 ? new EtcdArbiter(
                     Fill(new EtcdArbiterOptions
@@ -82,7 +98,32 @@ internal sealed class OwnershipAccess
     }
 
     /// <summary>A connection string, or the one in <c>@FILE</c> or <c>$VARIABLE</c>.</summary>
-    public string ConnectionIn(string text) => text switch
+    /// <exception cref="UsageException">It cannot be read, or there is no provider for it.</exception>
+    public string ConnectionIn(string text)
+    {
+        LoadProviders();
+        var connection = Expand(text);
+        var kind = StoreKinds.Of(connection);
+        return kind == StoreKinds.Redis || NamedProviders.Create<IStoreProvider>(StoreKinds.ProviderKind, kind) is not null ? connection
+            : throw new UsageException(
+                $"a store's URL begins with {kind}://, not with redis://, rediss:// or postgres://: name the assembly of its provider "
+                + "with --provider FILE.");
+    }
+
+    private void LoadProviders()
+    {
+        foreach (var file in Providers)
+            try
+            {
+                NamedProviders.Add(Assembly.LoadFrom(file));
+            }
+            catch (Exception error) when (error is IOException or BadImageFormatException or ArgumentException)
+            {
+                throw new UsageException($"'{file}' (--provider) cannot be loaded: {error.Message}");
+            }
+    }
+
+    private string Expand(string text) => text switch
     {
         ['@', .. var file] => Read(file)!,
         ['$', .. var name] => Environment(name) is { Length: > 0 } value

@@ -14,11 +14,11 @@ public sealed class DependencyDirectionTests
         Assert.Empty(DependencyRules.Broken(projects));
     }
 
-    /// <summary>The shop is an application like any other: what it needs is public.</summary>
+    /// <summary>The shop is an application like any other, and PostgreSQL a provider like any other: what they need is public.</summary>
     [Fact]
-    public void Libraries_AsBuilt_GrantNoInternalsToTheShop()
+    public void Libraries_AsBuilt_GrantNoInternalsToTheShopOrAProvider()
     {
-        string[] shop = ["Silo", "Gateway", "Grains", "Shop.Grains", "Shop.Contracts"];
+        string[] shop = ["Silo", "Gateway", "Grains", "Shop.Grains", "Shop.Contracts", "ActiveActive.PostgreSql"];
         var libraries = Repository.Sources().Keys.Where(name => name.StartsWith("ActiveActive.", StringComparison.Ordinal))
             .Select(name => Path.Combine(AppContext.BaseDirectory, $"{name}.dll")).Where(File.Exists).Select(Assembly.LoadFrom).ToArray();
 

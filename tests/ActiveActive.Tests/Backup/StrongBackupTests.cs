@@ -1,5 +1,4 @@
 using ActiveActive.Tests.Silo;
-using ActiveActive.Tests.Stores;
 
 namespace ActiveActive.Tests.Backup;
 

@@ -2,7 +2,6 @@ using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using ActiveActive.Tests.Silo;
-using ActiveActive.Tests.Stores;
 using static ActiveActive.Tests.Formats.StrongFormatTwoTests;
 
 namespace ActiveActive.Tests.Formats;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Arbiter;
-using ActiveActive.Tests.Arbitration;
 
 namespace ActiveActive.WorldTests.Arbitration;
 

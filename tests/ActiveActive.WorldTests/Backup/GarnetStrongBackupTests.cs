@@ -1,7 +1,6 @@
 using ActiveActive.Client.Admin;
 using ActiveActive.Operator.Ownership;
 using ActiveActive.Protocol.Ownership;
-using ActiveActive.Tests.Stores;
 using ActiveActive.WorldTests.Stores;
 
 namespace ActiveActive.WorldTests.Backup;

@@ -5,7 +5,6 @@ using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using ActiveActive.WorldTests.Postgres;
 using ActiveActive.WorldTests.Stores;
 

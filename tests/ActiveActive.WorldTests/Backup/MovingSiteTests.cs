@@ -1,6 +1,5 @@
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.Operator;
-using ActiveActive.Tests.Stores;
 using ActiveActive.WorldTests.Harness;
 using ActiveActive.WorldTests.Postgres;
 using ActiveActive.WorldTests.Stores;

@@ -1,7 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Operator;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using ActiveActive.WorldTests.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
 

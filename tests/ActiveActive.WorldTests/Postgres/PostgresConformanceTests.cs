@@ -1,5 +1,4 @@
 using ActiveActive.PostgreSql;
-using ActiveActive.Tests.Stores;
 using ActiveActive.WorldTests.Stores;
 
 namespace ActiveActive.WorldTests.Postgres;
@@ -9,6 +8,8 @@ public sealed class PostgresReplicatedStoreTests(SharedPostgres postgres)
 
 public sealed class PostgresTombstoneStoreTests(SharedPostgres postgres)
     : KilledTombstoneStoreConformance(postgres.Server), IClassFixture<SharedPostgres>;
+
+public sealed class PostgresSiteStoreTests(SharedPostgres postgres) : SiteStateConformance(postgres.Server), IClassFixture<SharedPostgres>;
 
 public sealed class PostgresCommitKillTests() : ReplicatedCommitKillTests(new PostgresProcess());
 

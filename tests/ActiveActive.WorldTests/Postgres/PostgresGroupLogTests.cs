@@ -1,8 +1,6 @@
 using ActiveActive.PostgreSql;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.WorldTests.Postgres;
 
@@ -47,12 +45,5 @@ public sealed class PostgresGroupLogTests(SharedPostgres postgres) : GroupLogCon
             () => store.ExecuteAsync(new(1), new(1, StoreRequestKind.Fence, new(7), "n") { StoreIncarnation = Life }, Life, Cancellation));
 
         Assert.Equal((CallOutcome.Unknown, 7L), (failure.Outcome, await postgres.Server.ExecuteAsync("SELECT epoch FROM aa_test.log")));
-    }
-
-    private protected override async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)
-    {
-        var store = await new PostgresStore(Server.Options, "test", admission: null, NullLogger.Instance)
-            .ConnectAsync(Cancellation);
-        return new(store, new PostgresLogs(store).ExecuteAsync, (_, life) => new PostgresMarks(store).MarkAsync(life, 1));
     }
 }

@@ -1,6 +1,5 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using ActiveActive.WorldTests.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,6 @@
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Services;
 using ActiveActive.PostgreSql;
-using ActiveActive.Tests.Stores;
 using Npgsql;
 
 namespace ActiveActive.WorldTests.Postgres;

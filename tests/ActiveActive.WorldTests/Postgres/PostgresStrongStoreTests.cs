@@ -1,15 +1,11 @@
 using System.Security.Cryptography;
 using ActiveActive.Arbitration;
-using ActiveActive.Tests.Stores;
 using ActiveActive.Tests.Strong;
 
 namespace ActiveActive.WorldTests.Postgres;
 
 public sealed class PostgresStrongStoreTests(SharedPostgres postgres) : StrongStoreConformance, IClassFixture<SharedPostgres>
 {
-    private readonly DurableStrongStore _store = TestStore.OpenStrong(
-        TestStore.OptionsOf(postgres.Server.ConnectionString), "test", new(new VolatileArbiter(), SiteId.Parse("a"), 4, () => "life"));
-
     [Fact]
     public async Task Cells_ReplacedByACopy_LeaveNoRow()
     {
@@ -33,13 +29,9 @@ public sealed class PostgresStrongStoreTests(SharedPostgres postgres) : StrongSt
 
     public override async ValueTask DisposeAsync()
     {
-        await _store.DisposeAsync();
+        if (Store is IAsyncDisposable store) await store.DisposeAsync();
         await base.DisposeAsync();
     }
 
-    protected override async Task<IStrongStore> CreateAsync()
-    {
-        await postgres.Server.RenewAsync();
-        return _store;
-    }
+    protected override Task<IStrongStore> CreateAsync() => postgres.Server.OpenStrongAsync();
 }

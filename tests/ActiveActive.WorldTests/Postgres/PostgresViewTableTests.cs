@@ -2,7 +2,6 @@ using System.Linq.Expressions;
 using System.Text.Json.Nodes;
 using ActiveActive.PostgreSql;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.WorldTests.Postgres;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 
 namespace ActiveActive.WorldTests.Stores;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using StackExchange.Redis.Configuration;
 
 namespace ActiveActive.WorldTests.Stores;

@@ -1,7 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using ActiveActive.Tests.Strong;
 using Microsoft.Extensions.Logging.Abstractions;
 

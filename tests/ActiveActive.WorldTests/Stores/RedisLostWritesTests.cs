@@ -2,7 +2,6 @@ using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.WorldTests.Stores;

@@ -1,7 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using ActiveActive.WorldTests.Replication;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;

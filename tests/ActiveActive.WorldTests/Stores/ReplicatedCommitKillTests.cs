@@ -1,4 +1,3 @@
-using ActiveActive.Tests.Stores;
 using System.Collections.Concurrent;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;

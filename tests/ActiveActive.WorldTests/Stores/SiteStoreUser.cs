@@ -1,7 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Store;
-using ActiveActive.Tests.Stores;
 using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.WorldTests.Stores;

@@ -1,4 +1,3 @@
-using ActiveActive.Tests.Stores;
 using System.Collections;
 using ActiveActive.Store;
 using ActiveActive.WorldTests.Harness;

@@ -1,5 +1,3 @@
-using ActiveActive.Tests.Stores;
-
 namespace ActiveActive.WorldTests.Stores;
 
 public sealed class RedisReplicatedStoreTests() : ScriptedReplicatedConformance(new RedisProcess());

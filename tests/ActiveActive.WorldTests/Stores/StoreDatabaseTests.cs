@@ -1,4 +1,3 @@
-using ActiveActive.Tests.Stores;
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using Microsoft.Extensions.Logging.Abstractions;

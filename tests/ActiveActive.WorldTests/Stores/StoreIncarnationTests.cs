@@ -1,4 +1,3 @@
-using ActiveActive.Tests.Stores;
 using ActiveActive.Replication;
 using ActiveActive.Store;
 using StackExchange.Redis;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net.Sockets;
 using ActiveActive.WorldTests.Arbitration;
 using ActiveActive.WorldTests.Harness;
-using ActiveActive.Tests.Stores;
 using StackExchange.Redis;
 
 namespace ActiveActive.WorldTests.Stores;

@@ -1,4 +1,3 @@
-using ActiveActive.Tests.Stores;
 using ActiveActive.Arbitration;
 using ActiveActive.Store;
 using ActiveActive.WorldTests.Harness;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Arbiter;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace ActiveActive.Protocol.Arbiter;
 /// replicated arbiter that applies the same transactions in the same order holds the same register.
 /// </summary>
 /// <remarks>Not safe for concurrent use.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ArbiterRegister
 {
     private readonly SortedDictionary<string, ArbiterEntry> _entries = new(StringComparer.Ordinal);

@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
@@ -95,12 +98,13 @@ internal sealed class GroupCopy
 /// <param name="Committed">The committed watermark.</param>
 /// <param name="Last">The last position.</param>
 /// <param name="Entries">Contiguous entries after the requested position; perhaps not all.</param>
-internal sealed record LogLook(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record LogLook(
     string Life, Epoch Epoch, string Generation, bool IsReceiving, long Base, long Committed, long Last, IReadOnlyList<LogEntry> Entries)
 {
     /// <summary>Whether the group or one of the entries is in format 2.</summary>
     public bool IsFormatTwo { get; init; }
 
     /// <summary>Whether the log has further entries.</summary>
-    public bool IsCutShort(long known) => (Entries.Count == 0 ? Math.Max(known, Base) : Entries[^1].Sequence) < Last;
+    internal bool IsCutShort(long known) => (Entries.Count == 0 ? Math.Max(known, Base) : Entries[^1].Sequence) < Last;
 }

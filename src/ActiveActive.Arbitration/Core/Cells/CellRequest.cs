@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Arbitration;
 
 namespace ActiveActive.Protocol.Ownership;
@@ -6,13 +8,15 @@ namespace ActiveActive.Protocol.Ownership;
 /// What a holder asks of the cells beneath a store's log; <see cref="StoredGroup"/> defines the answers. Each is fenced like a request to
 /// the log (S3), may be repeated, and turns the group into format 2.
 /// </summary>
-internal abstract record CellRequest;
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public abstract record CellRequest;
 
 /// <summary>Do a bounded part of the housekeeping, and say how the group stands. Makes the log if there is none.</summary>
 /// <param name="ExpiredUpTo">Results no newer than this are dropped; milliseconds of Unix time.</param>
 /// <param name="GravesUpTo">Deletions up to this position are in every site's cells, and are forgotten.</param>
 /// <param name="MostGraves">Beyond so many, the oldest are forgotten anyway. A store that missed them then needs a full copy.</param>
-internal sealed record TidyCells(long ExpiredUpTo, long GravesUpTo, int MostGraves) : CellRequest
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record TidyCells(long ExpiredUpTo, long GravesUpTo, int MostGraves) : CellRequest
 {
     /// <summary>Drops nothing.</summary>
     public static TidyCells Nothing { get; } = new(-1, 0, int.MaxValue);
@@ -23,7 +27,8 @@ internal sealed record TidyCells(long ExpiredUpTo, long GravesUpTo, int MostGrav
 /// <param name="IsFull">Whether it will replace the cells, and not only update them.</param>
 /// <param name="Since">See <see cref="StagedCopy.Since"/>.</param>
 /// <param name="Term">The term there.</param>
-internal sealed record BeginCopy(long Attempt, bool IsFull, long Since, string Term) : CellRequest;
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record BeginCopy(long Attempt, bool IsFull, long Since, string Term) : CellRequest;
 
 /// <summary>Take a part of a copy. Parts may come in any order: a cell never goes back.</summary>
 /// <param name="Copy">The copy's name.</param>
@@ -32,7 +37,8 @@ internal sealed record BeginCopy(long Attempt, bool IsFull, long Since, string T
 /// <param name="Term">The term there.</param>
 /// <param name="Cells">Cells, deleted ones too.</param>
 /// <param name="Batches">Records.</param>
-internal sealed record ReceiveChanges(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ReceiveChanges(
     string Copy, long Cursor, long Reach, string Term, IReadOnlyList<StoredCell> Cells, IReadOnlyList<RecordBatch> Batches) : CellRequest;
 
 /// <summary>How the cells of a group stand in one store.</summary>
@@ -40,7 +46,8 @@ internal sealed record ReceiveChanges(
 /// <param name="Base">The cells contain the entries up to here.</param>
 /// <param name="Lineage">Who made those.</param>
 /// <param name="Horizon">Deletions up to here may be forgotten.</param>
-internal sealed record CellStanding(string Incarnation, long Base, Lineage Lineage, long Horizon)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record CellStanding(string Incarnation, long Base, Lineage Lineage, long Horizon)
 {
     /// <summary>Whether releases that know only format 1 are shut out.</summary>
     public bool IsFormatTwo { get; init; }
@@ -71,14 +78,16 @@ internal sealed record CellStanding(string Incarnation, long Base, Lineage Linea
 /// <param name="Cursor">It has every cell and record whose last change is at or before this position.</param>
 /// <param name="Reach">It has nothing later than this position.</param>
 /// <param name="Term">The term at <paramref name="Reach"/>.</param>
-internal sealed record StagedCopy(string Id, bool IsFull, long Since, long Cursor, long Reach, string Term);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record StagedCopy(string Id, bool IsFull, long Since, long Cursor, long Reach, string Term);
 
 /// <summary>What was last changed after a position, in that order, as of one moment.</summary>
 /// <param name="Source">The store at that moment.</param>
 /// <param name="UpTo">The page is complete up to this position; the last page ends at the store's base.</param>
 /// <param name="Cells">Cells, deleted ones too, with their patches.</param>
 /// <param name="Batches">Records.</param>
-internal sealed record ChangePage(CellStanding Source, long UpTo, IReadOnlyList<StoredCell> Cells, IReadOnlyList<RecordBatch> Batches)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record ChangePage(CellStanding Source, long UpTo, IReadOnlyList<StoredCell> Cells, IReadOnlyList<RecordBatch> Batches)
 {
     public bool IsLast => UpTo >= Source.Base;
 }
@@ -87,4 +96,5 @@ internal sealed record ChangePage(CellStanding Source, long UpTo, IReadOnlyList<
 /// <param name="Copy">Its name.</param>
 /// <param name="Horizon">The source's horizon.</param>
 /// <param name="Lineage">The source's lineage.</param>
-internal sealed record CopyCompletion(string Copy, long Horizon, Lineage Lineage);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record CopyCompletion(string Copy, long Horizon, Lineage Lineage);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
 namespace ActiveActive.Protocol.Ownership;
@@ -7,7 +9,8 @@ namespace ActiveActive.Protocol.Ownership;
 /// position have the same history up to it.
 /// </summary>
 /// <param name="Text">Stored: each term, a colon, its first position and a comma, oldest first. The oldest are dropped.</param>
-internal readonly record struct Lineage(string Text)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct Lineage(string Text)
 {
     private const int MostCharacters = 8_000;
 
@@ -26,6 +29,6 @@ internal readonly record struct Lineage(string Text)
     }
 
     /// <summary>The term of a trimmed position; empty if it is no longer known.</summary>
-    public string TermAt(long place) => Text.Split(',').Select(part => part.Split(':')).LastOrDefault(
+    internal string TermAt(long place) => Text.Split(',').Select(part => part.Split(':')).LastOrDefault(
         part => part.Length == 2 && long.TryParse(part[1], CultureInfo.InvariantCulture, out var first) && first <= place)?[0] ?? "";
 }

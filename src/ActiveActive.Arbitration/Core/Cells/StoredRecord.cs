@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -7,7 +9,8 @@ namespace ActiveActive.Protocol.Ownership;
 /// <summary>A value that an entry adds to its group beside the cell, to be looked up by key until it expires.</summary>
 /// <param name="Key">See <see cref="KeyOf"/>.</param>
 /// <param name="Value">Begins with <see cref="At"/>, little-endian.</param>
-internal readonly record struct StoredRecord(UInt128 Key, ReadOnlyMemory<byte> Value)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct StoredRecord(UInt128 Key, ReadOnlyMemory<byte> Value)
 {
     public const int KeyBytes = 16;
     public const int StampBytes = 8;
@@ -38,10 +41,12 @@ internal readonly record struct StoredRecord(UInt128 Key, ReadOnlyMemory<byte> V
 /// <summary>The records of consecutive entries. They are copied and expire together.</summary>
 /// <param name="Place">The position of the last of these entries.</param>
 /// <param name="Records">Those that have not expired.</param>
-internal sealed record RecordBatch(long Place, IReadOnlyList<StoredRecord> Records);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record RecordBatch(long Place, IReadOnlyList<StoredRecord> Records);
 
 /// <summary>The keys of a <see cref="RecordBatch"/>.</summary>
 /// <param name="Place">Its position.</param>
 /// <param name="At">The time of its newest record.</param>
 /// <param name="Keys">The keys.</param>
-internal sealed record RecordKeys(long Place, long At, IReadOnlyList<UInt128> Keys);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record RecordKeys(long Place, long At, IReadOnlyList<UInt128> Keys);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
@@ -9,6 +11,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// <para>The silo's state machine supplies the arbiter's view: the recorded set, and the sets of transactions with unknown outcome.
 /// Committed means confirmed by the union of all of them (S2). Not thread-safe.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class GroupHolder
 {
     private readonly LeaseTimings _timings;

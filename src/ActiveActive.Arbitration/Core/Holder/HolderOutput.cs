@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>A holder's command or notification.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record HolderOutput;
 
 /// <summary>
@@ -8,6 +11,7 @@ public abstract record HolderOutput;
 /// </summary>
 /// <param name="Site">Whose store.</param>
 /// <param name="Request">The request. Its executor fills in a snapshot's content; see <see cref="StoreRequestKind.Install"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SendToStore(SiteId Site, StoreRequest Request) : HolderOutput;
 
 /// <summary>
@@ -15,20 +19,25 @@ public sealed record SendToStore(SiteId Site, StoreRequest Request) : HolderOutp
 /// entries arrive as <see cref="HolderCommitted"/> once recommitted.
 /// </summary>
 /// <param name="Log">The log.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HolderRecovered(LogCopy Log) : HolderOutput;
 
 /// <summary>These are committed now: apply and acknowledge them, in this order.</summary>
 /// <param name="Entries">The next entries.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HolderCommitted(IReadOnlyList<LogEntry> Entries) : HolderOutput;
 
 /// <summary>From now on the group is served here, as long as the lease lasts.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HolderServing : HolderOutput;
 
 /// <summary>The hold ended: unacknowledged writes have an unknown outcome.</summary>
 /// <param name="Reason">Why.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HolderClosed(CloseReason Reason) : HolderOutput;
 
 /// <summary>Why a holder stopped.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CloseReason
 {
     /// <summary>Not closed.</summary>
@@ -74,6 +83,7 @@ public enum CloseReason
 /// <param name="MaxUnderWay">Maximum appends in flight to another site's store; at least 1. Further entries are batched into the next
 /// one.</param>
 /// <param name="MaxJoinerLag">How many entries a joining store may lag before the attempt is abandoned.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendLimits(int MaxEntries, int MaxBytes, int MaxUnderWay, int MaxJoinerLag)
 {
     /// <summary>
@@ -86,6 +96,7 @@ public sealed record AppendLimits(int MaxEntries, int MaxBytes, int MaxUnderWay,
 }
 
 /// <summary>The phase of a holder.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HolderPhase
 {
     /// <summary>Fencing its own store and reading what is there.</summary>

@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>What a store's group log is asked to do; see <see cref="GroupLog"/> for the meaning of each.</summary>
@@ -5,6 +8,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// <param name="Kind">Which request.</param>
 /// <param name="Epoch">The sender's epoch.</param>
 /// <param name="Nonce">The sender's nonce.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, string Nonce)
 {
     /// <summary>The target store incarnation; empty for <see cref="StoreRequestKind.BeginJoin"/>, which discovers it.</summary>
@@ -35,7 +39,8 @@ public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, s
     public long Attempt { get; init; }
 
     /// <summary>For an install in format 2, the copy that it completes; filled in by the executor.</summary>
-    internal CopyCompletion? Completion { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public CopyCompletion? Completion { get; init; }
 
     /// <summary>Applies the request to a log.</summary>
     public LogReply ApplyTo(GroupLog log) => Kind switch
@@ -50,6 +55,7 @@ public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, s
 }
 
 /// <summary>The requests a group log knows.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StoreRequestKind
 {
     /// <summary>Raise the fence and return the log.</summary>

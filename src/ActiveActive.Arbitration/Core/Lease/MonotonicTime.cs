@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// <see cref="LeaseTimings.DriftRate"/>.
 /// </summary>
 /// <param name="SinceStart">Time since an arbitrary beginning.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MonotonicTime(TimeSpan SinceStart) : IComparable<MonotonicTime>
 {
     /// <summary>Before every instant a process sees.</summary>

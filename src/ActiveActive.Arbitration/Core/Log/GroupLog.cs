@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
@@ -11,13 +14,15 @@ namespace ActiveActive.Protocol.Ownership;
 /// store in the set knows it is committed, so no later holder ever asks for it.</para>
 /// </remarks>
 /// <param name="storeIncarnation">This store's incarnation.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupLog(string storeIncarnation)
 {
     /// <summary>Maximum entries dropped per trim, because a trim blocks the store. Repeat the request to drop more.</summary>
     public const int MaxTrim = 500;
 
     /// <summary>A trim also ends with the entry that takes it to about so many bytes.</summary>
-    internal const int MaxTrimBytes = 8 << 20;
+    [Experimental(Experiments.Providers)]
+    public const int MaxTrimBytes = 8 << 20;
 
     private readonly List<LogEntry> _entries = [];
     private readonly SortedDictionary<long, LogEntry> _receipt = [];
@@ -222,6 +227,7 @@ public sealed class GroupLog(string storeIncarnation)
 /// committed.</param>
 /// <param name="Operation">Names the intended change, so that a retry takes effect once.</param>
 /// <param name="Body">What the grain needs to apply it: opaque here.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogEntry(Epoch Epoch, long Sequence, OperationId Operation, ReadOnlyMemory<byte> Body)
 {
     /// <summary>Whether both are the same operation at the same position, regardless of epoch.</summary>
@@ -234,6 +240,7 @@ public sealed record LogEntry(Epoch Epoch, long Sequence, OperationId Operation,
 /// <param name="BaseEpoch">Epoch of the entry at that position; 0 if there was none.</param>
 /// <param name="Entries">The entries after it.</param>
 /// <param name="Committed">The committed watermark.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogCopy(long Base, Epoch BaseEpoch, IReadOnlyList<LogEntry> Entries, long Committed)
 {
     /// <summary>The log of a store that never had one.</summary>
@@ -263,10 +270,12 @@ public sealed record LogCopy(long Base, Epoch BaseEpoch, IReadOnlyList<LogEntry>
 /// <param name="ConfirmedEpoch">Epoch of the entry there.</param>
 /// <param name="Committed">The committed watermark the store knows.</param>
 /// <param name="Log">For an accepted fence: the log; else null.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogReply(
     LogStatus Status, string StoreIncarnation, long Confirmed, Epoch ConfirmedEpoch, long Committed, LogCopy? Log);
 
 /// <summary>What a store's group log did with a request.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LogStatus
 {
     /// <summary>It is durable, now or since an earlier identical request.</summary>

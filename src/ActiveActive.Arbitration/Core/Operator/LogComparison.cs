@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>Compares one group's logs at two stores, both fenced so nothing more can be appended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LogComparison
 {
     /// <summary>
@@ -42,6 +45,7 @@ public static class LogComparison
 }
 
 /// <summary>How one group's logs at two stores compare.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LogDifference
 {
     /// <summary>Unknown: one is trimmed beyond the end of the other.</summary>

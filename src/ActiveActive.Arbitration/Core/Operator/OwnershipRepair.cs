@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Protocol.Ownership;
@@ -12,6 +13,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// epoch, which freezes their logs. Only then compare the logs, and open each group for the store that has everything.</para>
 /// <para>Any step may be repeated, and the whole repair restarted.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OwnershipRepair
 {
     /// <summary>How far an epoch is raised above the highest seen: far more changes than an arbiter can have lost.</summary>

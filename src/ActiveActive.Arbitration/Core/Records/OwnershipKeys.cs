@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>The keys of the ownership records at the arbiter.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OwnershipKeys
 {
     /// <summary>Prefix of all keys; one listing shows everything.</summary>

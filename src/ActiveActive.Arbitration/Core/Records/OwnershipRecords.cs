@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>The records as bytes: JSON, so that an operator can read them with the arbiter's own tools.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OwnershipRecords
 {
     /// <summary>Writes a session.</summary>
@@ -108,6 +110,7 @@ internal sealed class EpochJsonConverter : JsonConverter<Epoch>
 /// <param name="Nonce">Of the incarnation it belongs to.</param>
 /// <param name="Renewals">Number of the attempt that wrote it, so that the incarnation knows which of its transactions was applied.</param>
 /// <param name="IsTombstone">Ended, by a challenger or by itself: this incarnation can never renew again.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone)
 {
     /// <summary>Whether the silo is stopping, and so is handed no groups. Older code neither says nor heeds this.</summary>
@@ -126,6 +129,7 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
 /// over.</param>
 /// <param name="InSyncVersion">Rises with every change of the set.</param>
 /// <param name="PreferredSite">Where the group should be; advisory.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupRecord(
     Epoch Epoch, SiloIncarnation? Holder, IReadOnlyList<InSyncMember> InSync, long InSyncVersion, SiteId PreferredSite)
 {
@@ -150,12 +154,14 @@ public sealed record GroupRecord(
 /// <param name="Before">The record it replaced: the writes acknowledged by its set and absent from the new holder's store may be
 /// lost.</param>
 /// <param name="At">When, by the operator's clock. Older code did not record it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ForcedTakeOverNote(string Operator, string Reason, GroupRecord Before, DateTimeOffset? At = null);
 
 /// <summary>A store that has every acknowledged write of a group.</summary>
 /// <param name="Site">The site whose store it is.</param>
 /// <param name="StoreIncarnation">The store's incarnation: a store that lost data returns with a new one and is no longer this
 /// member.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InSyncMember(SiteId Site, string StoreIncarnation)
 {
     /// <inheritdoc/>
@@ -168,6 +174,7 @@ public sealed record InSyncMember(SiteId Site, string StoreIncarnation)
 /// <param name="Site">Its site.</param>
 /// <param name="Silo">Its name, unique in the installation; the same for all its runs.</param>
 /// <param name="Nonce">Chosen at random at start.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SiloIncarnation(SiteId Site, string Silo, string Nonce)
 {
     /// <inheritdoc/>

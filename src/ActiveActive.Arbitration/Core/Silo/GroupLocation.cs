@@ -1,12 +1,16 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>Where a call for a group should go, as one silo knows it.</summary>
 /// <param name="Whereabouts">What is known.</param>
 /// <param name="Holder">Who holds it; null unless <see cref="GroupWhereabouts.Here"/> or <see cref="GroupWhereabouts.Elsewhere"/>.</param>
 /// <param name="Epoch">The epoch of this information: of two answers, the later wins.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupLocation(GroupWhereabouts Whereabouts, SiloIncarnation? Holder, Epoch Epoch);
 
 /// <summary>What a silo knows of where a group is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum GroupWhereabouts
 {
     /// <summary>Held by this silo, inside its lease; it may still be recovering or already draining.</summary>

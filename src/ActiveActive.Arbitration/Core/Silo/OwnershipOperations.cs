@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>Ownership transactions for operators and the launcher; silos never run them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OwnershipOperations
 {
     /// <summary>Creates groups, each if it is absent. Both stores must have been verified to be empty of them.</summary>

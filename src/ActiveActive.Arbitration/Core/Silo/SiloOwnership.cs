@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Protocol.Arbiter;
 
 namespace ActiveActive.Protocol.Ownership;
@@ -12,6 +13,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// sets.</para>
 /// <para>The lease counts from when an applied transaction was sent, never from its answer (S4). Not thread-safe.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SiloOwnership
 {
     /// <summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 
 namespace ActiveActive.Protocol.Ownership;
@@ -12,6 +14,7 @@ namespace ActiveActive.Protocol.Ownership;
 /// <para>An incarnation is recorded, then marked in the store, then recorded as settled. Silos that find a new store concurrently, or
 /// follow a silo that died halfway, complete the recorded one instead of each starting their own.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreIdentity
 {
     /// <summary>What the record must be. If that is the current record and not settled, the store must be marked with it.</summary>
@@ -62,6 +65,7 @@ public static class StoreIdentity
 /// <param name="ReplicationId">The id of that process's data history at the last check. Null if it reported none or older code wrote the
 /// record: then the process alone decides.</param>
 [method: JsonConstructor]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreIdentityRecord(
     string Incarnation,
     string RunId,
@@ -96,6 +100,7 @@ internal sealed record AcknowledgedProbe(string Silo, long Count);
 /// <param name="RunId">New on every start of the process.</param>
 /// <param name="FlushesFirst">Whether it flushes each write before it acknowledges it.</param>
 /// <param name="IsPromoted">Whether it was a replica of the one before it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreRun(string RunId, bool FlushesFirst, bool IsPromoted)
 {
     /// <summary>Id of its data history, which changes on promotion even though the process does not; null if unknown.</summary>
@@ -105,7 +110,8 @@ public readonly record struct StoreRun(string RunId, bool FlushesFirst, bool IsP
     public string? Damaged { get; init; }
 
     /// <summary>Where a history outlasts restarts: how that of an earlier run begins, unless this is a promotion or a restore.</summary>
-    internal string? Continues { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public string? Continues { get; init; }
 
     /// <summary>The store's count for <see cref="StoreIdentityRecord.Probe"/>, read after the record; null if not read.</summary>
     internal long? Probes { get; init; }

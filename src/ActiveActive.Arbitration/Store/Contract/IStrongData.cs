@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
@@ -10,7 +12,8 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 /// <remarks>Thread-safe. Every call may throw <see cref="StoreException"/>, and may be repeated. <c>life</c> is the incarnation that was
 /// settled at admission, which a request means if it names none.</remarks>
-internal interface IStrongData
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IStrongData
 {
     IStoreSession Session { get; }
 
@@ -40,7 +43,8 @@ internal interface IStrongData
 }
 
 /// <summary>What <see cref="StrongStoreAdmission"/> needs of the one server that it judges.</summary>
-internal interface IStoreMarks
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IStoreMarks
 {
     /// <summary>The incarnation that the store is marked with; empty for none.</summary>
     Task<string> ReadAsync();
@@ -57,9 +61,11 @@ internal interface IStoreMarks
 
 /// <summary>A kind of store, as strong state sees it.</summary>
 /// <remarks>A <see cref="StoreException"/> without a cause says that the server was refused.</remarks>
-internal interface IStrongStoreProvider
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IStrongStoreProvider
 {
-    static IStrongStoreProvider Of(ScriptedStoreOptions options) => (IStrongStoreProvider?)options.Provider ?? new RedisStrongProvider();
+    internal static IStrongStoreProvider Of(ScriptedStoreOptions options) =>
+        (IStrongStoreProvider?)options.Provider ?? new RedisStrongProvider();
 
     Task<IStrongData> ConnectAsync(ScriptedStoreOptions options, string serviceId, StrongStoreAdmission admission, ILogger logger);
 

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
@@ -6,7 +8,8 @@ namespace ActiveActive.Arbitration;
 /// <summary>
 /// Strong state as backups and operators reach it, without holding a group. Calls may throw <see cref="StoreException"/>.
 /// </summary>
-internal interface IStrongInspection : IAsyncDisposable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IStrongInspection : IAsyncDisposable
 {
     /// <summary>Whether one read may have the logs of several groups.</summary>
     bool SpansGroups { get; }

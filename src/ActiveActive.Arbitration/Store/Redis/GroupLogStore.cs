@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using ActiveActive.Protocol.Ownership;
@@ -13,6 +14,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 /// <remarks>Safe for concurrent use; requests to one group take effect one after another, in the order in which the store takes
 /// them.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupLogStore
 {
     /// <summary>Maximum entries per request. Trimming keeps the log itself shorter.</summary>

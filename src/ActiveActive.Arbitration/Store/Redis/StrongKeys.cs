@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using StackExchange.Redis;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>Names of everything strong state keeps in a site's store. All keys of a group share one hash tag.</summary>
 /// <param name="ServiceId">Constant for the life of the data.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StrongKeys(string ServiceId)
 {
     /// <summary>The store's own incarnation mark.</summary>

@@ -6,7 +6,7 @@ using ActiveActive.Store;
 namespace ActiveActive.Silo.InMemory;
 
 /// <summary>A site's store in this process, for tests and getting started. Thread-safe.</summary>
-internal sealed class MemoryStore : IStoreProvider, IStrongStoreProvider, IReplicatedStoreProvider
+internal sealed class MemoryStore : IStoreProvider, IStrongStoreProvider, IReplicatedStoreProvider, IViewStoreProvider
 {
     /// <summary>Stands where settings want one; it leads nowhere.</summary>
     public const string ConnectionString = "in-memory";

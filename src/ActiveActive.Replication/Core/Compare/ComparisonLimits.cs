@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>Bounds of one <see cref="PartitionComparison"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ComparisonLimits
 {
     /// <summary>The defaults.</summary>
@@ -17,6 +20,7 @@ public sealed record ComparisonLimits
 }
 
 /// <summary>What a <see cref="PartitionComparison"/> counts as a difference.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ComparisonScope
 {
     /// <summary>Any current difference: data is known to be missing, or somebody asked.</summary>
@@ -33,6 +37,7 @@ public enum ComparisonScope
 /// <param name="grainsPerSecond">Grains a second; above 0.</param>
 /// <param name="bytesPerSecond">Bytes a second; above 0.</param>
 /// <remarks>Not thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RepairBudget(int grainsPerSecond, long bytesPerSecond)
 {
     private TimeSpan _paidUntil;

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>What a <see cref="PartitionComparison"/> asks its host to do next.</summary>
 /// <param name="Kind">What.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ComparisonStep(ComparisonStepKind Kind)
 {
     /// <summary>Marks of groups of buckets, for <see cref="ComparisonStepKind.CompareBuckets"/>.</summary>
@@ -21,6 +24,7 @@ public readonly record struct ComparisonStep(ComparisonStepKind Kind)
 }
 
 /// <summary>Kinds of <see cref="ComparisonStep"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ComparisonStepKind
 {
     /// <summary>It is finished.</summary>
@@ -63,6 +67,7 @@ public enum ComparisonStepKind
 /// <summary>One site's contents of a bucket, as sent to another for comparison.</summary>
 /// <param name="Bucket">The bucket.</param>
 /// <param name="Marks">One mark (<see cref="StateMark"/>) for each grain it lists.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AskedBucket(int Bucket, IReadOnlyList<ulong> Marks)
 {
     /// <summary>The marks are of the keys above this one; null from the bucket's start.</summary>
@@ -76,6 +81,7 @@ public sealed record AskedBucket(int Bucket, IReadOnlyList<ulong> Marks)
 /// <param name="Bucket">The bucket.</param>
 /// <param name="Unknown">Indexes of the marks it does not hold.</param>
 /// <param name="Others">Grains whose states it holds and was not asked about, with their marks.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnsweredBucket(int Bucket, IReadOnlyList<int> Unknown, IReadOnlyList<MarkedGrain> Others)
 {
     /// <summary>True when both hold the same.</summary>
@@ -88,6 +94,7 @@ public sealed record AnsweredBucket(int Bucket, IReadOnlyList<int> Unknown, IRea
 /// <summary>A grain and the mark of its state.</summary>
 /// <param name="Key">The grain's key in the store.</param>
 /// <param name="Mark">The mark.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MarkedGrain(string Key, ulong Mark);
 
 /// <summary>
@@ -95,9 +102,11 @@ public readonly record struct MarkedGrain(string Key, ulong Mark);
 /// </summary>
 /// <param name="Key">The grain's key in the store.</param>
 /// <param name="Digest">Its state's digest.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ListedGrain(string Key, long Digest);
 
 /// <summary>Outcome of fetching a grain's state from the other site.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PullOutcome
 {
     /// <summary>It is part of the local state, or no longer exists.</summary>
@@ -111,6 +120,7 @@ public enum PullOutcome
 }
 
 /// <summary>Outcome of sending a grain's state to the other site.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PushOutcome
 {
     /// <summary>The other site merged it and now holds the same state.</summary>
@@ -127,6 +137,7 @@ public enum PushOutcome
 }
 
 /// <summary>A site's replies to another site's partition comparison. Pure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ComparisonReply
 {
     /// <summary>Which groups of buckets differ.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.IO.Hashing;
 using System.Text;
 
@@ -14,6 +15,7 @@ namespace ActiveActive.Protocol.Replication;
 /// are identical, and in the rest every state missing here was merged.</para>
 /// <para>Not thread-safe. A three-level Merkle tree (CRYPTO 1987), as in Dynamo's replica repair (SOSP 2007, section 4.7).</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionComparison
 {
     private readonly ComparisonScope _scope;
@@ -281,6 +283,7 @@ public sealed class PartitionComparison
 /// </summary>
 /// <remarks>A sum rather than XOR, so that a difference added twice does not cancel out. 40 bits, signed: sums stay exact in the doubles of
 /// store scripts for any number of grains, and one difference in 10^12 is missed.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GrainDigest
 {
     /// <summary>The digest of a grain that is missing or empty. So collecting a tombstone changes no digest.</summary>

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
 /// Short hashes of states and buckets, valid for one comparison and salted per comparison, so the next one finds what a collision hides.
 /// Both sites compute the same marks. Pure.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StateMark
 {
     /// <summary>The salt of a comparison: its last bit tells the other site whether the states themselves are to be read.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
@@ -7,6 +8,7 @@ namespace ActiveActive.Protocol.Replication;
 /// has since resolved locally, reuses that slot, so the ring's content does not depend on batching.
 /// </summary>
 /// <remarks>Holds ids only; the records stay in the store. Not thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConflictMemory
 {
     private readonly string _key;
@@ -91,6 +93,7 @@ public sealed class ConflictMemory
 /// <param name="Slot">Place in the grain's ring, 0 to <see cref="ConflictRules.MostPerGrain"/> - 1.</param>
 /// <param name="At">When it was recorded, in ms of Unix time.</param>
 /// <param name="Content">The stored form of a <see cref="ConflictRecord"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ConflictSlot(int Slot, long At, ReadOnlyMemory<byte> Content);
 
 /// <summary>What a write adds to the conflict ledger. Part of the write, so durable exactly when the merge is.</summary>
@@ -98,6 +101,7 @@ public readonly record struct ConflictSlot(int Slot, long At, ReadOnlyMemory<byt
 /// <param name="Count">How many records the grain ever had, these included.</param>
 /// <param name="Lost">Records evicted because the grain is at its limit, and discarded values too long to keep.</param>
 /// <param name="Found">Every conflict of the write, recorded or only counted.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConflictEntries(IReadOnlyList<ConflictSlot> Slots, long Count, int Lost, IReadOnlyList<MergeConflict> Found)
 {
     /// <summary>Bytes of the records.</summary>

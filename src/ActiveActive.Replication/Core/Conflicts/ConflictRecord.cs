@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -7,6 +8,7 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>One conflict in the ledger. Readable without the code that wrote it, except for the replay data.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConflictRecord
 {
     private const int IdLength = 24;

@@ -1,6 +1,10 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>A grain's replicated state as the store has it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrainRecord
 {
     /// <summary>A grain that does not exist yet.</summary>
@@ -46,13 +50,16 @@ public sealed record GrainRecord
     public long OperationCount { get; init; }
 
     /// <summary>What the archive has of the operations.</summary>
-    internal ArchiveMark Archived { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public ArchiveMark Archived { get; init; }
 
     /// <summary>The patches that <see cref="State"/> was put together from; none if it is stored whole.</summary>
-    internal StoredPatches Patches { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public StoredPatches Patches { get; init; }
 
     /// <summary>The losses that the store has on record; null if none.</summary>
-    internal LostOperations? Lost { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public LostOperations? Lost { get; init; }
 
     /// <summary>Operations since this time were lost with a damaged state, which is not on record yet; 0 if none were.</summary>
     internal long LostSince { get; init; }
@@ -68,6 +75,7 @@ public sealed record GrainRecord
 /// One write of one grain, as sent to the store. Immutable and idempotent: if sent twice it applies at most once, because the first raises
 /// the version.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrainWrite
 {
     /// <summary>The grain's hash.</summary>
@@ -128,13 +136,16 @@ public sealed record GrainWrite
     public long OperationCount { get; init; }
 
     /// <summary>What its operations push out of the ring; null if nothing.</summary>
-    internal Eviction? Eviction { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public Eviction? Eviction { get; init; }
 
     /// <summary>The losses to put on record; null to leave those as they are.</summary>
-    internal LostOperations? Lost { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public LostOperations? Lost { get; init; }
 
     /// <summary>What the store adds to its patches in place of writing <see cref="State"/>; null to write that whole.</summary>
-    internal StatePatch? Patch { get; init; }
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public StatePatch? Patch { get; init; }
 
     /// <summary>How many stored patches a whole state replaces.</summary>
     internal int ReplacedPatches { get; init; }
@@ -161,9 +172,11 @@ public sealed record GrainWrite
 /// <param name="Status">Whether it was accepted.</param>
 /// <param name="Version">The grain's version now.</param>
 /// <param name="Shipped">Highest dot known to be in the hub; deltas up to it need not be kept pending. 0 unless committed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct GrainCommit(GrainCommitStatus Status, long Version, long Shipped);
 
 /// <summary>Whether a store accepted a write.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum GrainCommitStatus
 {
     /// <summary>Durable in this site, together with its pending delta.</summary>

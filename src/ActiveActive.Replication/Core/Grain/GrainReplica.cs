@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
@@ -18,6 +19,7 @@ namespace ActiveActive.Protocol.Replication;
 /// fresh read.</para>
 /// <para>Not thread-safe. Time is an argument.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
 {
     /// <summary>Failed attempts to learn a write's outcome before the changes queued behind it are rejected: about 0.7 s.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
 namespace ActiveActive.Protocol.Replication;
@@ -7,7 +9,8 @@ namespace ActiveActive.Protocol.Replication;
 /// applied again (S5). Immutable.
 /// </summary>
 /// <param name="spans">One for each loss, in ms of Unix time; the end is exclusive.</param>
-internal sealed class LostOperations((long From, long To)[] spans)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class LostOperations((long From, long To)[] spans)
 {
     public static LostOperations None { get; } = new([]);
 
@@ -29,13 +32,13 @@ internal sealed class LostOperations((long From, long To)[] spans)
         string.Join(' ', spans.Select(span => string.Create(CultureInfo.InvariantCulture, $"{span.From}-{span.To}")));
 
     /// <summary>Adds a loss, and leaves out those whose operations had expired by then.</summary>
-    public LostOperations With(long from, long to) =>
+    internal LostOperations With(long from, long to) =>
         new([.. spans.Where(span => from - span.To <= OperationMemory.Retention.TotalMilliseconds).Append((from, to)).Order()]);
 
-    public bool Contains(long at) => FirstOutside(at) != at;
+    internal bool Contains(long at) => FirstOutside(at) != at;
 
     /// <summary>The time to note for a new operation: under a clock that is behind, it must not pass for a lost one.</summary>
-    public long FirstOutside(long at)
+    internal long FirstOutside(long at)
     {
         foreach (var (from, to) in spans)
             if (at >= from && at < to) at = to;

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -10,6 +12,7 @@ namespace ActiveActive.Protocol.Replication;
 /// </summary>
 /// <remarks>Keeps the newest <see cref="Capacity"/>, for at most <see cref="Retention"/>. Before the ring overwrites one that has not
 /// expired, it is copied to the store's archive, where it is looked up on demand. Not thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OperationMemory
 {
     /// <summary>Most operations in one grain's ring.</summary>
@@ -132,18 +135,21 @@ public sealed class OperationMemory
 /// <summary>How far a grain's operations have been copied from its ring to the store's archive.</summary>
 /// <param name="Count">How many of all that were ever remembered, leaving aside those that had expired.</param>
 /// <param name="Newest">When the latest of them was applied, in ms of Unix time; 0 if there is none.</param>
-internal readonly record struct ArchiveMark(long Count, long Newest);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct ArchiveMark(long Count, long Newest);
 
 /// <summary>Durable operations that the store must have in its archive before it commits the write that carries this.</summary>
 /// <param name="Operations">The operations.</param>
 /// <param name="Mark">The grain's mark after the write.</param>
-internal sealed record Eviction(IReadOnlyList<OperationSlot> Operations, ArchiveMark Mark);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record Eviction(IReadOnlyList<OperationSlot> Operations, ArchiveMark Mark);
 
 /// <summary>One remembered operation and where it is kept.</summary>
 /// <param name="Slot">Place in the ring, 0 to <see cref="OperationMemory.Capacity"/> - 1.</param>
 /// <param name="Operation">First 128 bits of the SHA-256 of its id.</param>
 /// <param name="Fingerprint">The caller's digest of its content.</param>
 /// <param name="At">When it was applied, in ms of Unix time.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OperationSlot(int Slot, UInt128 Operation, ulong Fingerprint, long At)
 {
     /// <summary>Size of the stored form.</summary>

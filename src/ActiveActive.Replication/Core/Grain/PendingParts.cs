@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
@@ -86,15 +87,18 @@ internal sealed class PendingParts<T> where T : class, IDotStore<T>
 /// <param name="From">First dot's predecessor: the interval is open here.</param>
 /// <param name="To">Last dot: the interval is closed here.</param>
 /// <param name="Since">When the oldest write in it was made, in ms of Unix time; for measuring lag only.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PendingDelta(ReadOnlyMemory<byte> Delta, long From, long To, long Since);
 
 /// <summary>A grain's next shipment. Immutable.</summary>
 /// <param name="Life">Life whose dots the interval counts.</param>
 /// <param name="Delta">The merged delta.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public record PendingShipment(string Life, PendingDelta Delta);
 
 /// <summary>Dots of one life of a grain: after <paramref name="From"/>, up to and including <paramref name="To"/>.</summary>
 /// <param name="Life">The life.</param>
 /// <param name="From">Predecessor of the first dot.</param>
 /// <param name="To">The last dot.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ShipInterval(string Life, long From, long To);

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>A change to a grain's replicated state, with a callback for its outcome.</summary>
 /// <typeparam name="T">The state.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ReplicaChange<T> where T : class, IDotStore<T>
 {
     /// <summary>
@@ -18,6 +20,7 @@ public abstract class ReplicaChange<T> where T : class, IDotStore<T>
 }
 
 /// <summary>How a <see cref="ReplicaChange{T}"/> ended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ChangeOutcome
 {
     /// <summary>It is part of the durable state.</summary>
@@ -39,6 +42,7 @@ public enum ChangeOutcome
 /// between, so it must depend only on its arguments.</param>
 /// <param name="operation">Digest of the operation's id; null when it is not deduplicated.</param>
 /// <param name="fingerprint">Digest of the operation's content; the same id with another is rejected.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LocalChange<T>(
     Func<T, MutationContext, T> mutate, UInt128? operation = null, ulong fingerprint = 0) : ReplicaChange<T>
     where T : class, IDotStore<T>
@@ -56,6 +60,7 @@ public abstract class LocalChange<T>(
 /// <summary>What another site wrote: a delta, or a whole state, which is the same thing.</summary>
 /// <typeparam name="T">The state.</typeparam>
 /// <param name="delta">The delta.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class MergeChange<T>(Causal<T> delta) : ReplicaChange<T> where T : class, IDotStore<T>
 {
     /// <summary>The delta.</summary>
@@ -65,6 +70,7 @@ public abstract class MergeChange<T>(Causal<T> delta) : ReplicaChange<T> where T
 /// <summary>What a <see cref="GrainReplica{T}"/> asks its host to do next.</summary>
 /// <param name="Kind">What.</param>
 /// <param name="Write">The write, for <see cref="ReplicaStepKind.Write"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplicaStep(ReplicaStepKind Kind, GrainWrite? Write = null)
 {
     /// <summary>
@@ -78,6 +84,7 @@ public readonly record struct ReplicaStep(ReplicaStepKind Kind, GrainWrite? Writ
 }
 
 /// <summary>Kinds of <see cref="ReplicaStep"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplicaStepKind
 {
     /// <summary>Nothing to do, or an answer is awaited.</summary>

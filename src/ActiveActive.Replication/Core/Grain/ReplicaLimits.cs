@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>Bounds of one grain's replicated state.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaLimits
 {
     /// <summary>The highest limit that any silo may have. A state must fit in one message of the site link.</summary>
@@ -66,6 +68,7 @@ public sealed record ReplicaLimits
 /// <param name="Most">Maximum age a call may see.</param>
 /// <remarks>Age counts from just before the request behind the store's last confirmation was sent
 /// (<see cref="GrainReplica{T}.Confirmations"/>): a reply can go stale before it is processed, e.g. in a paused process.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MemoryAge(long Most)
 {
     /// <summary>

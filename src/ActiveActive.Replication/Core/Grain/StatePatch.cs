@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Store;
 
 namespace ActiveActive.Protocol.Replication;
@@ -5,7 +7,8 @@ namespace ActiveActive.Protocol.Replication;
 /// <summary>A change of a large state as a store keeps it: beside the last state that was written whole, and the patches since.</summary>
 /// <param name="Number">Its place among them, from 1.</param>
 /// <param name="Bytes">The difference from the state before it.</param>
-internal sealed record StatePatch(int Number, ReadOnlyMemory<byte> Bytes)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record StatePatch(int Number, ReadOnlyMemory<byte> Bytes)
 {
     /// <summary>Puts a state together.</summary>
     /// <param name="whole">The last state that was written whole.</param>
@@ -22,10 +25,11 @@ internal sealed record StatePatch(int Number, ReadOnlyMemory<byte> Bytes)
 /// <summary>The patches that a store has of a grain.</summary>
 /// <param name="Count">How many.</param>
 /// <param name="Cost">What they have cost, in bytes. Once that reaches the state's size, it is written whole.</param>
-internal readonly record struct StoredPatches(int Count, long Cost)
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct StoredPatches(int Count, long Cost)
 {
     /// <summary>Patches that nothing may be added to: the next write is whole, and removes them.</summary>
-    internal static StoredPatches Closed(int count) => new(count, int.MaxValue);
+    public static StoredPatches Closed(int count) => new(count, int.MaxValue);
 }
 
 /// <summary>A stored state that is large enough to be patched, or that has patches. Immutable.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace ActiveActive.Protocol.Replication;
 /// </summary>
 /// <remarks>Events are fed in log order. They are never discarded by number or offset, only by the delta's dots; duplicates and old events
 /// pass silently. Not thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionInbox
 {
     /// <summary>
@@ -67,9 +70,11 @@ public sealed class PartitionInbox
 /// <param name="Offset">Last offset that is applied or durably parked, with everything before it; -1 when none is.</param>
 /// <param name="Chains">Highest ship number applied, by the incarnation of the store it was shipped from; the newest last, at most
 /// <see cref="PartitionInbox.MaxChains"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InboxCheckpoint(string Hub, long Offset, IReadOnlyList<ShipChain> Chains);
 
 /// <summary>The highest number applied of what was shipped under one incarnation.</summary>
 /// <param name="Incarnation">Incarnation of the origin's store.</param>
 /// <param name="Number">Highest number applied.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ShipChain(string Incarnation, long Number);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace ActiveActive.Protocol.Replication;
 /// </summary>
 /// <remarks>One batch is in flight at a time; grains that become dirty meanwhile form the next. Two silos may safely ship the same
 /// partition for a while: the store issues each number once, and receivers deduplicate by dots. Not thread-safe.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionOutbox
 {
     private readonly int _batchSize;
@@ -124,9 +127,11 @@ public sealed class PartitionOutbox
 /// <summary>What a <see cref="PartitionOutbox"/> asks for next.</summary>
 /// <param name="Kind">What.</param>
 /// <param name="Grains">Keys of the grains whose pending deltas are to be shipped now, in this order.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OutboxStep(OutboxStepKind Kind, IReadOnlyList<string> Grains);
 
 /// <summary>Kinds of <see cref="OutboxStep"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OutboxStepKind
 {
     /// <summary>Nothing to do, or an answer is awaited.</summary>
@@ -148,9 +153,11 @@ public enum OutboxStepKind
 /// <param name="After">An earlier number whose event was in the log before this one was sent; 0 when there was none.</param>
 /// <remarks>A chain rather than a count, because a number whose sender died may or may not have reached the log, and must not look like a
 /// loss: the next event names the last one known to be there.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ShipNumber(long Number, long After);
 
 /// <summary>The content of one log event: a change to one grain. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShippedDelta
 {
     /// <summary>Site that wrote.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
@@ -8,6 +9,7 @@ namespace ActiveActive.Protocol.Replication;
 /// </summary>
 /// <typeparam name="T">The state.</typeparam>
 /// <param name="retired">The partition's retired lives, as stored under the incarnation the grain is expected to be read from.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class BurialChange<T>(RetiredLives retired) : ReplicaChange<T> where T : class, IDotStore<T>
 {
     /// <summary>The partition's retired lives.</summary>
@@ -30,6 +32,7 @@ public abstract class BurialChange<T>(RetiredLives retired) : ReplicaChange<T> w
 /// <param name="Version">Increases whenever lives are added, and past the version of every removed grain. A new grain starts at the next
 /// one, so a key's versions always increase, even across removals.</param>
 /// <param name="Lives">The lives.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RetiredLives(long Version, LifeSet Lives)
 {
     /// <summary>Nothing was ever removed.</summary>
@@ -38,6 +41,7 @@ public sealed record RetiredLives(long Version, LifeSet Lives)
 
 /// <summary>What a site finds when asked to bury a grain.</summary>
 [GenerateSerializer]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum BurialOutcome
 {
     /// <summary>The grain holds something.</summary>
@@ -54,11 +58,13 @@ public enum BurialOutcome
 /// <param name="Outcome">What the site found.</param>
 /// <param name="Lives">The lives a tombstone remembers; for any other grain, the retired lives it still remembers.</param>
 /// <param name="Version">The grain's version there.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Burial(BurialOutcome Outcome, LifeSet Lives, long Version);
 
 /// <summary>Makes a grain forget retired lives. If nothing is left, it is removed from the store.</summary>
 /// <typeparam name="T">The state.</typeparam>
 /// <param name="retired">The partition's retired lives, as stored under the incarnation the grain is expected to be read from.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class ForgettingChange<T>(RetiredLives retired) : ReplicaChange<T> where T : class, IDotStore<T>
 {
     /// <summary>The partition's retired lives.</summary>

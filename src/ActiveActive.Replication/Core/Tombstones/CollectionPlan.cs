@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActiveActive.Crdts;
 
 namespace ActiveActive.Protocol.Replication;
@@ -14,6 +15,7 @@ namespace ActiveActive.Protocol.Replication;
 /// continue.</para>
 /// <para>Not thread-safe.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CollectionPlan
 {
     private readonly HashSet<SiteId> _silent;

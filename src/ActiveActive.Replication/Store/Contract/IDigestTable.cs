@@ -1,8 +1,15 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Replication;
 
 /// <summary>The digests of buckets, which commits keep current. See <see cref="IReplicatedData"/> for the rules.</summary>
-internal interface IDigestTable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IDigestTable
 {
+    /// <summary>About how many grains one call counts.</summary>
+    const int CountedAtOnce = DigestStore.CountedAtOnce;
+
     /// <summary>Those of a partition; null if a restart may have left them wrong, until all are counted again.</summary>
     Task<long[]?> ReadAsync(int partition, CancellationToken cancellationToken);
 

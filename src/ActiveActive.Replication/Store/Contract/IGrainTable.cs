@@ -1,9 +1,12 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Replication;
 
 /// <summary>The grains, and what each partition counts. See <see cref="IReplicatedData"/> for the rules.</summary>
-internal interface IGrainTable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IGrainTable
 {
     /// <summary>Reads at least a part of a grain, as of one write; <see cref="GrainRecord.None"/> if there is none.</summary>
     /// <exception cref="Store.StoreException">Its cause is a <see cref="FormatException"/> if the grain has to be renewed.</exception>
@@ -29,7 +32,8 @@ internal interface IGrainTable
 }
 
 /// <summary>What a read of a grain needs.</summary>
-internal enum GrainPart
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public enum GrainPart
 {
     /// <summary>Version, name of the last write, and digest.</summary>
     Version,
@@ -43,7 +47,8 @@ internal enum GrainPart
 }
 
 /// <summary>What a partition numbers.</summary>
-internal enum Numbering
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public enum Numbering
 {
     Lives,
     Shipments,

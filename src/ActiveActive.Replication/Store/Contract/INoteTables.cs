@@ -1,7 +1,11 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Replication;
 
 /// <summary>Parked events, conflicts, and what is registered. See <see cref="IReplicatedData"/> for the rules.</summary>
-internal interface INoteTables
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface INoteTables
 {
     /// <returns>Whether it is parked, now or already; false if the partition has no room.</returns>
     Task<bool?> ParkAsync(int partition, string incarnation, string id, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
@@ -31,7 +35,8 @@ internal interface INoteTables
 }
 
 /// <summary>What a store registers by name.</summary>
-internal enum Register
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public enum Register
 {
     Sites,
     Classes,

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Replication;
@@ -5,8 +7,12 @@ namespace ActiveActive.Replication;
 /// <summary>
 /// The archive of operations, where a grain is its <see cref="ArchivePage.DigestOf"/>. See <see cref="IReplicatedData"/>.
 /// </summary>
-internal interface IOperationTable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IOperationTable
 {
+    /// <summary>The most operations in one page of the archive.</summary>
+    const int PageSize = ArchivePage.MostOperations;
+
     /// <summary>Those of a grain's operations that the archive has, expired or not.</summary>
     Task<OperationSlot[]> FindAsync(int partition, UInt128 grain, IReadOnlyList<UInt128> operations, CancellationToken cancellationToken);
 

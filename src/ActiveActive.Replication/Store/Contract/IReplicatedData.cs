@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
 
@@ -7,7 +9,8 @@ namespace ActiveActive.Replication;
 /// <remarks>Thread-safe, and so are its tables. Every call is sent once, and may throw <see cref="StoreException"/>. One that names an
 /// incarnation changes nothing under another (G5): it admits the store again if that is news, and returns null or false. A grain's key is
 /// its name by <see cref="ReplicatedKeys"/>, and keys sort by their UTF-8 bytes. Times are in ms of Unix time.</remarks>
-internal interface IReplicatedData
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IReplicatedData
 {
     IStoreSession Session { get; }
 
@@ -43,9 +46,10 @@ internal interface IReplicatedData
 }
 
 /// <summary>A kind of store, as replicated state sees it.</summary>
-internal interface IReplicatedStoreProvider
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IReplicatedStoreProvider
 {
-    static IReplicatedStoreProvider Of(ScriptedStoreOptions options) =>
+    internal static IReplicatedStoreProvider Of(ScriptedStoreOptions options) =>
         (IReplicatedStoreProvider?)options.Provider ?? RedisReplicatedData.Provider;
 
     /// <param name="options">Where and how.</param>

@@ -1,7 +1,11 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Replication;
 
 /// <summary>What waits to be shipped, and how far other sites' events are applied. See <see cref="IReplicatedData"/>.</summary>
-internal interface IShippingTables
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface IShippingTables
 {
     /// <inheritdoc cref="OutboxStore.ReadDirtyAsync"/>
     Task<IReadOnlyList<(string Grain, long Since)>> ReadDirtyAsync(int partition, int most, CancellationToken cancellationToken);
@@ -25,11 +29,13 @@ internal interface IShippingTables
 /// <param name="Partition">One of ours, or one of the hub's.</param>
 /// <param name="Origin">The site that ships.</param>
 /// <param name="IsOfHub">Whether it is the hub's.</param>
-internal readonly record struct InboxId(int Partition, SiteId Origin, bool IsOfHub = false);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct InboxId(int Partition, SiteId Origin, bool IsOfHub = false);
 
 /// <summary>A <see cref="StoredInbox"/> as it is stored: 0 or empty for what was never written.</summary>
 /// <remarks><c>Incarnation</c> is the one under which the checkpoint was made, and <c>WholeUnder</c> the last to get all state.</remarks>
-internal sealed record InboxRecord(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record InboxRecord(
     string Incarnation, string Hub, long Offset, string Chains, long Asked, long Answered, string WholeUnder, long Owed, long Told,
     string Received)
 {
@@ -37,7 +43,8 @@ internal sealed record InboxRecord(
 }
 
 /// <summary>Keeps account of state that is to be asked of another site, and of what is owed to it.</summary>
-internal enum InboxNote
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public enum InboxNote
 {
     /// <summary>State is to be asked for once more.</summary>
     Ask,

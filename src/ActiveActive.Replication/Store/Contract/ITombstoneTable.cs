@@ -1,7 +1,11 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+
 namespace ActiveActive.Replication;
 
 /// <summary>The tombstones and retired lives of each partition. See <see cref="IReplicatedData"/> for the rules.</summary>
-internal interface ITombstoneTable
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public interface ITombstoneTable
 {
     Task<IReadOnlyList<(string Grain, long Since)>> ListOldestAsync(int partition, int most, CancellationToken cancellationToken);
 
@@ -34,10 +38,12 @@ internal interface ITombstoneTable
 }
 
 /// <summary>See <see cref="StoredLives"/>. Parts up to <c>Trimmed</c> are deleted.</summary>
-internal sealed record LivesPage(
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record LivesPage(
     string Incarnation, long Version, ReadOnlyMemory<byte> OneValue, long Trimmed, long LastPart, long Weight, IReadOnlyList<byte[]> Parts);
 
 /// <param name="Weight">What the log gains.</param>
 /// <param name="Intervals">Those of all retired lives.</param>
 /// <param name="AreUntold">Whether some grains may remember the new ones without being told.</param>
-internal sealed record AddedLives(int Weight, int Intervals, bool AreUntold);
+[Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record AddedLives(int Weight, int Intervals, bool AreUntold);

@@ -20,6 +20,8 @@ public sealed class OperatorCommandTests
     [Theory]
     [InlineData("", "")]
     [InlineData("show --arbiter w:2379", "'w:2379' (--arbiter) is not an address")]
+    [InlineData("show --provider missing.dll", "(--provider) cannot be loaded")]
+    [InlineData("create --arbiter http://127.0.0.1:1 --store a=mysql://127.0.0.1:1", "--provider FILE")]
     [InlineData("show --arbiter-kind zookeeper", "zookeeper")]
     [InlineData("show --world /none", "there is no arbiter")]
     [InlineData("show --arbiter http://127.0.0.1:1 --arbiter-kind embedded", "--key-file")]

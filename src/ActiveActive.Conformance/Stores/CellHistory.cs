@@ -3,7 +3,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>Makes the entries of a group's log, and says in plain dictionaries what they must add up to.</summary>
 internal sealed class CellHistory(int seed)

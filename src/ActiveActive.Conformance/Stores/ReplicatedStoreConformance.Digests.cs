@@ -1,7 +1,7 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 public abstract partial class ReplicatedStoreConformance
 {

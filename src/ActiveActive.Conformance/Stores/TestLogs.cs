@@ -1,6 +1,6 @@
 using ActiveActive.Protocol.Ownership;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>The logs in a store, without its admission.</summary>
 /// <param name="Connection">Closed with this.</param>

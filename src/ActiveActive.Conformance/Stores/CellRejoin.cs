@@ -3,7 +3,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>One attempt of a store to rejoin, by the real copier and over the real wire format, and what it took.</summary>
 internal sealed class CellRejoin(CellSide source, CellSide joiner, long attempt) : ICopyEnds

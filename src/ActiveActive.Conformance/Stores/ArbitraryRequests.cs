@@ -1,7 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>
 /// Generates group log requests: mostly a holder's next step, but often late, repeated, from a rival, or with bytes that would trip a

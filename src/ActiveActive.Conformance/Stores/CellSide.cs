@@ -1,7 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>One group in one store, as its holder uses it.</summary>
 internal sealed class CellSide(IStrongStore store, StoreHolder holder)

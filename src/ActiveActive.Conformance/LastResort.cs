@@ -1,4 +1,4 @@
-namespace ActiveActive.Tests;
+namespace ActiveActive.Conformance;
 
 /// <summary>
 /// The last-resort timeout for an event that must happen. It only turns a hang into a failure, and is far longer than the busiest machine

@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using StackExchange.Redis;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>S5 for a grain with more operations than its ring holds, and G1 for a state that is stored as patches.</summary>
 public abstract partial class ReplicatedStoreConformance

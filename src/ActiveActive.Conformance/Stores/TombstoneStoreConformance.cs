@@ -5,12 +5,12 @@ using ActiveActive.Replication;
 using ActiveActive.Store;
 using StackExchange.Redis;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>G3, O1: what tombstone collection requires of a store, on every supported server.</summary>
 public abstract class TombstoneStoreConformance : ReplicatedStoreTests
 {
-    private protected TombstoneStoreConformance(TestStore server) : base(server)
+    protected TombstoneStoreConformance(TestStore server) : base(server)
     {
     }
 

@@ -2,7 +2,7 @@ using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Arbiter;
 
-namespace ActiveActive.Tests.Arbitration;
+namespace ActiveActive.Conformance;
 
 /// <summary>What every <see cref="IArbiter"/> must do; each implementation runs all of it. Protects S2 and S3, which rest on it.</summary>
 public abstract class ArbiterConformance

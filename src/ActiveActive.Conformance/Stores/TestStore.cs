@@ -2,13 +2,13 @@ using ActiveActive.Arbitration;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>A store's server that a test may end, and start again on the same data.</summary>
-internal abstract class TestStore : IAsyncDisposable
+public abstract class TestStore : IAsyncDisposable
 {
     /// <summary>For tests of what the reply is, not how fast it comes: one flush can take seconds on a busy machine.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>How clients reach it.</summary>
     public abstract string ConnectionString { get; }
@@ -21,18 +21,25 @@ internal abstract class TestStore : IAsyncDisposable
 
     public virtual IStoreProvider? Provider => StoreKinds.ProviderOf(ConnectionString);
 
-    public bool IsRedis => Provider is null;
+    internal bool IsRedis => Provider is null;
 
-    public ScriptedStoreOptions Options => new() { ConnectionString = ConnectionString, CallTimeout = Patience, Provider = Provider };
+    internal ScriptedStoreOptions Options => new() { ConnectionString = ConnectionString, CallTimeout = Patience, Provider = Provider };
 
-    public static ScriptedStoreOptions OptionsOf(string connection, StoreDurability needed = StoreDurability.PowerLoss) =>
+    internal static ScriptedStoreOptions OptionsOf(string connection, StoreDurability needed = StoreDurability.PowerLoss) =>
         new() { ConnectionString = connection, CallTimeout = Patience, Needed = needed, Provider = StoreKinds.ProviderOf(connection) };
 
-    public static DurableStrongStore OpenStrong(ScriptedStoreOptions options, string service, StrongStoreAdmission admission) =>
+    internal static DurableStrongStore OpenStrong(ScriptedStoreOptions options, string service, StrongStoreAdmission admission) =>
         new(IStrongStoreProvider.Of(options), options, service, admission, NullLogger.Instance);
 
     /// <summary>Whether a kill met a transaction. That is rolled back, so only its caller can tell; on Redis the data shows it.</summary>
-    public bool WasCutShort(StoreException error) => !IsRedis && error.Outcome == CallOutcome.Unknown;
+    internal bool WasCutShort(StoreException error) => !IsRedis && error.Outcome == CallOutcome.Unknown;
+
+    /// <summary>Starts it empty, and opens it as a silo does for strong state. The caller disposes of that.</summary>
+    public async Task<IStrongStore> OpenStrongAsync()
+    {
+        await RenewAsync();
+        return OpenStrong(Options, "test", new(new VolatileArbiter(), SiteId.Parse("a"), 4, () => "life"));
+    }
 
     public abstract Task StartAsync();
 

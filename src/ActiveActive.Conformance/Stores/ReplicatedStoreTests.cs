@@ -2,7 +2,7 @@ using System.Text;
 using ActiveActive.Replication;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>Tests of the store of replicated state.</summary>
 public abstract class ReplicatedStoreTests : StoreServerTests

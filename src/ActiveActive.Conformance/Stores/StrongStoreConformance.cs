@@ -2,7 +2,7 @@ using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 
-namespace ActiveActive.Tests.Strong;
+namespace ActiveActive.Conformance;
 
 /// <summary>What every <see cref="IStrongStore"/> does with cells; its logs have a suite of their own. S3, S5, O1.</summary>
 public abstract class StrongStoreConformance : IAsyncLifetime

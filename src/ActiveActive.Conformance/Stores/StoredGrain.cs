@@ -4,7 +4,7 @@ using ActiveActive.Replication;
 using Basket = ActiveActive.Crdts.Fields<
     ActiveActive.Crdts.GrowOnlyCounter, ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCodec>>;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>An activation without a silo, with a counter and words: the product's replica on the product's store, step by step.</summary>
 internal sealed class StoredGrain(ReplicatedStore store, string name, ulong activation = 1, bool archives = true)

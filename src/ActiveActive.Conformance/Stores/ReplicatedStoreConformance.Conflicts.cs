@@ -1,7 +1,7 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>G6: the conflict ledger is part of the merge's own write, listed newest first, and bounded.</summary>
 public abstract partial class ReplicatedStoreConformance

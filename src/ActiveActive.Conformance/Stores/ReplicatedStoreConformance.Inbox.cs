@@ -1,7 +1,7 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>G3, G7: what a store knows of the other sites' events.</summary>
 public abstract partial class ReplicatedStoreConformance

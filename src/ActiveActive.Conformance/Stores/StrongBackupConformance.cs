@@ -4,7 +4,7 @@ using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using StackExchange.Redis;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>A backup of strong state restores what a plain dictionary has, whatever happens while it is read (S2, S5).</summary>
 public abstract class StrongBackupConformance
@@ -140,6 +140,7 @@ public abstract class StrongBackupConformance
     /// <summary>While it is, the one cell is still on its way from the copy.</summary>
     protected virtual void SetMerging(string service, bool isMerging)
     {
+        Assert.SkipUnless(StoreKinds.Of(ConnectionString) == StoreKinds.Redis, $"override {nameof(SetMerging)} for this store.");
         using var redis = ConnectionMultiplexer.Connect($"{ConnectionString},syncTimeout=30000");
         var (keys, database) = (new StrongKeys(service), redis.GetDatabase());
         var index = keys.Index(BackedUpGroup.Id, database.HashGet(keys.Log(BackedUpGroup.Id), "sg")!);

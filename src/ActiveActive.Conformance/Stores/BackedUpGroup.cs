@@ -3,7 +3,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>The one group of an installation. Writes to it as a holder does, and keeps in dictionaries what it must then have.</summary>
 internal sealed class BackedUpGroup : IAsyncDisposable

@@ -2,7 +2,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>Format 2 of strong state in two stores, judged by what the entries must add up to. S2, S3, S5, F12, F14.</summary>
 public abstract class CellStoreConformance : IAsyncLifetime
@@ -15,7 +15,7 @@ public abstract class CellStoreConformance : IAsyncLifetime
     private CellSide _joiner = null!;
 
     /// <param name="server">Null for the reference model.</param>
-    private protected CellStoreConformance(TestStore? server) => _server = server;
+    protected CellStoreConformance(TestStore? server) => _server = server;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

@@ -2,12 +2,12 @@ using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Store;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>G1, G5: what replicated state requires of a store, on every supported server.</summary>
 public abstract partial class ReplicatedStoreConformance : ReplicatedStoreTests
 {
-    private protected ReplicatedStoreConformance(TestStore server) : base(server)
+    protected ReplicatedStoreConformance(TestStore server) : base(server)
     {
     }
 

@@ -1,4 +1,4 @@
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>Tests on a store's server, empty at first, which they may kill.</summary>
 public abstract class StoreServerTests : IAsyncLifetime

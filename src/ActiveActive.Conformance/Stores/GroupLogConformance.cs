@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace ActiveActive.Tests.Stores;
+namespace ActiveActive.Conformance;
 
 /// <summary>
 /// S3: on every supported server, the script matches <see cref="GroupLog"/> request by request, and a kill undoes nothing.
@@ -12,7 +12,9 @@ public abstract class GroupLogConformance : StoreServerTests
 {
     private protected const string Life = "a0";
 
-    private protected GroupLogConformance(TestStore server) : base(server)
+    private readonly VolatileArbiter _arbiter = new();
+
+    protected GroupLogConformance(TestStore server) : base(server)
     {
     }
 
@@ -261,8 +263,9 @@ public abstract class GroupLogConformance : StoreServerTests
 
     /// <param name="batches">Whether appends of several groups have to travel together.</param>
     /// <param name="script">In place of the script that then takes appends.</param>
-    private protected virtual async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)
+    private protected async Task<TestLogs> ConnectAsync(bool batches = false, StoreScript? script = null)
     {
+        if (!Server.IsRedis) return await ConnectProviderAsync();
         var store = await ScriptedStore.ConnectAsync(
             Server.Options,
             [GroupLogStore.Script, GroupAppends.Script, RedisMarks.Adopt, .. script is null ? (StoreScript[])[] : [script]], new AdmitAny(),
@@ -272,6 +275,19 @@ public abstract class GroupLogConformance : StoreServerTests
         return new(
             store, batches ? new GroupAppends(store, single, keys, groups: 200_000, script).ExecuteAsync : single.ExecuteAsync,
             (group, life) => store.RunAsync(RedisMarks.Adopt, [keys.Log(group)], [life], Cancellation));
+    }
+
+    private async Task<TestLogs> ConnectProviderAsync()
+    {
+        var next = Life;
+        var admission = new StrongStoreAdmission(_arbiter, SiteId.Parse("a"), groups: 2, () => next);
+        var data = await IStrongStoreProvider.Of(Server.Options).ConnectAsync(Server.Options, "test", admission, NullLogger.Instance);
+        return new(data.Session, data.ExecuteAsync, (_, life) =>
+        {
+            if (life != next) admission.Condemn(next);
+            next = life;
+            return data.Session.ReadmitAsync(Cancellation);
+        });
     }
 
     private static string Show(LogReply reply) =>
