@@ -75,7 +75,7 @@ def check(reader, project: Path, say) -> None:
             "ActiveActive.Redis", "ActiveActive.Kafka")
 
     world = start(reader, on_hubs, [])
-    for page in (f"{world['silo']}/dashboard/", world["gateways"][0]["dashboard"]):
+    for page in (f"{world['silo']}/dashboard/", world["sites"][0]["dashboard"]):
         refuses(reader, f'curl -s --fail-with-body -H "Authorization: Bearer $(cat .world/admin.key)" {page}', "ActiveActive.Dashboard")
     refuses(reader, "tools/activeactive client drill run site-loss --practice", "ActiveActive.Drills.Silo")
     reader.stop()

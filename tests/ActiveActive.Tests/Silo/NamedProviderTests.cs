@@ -48,7 +48,7 @@ public sealed class NamedProviderTests
     }
 
     [Theory]
-    [InlineData("Store:ConnectionString", "other://ann:hush@here", "names the store 'other'")]
+    [InlineData("Store:ConnectionString", "other://ann:hush@here", "has no provider")]
     [InlineData("Replication:Hubs:a:Kind", "other", "the name of a hub provider")]
     [InlineData("Arbiter:Kind", "other", "one of etcd, embedded, outside")]
     public void Silo_WithAnUnknownName_IsRefused(string key, string value, string expected)
