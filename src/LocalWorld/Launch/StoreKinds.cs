@@ -11,9 +11,9 @@ internal static class StoreKinds
     private const string Redis = "redis";
     private const string Postgres = "postgres";
 
-    public static Option<string> Option()
+    public static Option<string> Option(string name = "--store")
     {
-        var option = new Option<string>("--store")
+        var option = new Option<string>(name)
         {
             HelpName = $"{Redis}|{Postgres}|a={Redis},b={Postgres}",
             Description = "Where the sites keep grain state. postgres has to be installed. Default: what the data folder has, else redis.",
@@ -21,7 +21,7 @@ internal static class StoreKinds
         option.Validators.Add(result =>
         {
             if (Read(result.GetValueOrDefault<string>()) is null)
-                result.AddError($"--store takes {Redis}, {Postgres}, or a kind for each site, as in a={Redis},b={Postgres}.");
+                result.AddError($"{name} takes {Redis}, {Postgres}, or a kind for each site, as in a={Redis},b={Postgres}.");
         });
         return option;
     }

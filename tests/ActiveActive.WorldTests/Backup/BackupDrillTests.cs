@@ -10,11 +10,15 @@ namespace ActiveActive.WorldTests.Backup;
 [Collection(AloneTests.Name)]
 public sealed class BackupDrillTests
 {
-    [Fact]
-    public async Task Drill_OnASmallWorld_FindsEverythingAgain()
+    [Theory]
+    [InlineData("redis", "redis")]
+    [InlineData("redis", "a=postgres,b=redis")]
+    [InlineData("postgres", "a=redis,b=postgres")]
+    public async Task Drill_OnASmallWorld_FindsEverythingAgainInEitherKindOfStore(string from, string into)
     {
-        using var drill = Process.Start(
-            LauncherProcess.StartInfo("backup-drill", "--silos", "1", "--seconds", "5", "--start-within", "600"))!;
+        if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
+        using var drill = Process.Start(LauncherProcess.StartInfo(
+            "backup-drill", "--silos", "1", "--seconds", "5", "--start-within", "600", "--store", from, "--restore-store", into))!;
         drill.StandardInput.Close();
         var (output, errors) = (drill.StandardOutput.ReadToEndAsync(), drill.StandardError.ReadToEndAsync());
         try
