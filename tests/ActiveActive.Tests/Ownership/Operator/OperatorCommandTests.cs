@@ -20,6 +20,7 @@ public sealed class OperatorCommandTests
     [Theory]
     [InlineData("", "")]
     [InlineData("show --arbiter w:2379", "'w:2379' (--arbiter) is not an address")]
+    [InlineData("move-store --site a --to 127.0.0.1:1 --drop-later-writes", "needs --reopen")]
     [InlineData("show --provider missing.dll", "(--provider) cannot be loaded")]
     [InlineData("create --arbiter http://127.0.0.1:1 --store a=mysql://127.0.0.1:1", "--provider FILE")]
     [InlineData("show --arbiter-kind zookeeper", "zookeeper")]
