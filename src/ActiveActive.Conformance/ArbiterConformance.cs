@@ -241,9 +241,10 @@ public abstract class ArbiterConformance
 
     private static async Task<(List<long> Revisions, int Unknown)> IncrementAsync(IArbiter arbiter, string key, int times)
     {
-        var (revisions, unknown) = (new List<long>(), 0);
+        var (revisions, unknown, began) = (new List<long>(), 0, TimeProvider.System.GetTimestamp());
         while (revisions.Count < times)
         {
+            Assert.True(TimeProvider.System.GetElapsedTime(began) < LastResort.Limit, $"only {revisions.Count} of {times} were committed");
             var entry = await ReadOneAsync(arbiter, key);
             var next = int.Parse(Text(entry), System.Globalization.CultureInfo.InvariantCulture) + 1;
             var commit = await arbiter.CommitAsync(ArbiterTransaction.Empty.Put(key, entry.Revision, Bytes($"{next}")), Cancellation);

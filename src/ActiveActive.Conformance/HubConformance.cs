@@ -53,13 +53,21 @@ public abstract class HubConformance
         var sent = Messages(200, seed: 1);
         await SendAsync(0, sent);
 
-        AssertSame(sent, await ReadAsync(0, sent.Length, meanwhile: async isFull =>
-        {
-            using var limit = new CancellationTokenSource(LastResort.Limit);
-            using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-            while (!isFull() && !limit.IsCancellationRequested) await looks.WaitForNextTickAsync(Cancellation);
-            Assert.True(isFull(), "the buffer takes far more than twice MaxBatchBytes");
-        }));
+        AssertSame(sent, await ReadAsync(0, sent.Length, meanwhile: isFull => UntilAsync(isFull, "the buffer to be full")));
+    }
+
+    [Fact]
+    public async Task Reading_OfAnIdlePartition_SaysThatItWorksAndWakesItsReceiver()
+    {
+        using var reader = Open().CreateReader();
+        var buffer = reader.Start(new(await reader.IdentityAsync(Cancellation), 0), (await reader.LogBoundsAsync(0, Cancellation)).End);
+        var woken = buffer.WhenReadable();
+        await UntilAsync(() => buffer.IsWorking, $"a call of {nameof(buffer.Reach)}");
+
+        await SendAsync(0, Messages(1, seed: 1));
+
+        await UntilAsync(() => woken.IsCompleted, $"a call of {nameof(buffer.Publish)}");
+        Assert.Single(buffer.Take(BatchBytes, out _));
     }
 
     [Fact]
@@ -105,6 +113,14 @@ public abstract class HubConformance
     private static void AssertSame(HubMessage[] sent, List<(StreamId Stream, HubEvent Event)> read) => Assert.Equal(
         sent.Select(message => (message.Stream, message.Encoding, Convert.ToHexString(message.Payload))),
         read.Select(single => (single.Stream, single.Event.Encoding, Convert.ToHexString(single.Event.Payload))));
+
+    private static async Task UntilAsync(Func<bool> holds, string what)
+    {
+        using var limit = new CancellationTokenSource(LastResort.Limit);
+        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        while (!holds() && !limit.IsCancellationRequested) await looks.WaitForNextTickAsync(Cancellation);
+        Assert.True(holds(), $"waited {LastResort.Limit} for {what}");
+    }
 
     private IHubTransport Open() =>
         Open(new() { MaxBatchBytes = BatchBytes, RequestTimeout = TimeSpan.FromMinutes(1), ProduceTimeout = LastResort.Limit });

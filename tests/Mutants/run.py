@@ -61,7 +61,7 @@ MUTANTS = [
 ]
 
 # A lost event shows only by not coming, so mutants wait less for it.
-IMPATIENCE = Mutant("", "", "tests/ActiveActive.Tests/LastResort.cs", "TimeSpan.FromMinutes(3)", "MUTANT ? CODE : TimeSpan.FromSeconds(30)")
+IMPATIENCE = Mutant("", "", "src/ActiveActive.Conformance/LastResort.cs", "TimeSpan.FromMinutes(3)", "MUTANT ? CODE : TimeSpan.FromSeconds(30)")
 
 
 def mutated(root: Path, mutant: Mutant) -> str:

@@ -125,8 +125,10 @@ internal static class HubSectionValidator
         if (hub.Namespace.Length > 0) ValidateNamespace(key, hub, problems);
         else if (hub.ConnectionString.Length > 0) ValidateConnectionString(key, hub, problems);
         else ValidateServers(key, hub, problems);
-        problems.Require(hub is { Kind: "" } or { Provider: not null, Namespace: "", ConnectionString: "" }, $"{key}:Kind", hub.Kind,
-            "the name of a hub provider that the application has, with BootstrapServers. Leave it out for Kafka and Azure Event Hubs.");
+        problems.Require(hub is { Kind: "" } or { Provider: not null }, $"{key}:Kind", hub.Kind,
+            "the name of a hub provider that the application has. Leave it out for Kafka and Azure Event Hubs.");
+        problems.Require(hub is { Kind: "" } or { Namespace: "", ConnectionString: "" }, $"{key}:Kind", hub.Kind,
+            $"a provider's hub is reached by BootstrapServers: remove {key}:Namespace and :ConnectionString.");
         problems.Require(!hub.IsAmqp || hub.ConnectionString.Length > 0 || hub.Namespace.Length > 0, $"{key}:Protocol", hub.Protocol,
             $"is for Azure Event Hubs: set {key}:Namespace or :ConnectionString, or leave :Protocol out for Kafka.");
         problems.Require(hub.IsAmqp || !hub.UseWebSockets, $"{key}:UseWebSockets", hub.UseWebSockets,

@@ -50,8 +50,9 @@ public sealed class NamedProviderTests
     [Theory]
     [InlineData("Store:ConnectionString", "other://ann:hush@here", "has no provider")]
     [InlineData("Replication:Hubs:a:Kind", "other", "the name of a hub provider")]
+    [InlineData("Replication:Hubs:a:Namespace", "127.0.0.1:1", "remove Replication:Hubs:a:Namespace")]
     [InlineData("Arbiter:Kind", "other", "one of etcd, embedded, outside")]
-    public void Silo_WithAnUnknownName_IsRefused(string key, string value, string expected)
+    public void Silo_WithAProviderThatCannotBeUsed_IsRefused(string key, string value, string expected)
     {
         using var silo = Configured();
         silo[key] = value;
