@@ -18,7 +18,7 @@ internal sealed class StateViews
         var declared = DeclaredView.In(grains.Classes);
         foreach (var view in declared)
         {
-            if (store is null) Refuse(view, "this site's store keeps no views: they need PostgreSQL, not Redis (docs/views.md).");
+            if (store is null) Refuse(view, "views need PostgreSQL, and this site's store is another kind (docs/views.md).");
             else if (view.ProblemAmong(declared, states) is { } problem) Refuse(view, problem);
             else if (sources.For(view) is not { } source) Refuse(view, "the state is neither strong nor replicated: share it.");
             else _keepers[view.State] = new(view, source, store.Open(new(view.Name, source.Source, ShapeOf(view, source.Source))), Json);
