@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using ActiveActive.Client.Admin;
 
 namespace ActiveActive.Tests;
@@ -55,7 +56,7 @@ internal static class Until
         {
             return await check();
         }
-        catch (Exception error) when (error is HttpRequestException or AdminException
+        catch (Exception error) when (error is HttpRequestException or SocketException or AdminException
             or TaskCanceledException { InnerException: TimeoutException })
         {
             return error.Message; // nobody answered: whoever is asked may just be coming back

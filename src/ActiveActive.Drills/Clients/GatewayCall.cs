@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
@@ -72,10 +73,10 @@ internal sealed record GatewayCall
             using var response = await http.SendAsync(request, deadline.Token);
             return await GatewayReply.ReadAsync(response, deadline.Token);
         }
-        catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception error) when (error is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            // Without a connection nothing was sent.
+            // Without a connection nothing was sent. One that is reset as it opens comes as a bare SocketException.
             return error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
                 ? GatewayReply.None with { Outcome = RecordedOutcome.NotApplied } : GatewayReply.None;
         }

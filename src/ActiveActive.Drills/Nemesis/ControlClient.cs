@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -84,7 +85,7 @@ internal sealed class ControlClient(Uri url, Func<string> key, TimeSpan timeout)
             throw new SiteUnavailableException("the control endpoint of the local world cannot be reached.", error);
         }
         catch (Exception error)
-            when (error is HttpRequestException or JsonException
+            when (error is HttpRequestException or SocketException or JsonException
                 || (error is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             throw new OutcomeUnknownException("the control endpoint of the local world did not answer.", error);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -270,7 +271,8 @@ public sealed class AdminClient : IDisposable
                 using (response) failures.Add(await RefusedAsync(response, admin, cancellationToken).ConfigureAwait(false));
             }
             catch (Exception e)
-                when (e is HttpRequestException || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested))
+                when (e is HttpRequestException or SocketException
+                    || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested))
             {
                 failures.Add(Broken(e, admin, IsTimeLeft()));
             }
@@ -296,7 +298,8 @@ public sealed class AdminClient : IDisposable
                 + "Name the authority of its certificate with --authority FILE, and use a host name that the certificate has."),
             HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } =>
                 Unreached($"the admin listener {admin} cannot be reached: {e.Message}. Is the world running?"),
-            HttpRequestException => Unknown($"the admin listener {admin} broke the connection: {e.Message.TrimEnd('.')}."),
+            HttpRequestException or SocketException =>
+                Unknown($"the admin listener {admin} broke the connection: {e.Message.TrimEnd('.')}."),
             // The connect timed out: nothing was sent.
             { InnerException: TimeoutException } when isTimeLeft =>
                 Unreached($"the admin listener {admin} cannot be reached: it does not take connections. Is the world running?"),

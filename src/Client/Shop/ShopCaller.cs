@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -89,7 +90,8 @@ internal sealed class ShopCaller : IDisposable
                 failed = await ProblemAsync(response, call, limit.Token).ConfigureAwait(false);
                 sentTo = Header(response, SiteHeader) ?? sentTo;
             }
-            catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or JsonException)
+            catch (Exception e)
+                when (e is HttpRequestException or SocketException or IOException or OperationCanceledException or JsonException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 failed = Broken(e, call, gateway, overall.IsCancellationRequested);

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActiveActive.Drills.Nemesis;
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Supervision;
@@ -325,7 +326,7 @@ internal sealed partial class FaultInjector : IAsyncDisposable
             await tell(process.Spec.OperationsUrl!, _ending.Token);
             return null;
         }
-        catch (HttpRequestException error)
+        catch (Exception error) when (error is HttpRequestException or SocketException)
         {
             if (process.State.Incarnation != incarnation || process.State.Identity is null) return null;
             LogCannotTell(error, silo);

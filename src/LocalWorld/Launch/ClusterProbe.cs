@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using ActiveActive.LocalWorld.Roles;
 using ActiveActive.Operations;
 
@@ -44,7 +45,7 @@ internal sealed class ClusterProbe(HttpClient http, IReadOnlyList<SitePlan> site
             var site = response.Headers.TryGetValues("Site", out var values) ? values.FirstOrDefault() : null;
             return site == cluster ? null : $"is answered by site {site ?? "(unnamed)"}";
         }
-        catch (HttpRequestException error)
+        catch (Exception error) when (error is HttpRequestException or SocketException)
         {
             return error.Message;
         }

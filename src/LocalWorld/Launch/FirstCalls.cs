@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 
 namespace ActiveActive.LocalWorld.Launch;
@@ -53,7 +54,7 @@ internal sealed class FirstCalls(WorldClients clients, TimeProvider time)
                 {
                     using var response = await clients.Http.SendAsync(request, cancellationToken);
                 }
-                catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
+                catch (Exception error) when (error is HttpRequestException or SocketException or OperationCanceledException)
                 {
                     return;
                 }

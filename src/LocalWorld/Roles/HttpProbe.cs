@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Processes;
@@ -28,9 +29,10 @@ internal sealed class HttpProbe(HttpClient http, Uri address, string path = "/re
             using var response = await http.GetAsync(_readiness, deadline.Token);
             return response.IsSuccessStatusCode ? null : await ReasonAsync(response, deadline.Token);
         }
-        catch (HttpRequestException error)
+        catch (Exception error) when (error is HttpRequestException or SocketException)
         {
-            return error.HttpRequestError == HttpRequestError.ConnectionError ? "does not listen yet" : error.Message;
+            return error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+                ? "does not listen yet" : error.Message;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -186,7 +186,7 @@ internal static class TrafficBenchmark
         {
             return await holds();
         }
-        catch (Exception error) when (error is HttpRequestException or AdminException or JsonException or IOException)
+        catch (Exception error) when (error is HttpRequestException or SocketException or AdminException or JsonException or IOException)
         {
             return false;
         }
@@ -264,7 +264,7 @@ internal static class TrafficBenchmark
                     using var answer = await _http.SendAsync(request);
                     isWell = answer.IsSuccessStatusCode;
                 }
-                catch (HttpRequestException)
+                catch (Exception error) when (error is HttpRequestException or SocketException)
                 {
                     // A failed call.
                 }

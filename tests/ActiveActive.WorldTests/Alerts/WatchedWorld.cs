@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.Tests.Deployment;
@@ -98,7 +99,7 @@ internal sealed class WatchedWorld : IAsyncDisposable
                 {
                     await WriteAsync(site, method, path, body);
                 }
-                catch (HttpRequestException)
+                catch (Exception error) when (error is HttpRequestException or SocketException)
                 {
                     // The gateway may be what is broken.
                 }

@@ -1,7 +1,8 @@
-using ActiveActive.LocalWorld.Processes;
-using ActiveActive.WorldTests.Harness;
+using System.Net.Sockets;
 using ActiveActive.Arbitration;
+using ActiveActive.LocalWorld.Processes;
 using ActiveActive.Protocol.Arbiter;
+using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Arbitration;
 
@@ -106,7 +107,7 @@ public abstract class ArbiterCluster : IAsyncLifetime
         {
             return !_members[member]!.HasExited && await question(member);
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+        catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException)
         {
             return false; // still starting
         }

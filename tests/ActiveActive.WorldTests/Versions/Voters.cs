@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Versions;
@@ -63,7 +64,7 @@ internal sealed class Voters : IAsyncDisposable
                 using var answer = await _access.SendAsync(HttpMethod.Post, address);
                 if (answer.IsSuccessStatusCode) return long.Parse(await answer.Content.ReadAsStringAsync(), CultureInfo.InvariantCulture);
             }
-            catch (HttpRequestException)
+            catch (Exception error) when (error is HttpRequestException or SocketException)
             {
                 // It is being replaced.
             }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Versions;
@@ -55,7 +56,7 @@ internal sealed class Writers(WorldAccess access)
                 if (answer.StatusCode is HttpStatusCode.OK or HttpStatusCode.RequestEntityTooLarge) return (answer.StatusCode, text);
                 said.Add($"{silo.Name}: {answer.StatusCode} {text}");
             }
-            catch (Exception error) when (error is HttpRequestException or TaskCanceledException)
+            catch (Exception error) when (error is HttpRequestException or SocketException or TaskCanceledException)
             {
                 said.Add($"{silo.Name}: {error.Message}");
             }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActiveActive.Client.Admin;
@@ -163,7 +164,7 @@ public abstract class ShiftTests(WorldFixture world) : WorldTests(world)
                     else if (!path.Contains("strong", StringComparison.Ordinal))
                         _served.Enqueue((answer.Headers.GetValues("Site").Single(), Stopwatch.GetElapsedTime(begun).TotalMilliseconds));
                 }
-                catch (HttpRequestException error)
+                catch (Exception error) when (error is HttpRequestException or SocketException)
                 {
                     _failed.Enqueue($"{method} {path}: {error.Message}");
                 }

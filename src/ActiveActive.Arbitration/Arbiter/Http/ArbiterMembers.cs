@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActiveActive.Security;
 
@@ -131,7 +132,7 @@ internal sealed class ArbiterMembers : IDisposable
             {
                 line = await reader.ReadLineAsync(linked.Token);
             }
-            catch (Exception e) when (e is IOException or HttpRequestException or OperationCanceledException)
+            catch (Exception e) when (e is IOException or HttpRequestException or SocketException or OperationCanceledException)
             {
                 break;
             }
@@ -173,7 +174,8 @@ internal sealed class ArbiterMembers : IDisposable
                 verdict, answer, verdict == ArbiterVerdict.Answered ? string.Empty : Describe(member, (int)response.StatusCode, answer),
                 response.StatusCode));
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException or InvalidOperationException)
+        catch (Exception e)
+            when (e is HttpRequestException or SocketException or OperationCanceledException or IOException or InvalidOperationException)
         {
             var reason = deadline.IsCancellationRequested ? "no answer in time" : e.GetBaseException().Message;
             return (member, new(
@@ -192,7 +194,7 @@ internal sealed class ArbiterMembers : IDisposable
             response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
             if (response.IsSuccessStatusCode) return new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
+        catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException or IOException)
         {
         }
 

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActiveActive.Drills.Reports;
 using ActiveActive.Traffic;
 
@@ -55,7 +56,8 @@ internal sealed class DrillExecution(
             isAborted = true;
             Fail(journal.Why ?? "its gateway is shutting down");
         }
-        catch (Exception error) when (error is ActiveActiveException or DrillFailedException or HttpRequestException or TimeoutException)
+        catch (Exception error)
+            when (error is ActiveActiveException or DrillFailedException or HttpRequestException or SocketException or TimeoutException)
         {
             Fail(error.Message);
         }
@@ -161,7 +163,8 @@ internal sealed class DrillExecution(
             await maker.EndAsync(fault, stop);
             Ended(fault);
         }
-        catch (Exception error) when (error is ActiveActiveException or OperationCanceledException or HttpRequestException)
+        catch (Exception error)
+            when (error is ActiveActiveException or OperationCanceledException or HttpRequestException or SocketException)
         {
             journal.Note(DrillEventKind.Trouble, $"{fault.Kind} {fault.Target} could not be ended yet: {error.Message}");
         }
@@ -257,7 +260,8 @@ internal sealed class DrillExecution(
                 EndedAt = time.GetUtcNow(),
             };
         }
-        catch (Exception error) when (error is ActiveActiveException or OperationCanceledException or HttpRequestException)
+        catch (Exception error)
+            when (error is ActiveActiveException or OperationCanceledException or HttpRequestException or SocketException)
         {
             if (journal.TakenOver.IsCancellationRequested || leaving.IsCancellationRequested) return null;
             Fail($"the data could not be checked: {error.Message}");
